@@ -67,6 +67,8 @@ function(partita_set_build_options target)
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
     target_compile_features(${target} PRIVATE cxx_std_20)
     target_compile_options(${target} PRIVATE -ffp-contract=off)
+    # Without this, g++ inlines no exported function into position-independent code.
+    target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
     # __FILE__ from the root of the checkout, wherever that is: messages are equal on every machine.
     # A compiler cache may hand the compiler relative paths, hence the second one.
     file(RELATIVE_PATH to_source ${CMAKE_BINARY_DIR} ${PROJECT_SOURCE_DIR})

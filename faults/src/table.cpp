@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <partita/faults/event_site.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
@@ -308,7 +309,7 @@ bool is_site_of(site_place place, std::string_view label) {
     if (event.starts_with("end #") || event.starts_with("command #") ||
         event.starts_with("sync batch #") || event.starts_with("sync #"))
         return place == site_place::node_end || place == site_place::moment;
-    if (place < site_place::disk && verb == "timer") return true;
+    if (place < site_place::disk && verb == site_of(event_kind::fire).verb) return true;
     if (place < site_place::disk) return of_disk || names_message();
     return of_disk && (place != site_place::writing || verb == to_text(disk_verb::write)) &&
            (place != site_place::unsynced || verb != to_text(disk_verb::sync));
@@ -318,6 +319,15 @@ namespace {
 
 tl::unexpected<error> complain(const deviation& about, std::string_view what) {
     return fail(error_code::bad_input, "deviation '" + to_text(about) + "': " + std::string(what));
+}
+
+/// Whether `NODE at VERB ...` is an event that a message can wait for.
+bool is_step(std::string_view verb) {
+    for (unsigned kind = 0; kind <= UINT8_MAX; ++kind) {
+        const event_site site = site_of(static_cast<event_kind>(kind));
+        if (site.is_step && site.verb == verb) return true;
+    }
+    return false;
 }
 
 /// All forms, those at messages first.
@@ -383,7 +393,7 @@ result<site_action> read_event(const deviation& about, site_action action) {
     std::size_t begin = 1;
     if (word(2) == "at" && word(3) == "receive") begin = 4;  // the same as the message itself
     const bool is_message = word(begin + 1) == "->" && words.size() >= begin + 5;
-    const bool is_event = word(2) == "at" && (word(3) == "timer" || word(3) == "command");
+    const bool is_event = word(2) == "at" && word(3) != "receive" && is_step(word(3));
     const bool is_quiet = word(1) == "quiet" && words.size() == 2;
     const bool has_ordinal = words.back().starts_with('#');
     if (!is_quiet && !((is_message || is_event) && has_ordinal)) {
@@ -485,6 +495,7 @@ decision action_table::add(const site_action& action, const site_label& site) {
 
 action_id action_table::add(const site_action& action) {
     const action_id id = action_id_of(action.form->verb, words_of(action));
+    names_events_ = names_events_ || action.form->place == site_place::arriving;
     if (find(id) == nullptr) actions_.emplace_back(id, action);
     return id;
 }

@@ -8,7 +8,7 @@
 namespace partita {
 
 /// `VERB MESSAGE until EVENT` and `VERB MESSAGE past N`. Neither does anything by itself:
-/// nemesis::arrive() asks for them and keeps the message back.
+/// message_waits asks for them and keeps the message back.
 [[nodiscard]] constexpr std::array<site_form, 2> waits_of(std::string_view verb,
                                                           std::string_view about) {
     constexpr auto none = [](const site_offer&) { return std::vector<fault_arguments>{}; };

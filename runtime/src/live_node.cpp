@@ -470,44 +470,50 @@ void live_node::pass_receive_hooks(envelope_ptr&& message) {
 
 // ---- from the ports ----------------------------------------------------------------------------
 
-/// Those that follow the event that was just handled.
-static void take_released(detail::live_node& self) {
-    if (self.options.defers_released) return;
-    while (envelope_ptr next = self.held.take_ready())
-        self.receive(std::move(next), event_kind::deliver);
+bool is_timer_of_actor(const envelope& timer) {
+    return timer.is_timer && (timer.destination.is_named() || timer.destination.ordinal() != 0) &&
+           (timer.type == nullptr || *timer.type != message_type_of<written>);
 }
 
 void running_node::deliver(envelope_ptr message) {
     auto& self = static_cast<detail::live_node&>(*this);
+    if (gate_ == nullptr || message->destination.node != self.id)
+        return deliver_admitted(std::move(message));
+    const std::uint64_t lane =
+        mix_bits(message->source.node.bits() ^ message->channel.hash) +
+        lane_of(message->partition_key, self.channels.of(message->channel).parallelism);
+    if (!gate_->admits(message, lane)) return;
+    deliver_admitted(std::move(message));
+    gate_->handled(self.id);
+}
+
+void running_node::deliver_admitted(envelope_ptr message) {
+    auto& self = static_cast<detail::live_node&>(*this);
     if (!self.hooks.empty() || !self.held.empty()) {
         self.held.begin_event();
         self.pass_receive_hooks(std::move(message));
-        return take_released(self);
+        while (envelope_ptr next = self.held.take_ready())
+            self.receive(std::move(next), event_kind::deliver);
+        return;
     }
     self.receive(std::move(message), event_kind::deliver);
 }
 
-bool running_node::deliver_released() {
-    auto& self = static_cast<detail::live_node&>(*this);
-    envelope_ptr next = self.held.take_ready();
-    if (!next) return false;
-    self.receive(std::move(next), event_kind::deliver);
-    return true;
-}
-
 void running_node::deliver_local(envelope_ptr message) {
-    static_cast<detail::live_node&>(*this).receive(std::move(message), event_kind::deliver);
+    auto& self = static_cast<detail::live_node&>(*this);
+    if (gate_ != nullptr) gate_->before_local(*message);
+    self.receive(std::move(message), event_kind::deliver);
+    if (gate_ != nullptr) gate_->handled(self.id);
 }
 
 void running_node::deliver_timer(envelope_ptr message) {
     auto& self = static_cast<detail::live_node&>(*this);
     const event_kind how = message->is_timer ? event_kind::fire : event_kind::deliver;
     if (!message->is_timer && !self.held.empty()) self.held.came_back(*message);
+    if (gate_ != nullptr && message->source.node == self.id) gate_->before_local(*message);
     self.receive(std::move(message), how);
-    take_released(self);
+    if (gate_ != nullptr) gate_->handled(self.id);
 }
-
-void running_node::begin_event() { static_cast<detail::live_node&>(*this).held.begin_event(); }
 
 void running_node::expect(const envelope& coming, memory which) const {
     constexpr std::size_t cell_bytes = 320;

@@ -58,7 +58,9 @@ class rehearsal::sandbox final : private clock_port,
     }
 
     const envelope* keep(const envelope& message) {
-        return kept_.emplace_back(envelopes_.copy(message)).get();
+        envelope_ptr& copy = messages_.insert(digest_of_content(message)).value;
+        if (!copy) copy = envelopes_.copy(message);
+        return copy.get();
     }
 
     bool commutes(state before, const envelope& message, std::span<const envelope* const> others) {
@@ -110,16 +112,16 @@ class rehearsal::sandbox final : private clock_port,
         return true;
     }
 
-    /// Only one of the two may do anything but change the state: order shows in what is sent, too.
+    /// Without `one`, the other may only change the state: an answer to anything that it sent could
+    /// overtake `one`.
     bool commute_in(state before, const envelope& one, const envelope& other) {
         const reaction first = take(before, one);
         const reaction then_other = take(first.after, other);
         const reaction other_first = take(before, other);
         const reaction then_one = take(other_first.after, one);
         return then_other.after != 0 && then_other.after == then_one.after &&
-               first.effects + then_other.effects == other_first.effects + then_one.effects &&
-               (first.effects == 0 || then_other.effects == 0) &&
-               (other_first.effects == 0 || then_one.effects == 0);
+               other_first.effects == 0 && first.effects + then_other.effects == then_one.effects &&
+               (first.effects == 0 || then_other.effects == 0);
     }
 
     reaction take(state before, const envelope& message) {
@@ -224,7 +226,7 @@ class rehearsal::sandbox final : private clock_port,
     envelope_pool envelopes_;
     stack_pool stacks_;
     std::map<node_id, std::unique_ptr<running_node>> nodes_;
-    std::vector<envelope_ptr> kept_;
+    digest_table<envelope_ptr> messages_;
     digest_table<actor_state> states_;
     digest_table<reaction> reactions_;  // to a message in a state
     digest_table<bool> commuting_;

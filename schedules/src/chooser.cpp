@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <stdexcept>
 
 #include <partita/schedules/trial.hpp>
 #include <partita/text/list.hpp>
@@ -17,7 +18,14 @@ std::size_t deviations_of(std::span<const decision> taken) {
 }
 
 void vocabulary::add(site_id id, std::string label) {
-    if (labels_.emplace(id.value, label).second) fresh_.emplace_back(id, std::move(label));
+    if (knows(id)) return;
+    labels_.insert(id.value).value = label;
+    fresh_.emplace_back(id, std::move(label));
+}
+
+const std::string& vocabulary::label_of(site_id id) const {
+    if (!knows(id)) throw std::out_of_range("no trial has met this site");
+    return *labels_.find(id.value);
 }
 
 action_id vocabulary::add_action(std::string verb, std::vector<std::string> arguments) {
@@ -28,9 +36,14 @@ action_id vocabulary::add_action(std::string verb, std::vector<std::string> argu
 
 void vocabulary::spell(std::span<const decision> taken, std::vector<deviation>& into) const {
     for (const decision& each : taken) {
-        const site_label site(labels_.at(each.site.value));
+        const site_label site(label_of(each.site));
         if (const auto action = actions_.find(each.action); action != actions_.end()) {
             into.push_back({action->second.verb, site, action->second.arguments});
+            continue;
+        }
+        if (!is_wait(each)) {
+            const std::string& other = label_of(held_until(each.action));
+            into.push_back({"hold", site, words_in("until " + other)});
             continue;
         }
         std::uint64_t passed = 0;
@@ -48,6 +61,12 @@ void vocabulary::spell(std::span<const decision> taken, std::vector<deviation>& 
     }
 }
 
+deviation vocabulary::spelled(const decision& one) const {
+    std::vector<deviation> deviations;
+    spell({&one, 1}, deviations);
+    return deviations.front();
+}
+
 std::string with_names(std::string_view label, const name_map& names) {
     std::string renamed;
     for (const std::string& word : words_in(label)) {
@@ -59,17 +78,12 @@ std::string with_names(std::string_view label, const name_map& names) {
 }
 
 decision vocabulary::renamed(const decision& one, const name_map& names) {
-    const std::string& label = labels_.at(one.site.value);
+    const std::string& label = label_of(one.site);
     const std::string other = with_names(label, names);
     const site_id before = site_id_of(label);
     const site_id after = site_id_of(other);
     decision found{after, one.action};
-    if (one.site != before) {  // one of the questions that the label stands for
-        constexpr std::uint64_t most = 1'000'000;
-        std::uint64_t passed = 0;
-        while (arrival_of(before, passed) != one.site && passed < most) ++passed;
-        found.site = passed < most ? arrival_of(after, passed) : unsynced_of(after);
-    }
+    if (one.site != before) found.site = unsynced_of(after);
     add(found.site, other);
     if (const auto action = actions_.find(one.action); action != actions_.end()) {
         std::vector<std::string> arguments = action->second.arguments;
@@ -103,6 +117,9 @@ action_id scripted_chooser::choose(const site& where, std::span<const action_id>
     const bool first_question = std::exchange(last_asked_, where.id) != where.id;
     if (first_question && ((takes_labels_ && is_wanted(where)) || !alternatives.empty()))
         take_down(where, alternatives);
+    if (std::exchange(adds_, false) && !first_question) {
+        for (const action_id each : alternatives) offers_.push_back({where.id, each});
+    }
     for (std::size_t at = 0; at < decisions_.size(); ++at) {
         if (decisions_[at].site != where.id || met_[at]) continue;
         met_[at] = true;
@@ -111,6 +128,7 @@ action_id scripted_chooser::choose(const site& where, std::span<const action_id>
             std::erase_if(offers_, [&](const decision& each) { return each.site == where.id; });
         } else {
             offers_.clear();
+            adds_ = true;
         }
         return decisions_[at].action;
     }

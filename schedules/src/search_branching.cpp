@@ -21,122 +21,107 @@ void trial_batch::run(const runner::sink& done) {
     size_ = 0;
 }
 
-// ---- the frontier ------------------------------------------------------------------------------
-
-void decision_tree::add(node above, decision_number last, bool deviates,
-                        std::span<const decision_number> offers,
-                        std::span<const std::uint32_t> memory) {
-    if (links_.size() >= root) {
-        throw std::length_error("more than 2^32 decision sets can be extended");
-    }
-    const std::uint32_t parent = links_.empty() ? root : current_.places[above];
-    level& into = deviates ? next_ : current_;
-    into.places.push_back(static_cast<std::uint32_t>(links_.size()));
-    links_.push_back({parent, last});
-    into.offers.insert(into.offers.end(), offers.begin(), offers.end());
-    into.offers_end.push_back(into.offers.size());
-    into.memory.insert(into.memory.end(), memory.begin(), memory.end());
-}
-
-std::span<const decision_number> decision_tree::offers(node at) const {
-    const std::uint64_t begin = at == 0 ? 0 : current_.offers_end[at - 1];
-    return std::span(current_.offers).subspan(begin, current_.offers_end[at] - begin);
-}
-
-std::span<const std::uint32_t> decision_tree::memory(node at) const {
-    return std::span(current_.memory).subspan(at * memory_words_, memory_words_);
-}
-
-void decision_tree::spell(node at, std::vector<decision_number>& set) const {
-    set.clear();
-    for (link step = links_[current_.places[at]]; step.above != root; step = links_[step.above])
-        set.push_back(step.last);
-    std::reverse(set.begin(), set.end());
-}
-
 // ---- the search --------------------------------------------------------------------------------
 
 branching_search::branching_search(runner& trials, const schedule& base, recorder& record,
-                                   branch_rule& rule, std::uint32_t decisions_max, search_part part)
+                                   branch_rule rule, std::uint32_t decisions_max, search_part part)
     : trials_(trials),
       base_(base),
       recorder_(record),
-      rule_(rule),
+      rule_(std::move(rule)),
       decisions_max_(decisions_max),
       part_(part),
-      batch_(trials, base, wanted::offers),
-      tree_(rule.memory_words()),
-      memory_(rule.memory_words()) {}
+      batch_(trials, base, wanted::offers) {}
 
-void branching_search::run(const trial_report& undisturbed) {
-    keep(branch{0, decisions_max_ == 0, {}, {}}, pending{}, undisturbed);
-    for (std::uint32_t deviations = 0; !recorder_.stopped(); ++deviations) {
-        if (tree_.has_next_level()) {
-            tree_.descend();
-            recorder_.attempt([this] { run_longer_waits(); });
-        }
-        if (recorder_.stopped()) break;
-        const std::size_t shares = deviations + 1 == part_decisions ? part_.count : 1;
-        recorder_.complete(deviations, tree_.children() / shares);
-        if (tree_.children() == 0) return;
-        // What the last level holds is all that is left.
-        if (deviations + 1 == decisions_max_)
-            recorder_.expect(recorder_.sums.trials + tree_.children() / shares);
-        recorder_.attempt([this] { run_deviations(); });
-        if (!tree_.has_next_level()) {
-            if (!recorder_.stopped()) recorder_.complete(deviations + 1, 0);
+void branching_search::add(std::span<const decision> offers, std::span<const std::uint32_t> memory,
+                           bool is_postponed) {
+    for (const bool deviates : {false, true}) {
+        const auto fits = [&](const decision& each) {
+            return deviates != (each.action == wait_longer);
+        };
+        if (deviates && deviations_ >= decisions_max_) {
+            const auto count = static_cast<std::uint64_t>(std::ranges::count_if(offers, fits));
+            if (count != 0) recorder_.cut_by_decisions(count);
             return;
         }
-    }
-    recorder_.cut_by_stop();
-}
-
-/// The sets that longer waits lead to have as many deviations, and so their own place in this
-/// level.
-void branching_search::run_longer_waits() {
-    for (std::size_t at = 0; at < tree_.size(); ++at) {
-        extend_all(at, true);
-        if (at + 1 == tree_.size()) run_batch();
+        offers_.clear();
+        for (const decision& each : offers)
+            if (fits(each)) offers_.push_back(recorder_.decisions().number_of(each));
+        if (offers_.empty()) continue;
+        push(is_postponed ? postponed_ : levels_, deviations_ + (deviates ? 1 : 0), memory);
+        if (is_postponed) recorder_.sums.uncontested += offers_.size();
     }
 }
 
-void branching_search::run_deviations() {
-    for (std::size_t at = 0; at < tree_.size(); ++at) extend_all(at, false);
-    run_batch();
+void branching_search::push(std::vector<level>& levels, std::size_t deviations,
+                            std::span<const std::uint32_t> memory) {
+    if (levels.size() <= deviations) levels.resize(deviations + 1);
+    level& target = levels[deviations];
+    target.branches.push_list(decisions_);
+    target.branches.push_list(offers_);
+    target.branches.push_list(memory);
+    target.sets += offers_.size();
 }
 
-void branching_search::extend_all(std::size_t at, bool longer_waits) {
-    const auto above = static_cast<decision_tree::node>(at);
-    tree_.spell(above, spelled_);
-    set_above_.clear();
-    for (const decision_number number : spelled_)
-        set_above_.push_back(recorder_.decisions()[number]);
-    const std::size_t offers = tree_.offers(above).size();
-    for (std::uint32_t offer = 0; offer < offers; ++offer) {
-        if (is_longer_wait(tree_.offers(above)[offer]) != longer_waits) continue;
-        if (recorder_.stopped()) return recorder_.cut_by_stop();
-        if (is_for_us()) extend(above, offer);
+void branching_search::resume_postponed() {
+    levels_.resize(std::max(levels_.size(), postponed_.size()));
+    for (std::size_t at = 0; at < postponed_.size(); ++at) {
+        spill_queue& branches = postponed_[at].branches;
+        while (branches.size() != 0) levels_[at].branches.push(branches.pop());
+        levels_[at].sets += postponed_[at].sets;
+    }
+    postponed_.clear();
+}
+
+void branching_search::run(const trial_report& undisturbed) {
+    rule_(*this, {}, undisturbed);
+    for (;;) {
+        const auto next = std::ranges::find_if(levels_, &level::sets);
+        const auto deviations = static_cast<std::uint32_t>(next - levels_.begin());
+        if (recorder_.is_cut_by_stop()) return;
+        if (postponed_.empty()) recorder_.sums.uncontested = 0;
+        if (next == levels_.end()) return recorder_.complete(std::max(deviations, 1U) - 1, 0);
+        const std::uint64_t sets = next->sets / (deviations == part_decisions ? part_.count : 1);
+        recorder_.complete(deviations - 1, sets);
+        if (deviations == decisions_max_) recorder_.expect(recorder_.sums.trials + sets);
+        recorder_.attempt([&] { run_level(deviations); });
     }
 }
 
-bool branching_search::is_for_us() {
-    return set_above_.size() + 1 != part_decisions || dealt_++ % part_.count == part_.index;
+/// A longer wait is no deviation of its own, so the level can grow while it runs.
+void branching_search::run_level(std::size_t deviations) {
+    while (levels_[deviations].branches.size() != 0) {
+        if (!parents_.empty() && (pending_.empty() || pending_.back().parent != &parents_.back()))
+            parents_.pop_back();
+        spill_queue& queue = levels_[deviations].branches;
+        const branch& parent =
+            parents_.emplace_back(branch{queue.pop_list(), queue.pop_list(), queue.pop_list()});
+        const bool is_dealt = parent.decisions.size() + 1 == part_decisions;
+        for (std::uint32_t offer = 0; offer < parent.offers.size(); ++offer) {
+            if (recorder_.stopped()) return recorder_.cut_by_stop();
+            if (!is_dealt || dealt_++ % part_.count == part_.index) extend(parent, offer);
+        }
+        if (levels_[deviations].branches.size() == 0) run_batch();
+    }
+    levels_[deviations] = {};
 }
 
-void branching_search::extend(decision_tree::node above, std::uint32_t offer) {
+void branching_search::extend(const branch& parent, std::uint32_t offer) {
     decision_set& set = batch_.add();
-    set.assign(set_above_.begin(), set_above_.end());
-    set.push_back(recorder_.decisions()[tree_.offers(above)[offer]]);
-    if (symmetry_ && !symmetry_->is_new(set)) {
+    set.clear();
+    for (const decision_number each : parent.decisions) set.push_back(recorder_.decisions()[each]);
+    set.push_back(recorder_.decisions()[parent.offers[offer]]);
+    const bool is_reduced = symmetry_ && symmetry_filter::applies_to(set);
+    if (is_reduced && !symmetry_->is_new(set)) {
         ++recorder_.sums.symmetric;
         return batch_.drop();
     }
-    const auto samples = symmetry_ ? symmetry_->samples_of(set) : std::vector<decision_set>{};
-    pending_.push_back({above, offer});
+    const auto samples = is_reduced ? symmetry_->samples_of(set) : std::vector<decision_set>{};
+    pending_.push_back({&parent, offer});
     if (batch_.full(recorder_.trials_left())) run_batch();
     for (const decision_set& each : samples) {
         batch_.add() = each;
-        pending_.push_back({above, offer, true});
+        pending_.push_back({&parent, offer, true});
         if (batch_.full(recorder_.trials_left())) run_batch();
     }
 }
@@ -148,6 +133,7 @@ void branching_search::run_batch() {
         take(pending_[index], batch_[index], report);
     });
     pending_.clear();
+    while (parents_.size() > 1) parents_.pop_front();
 }
 
 void require_met(const decision_set& set, const trial_report& report) {
@@ -161,31 +147,20 @@ void require_met(const decision_set& set, const trial_report& report) {
     }
 }
 
-void branching_search::take(pending which, const decision_set& set, const trial_report& report) {
-    if (!which.sampled) require_met(set, report);
-    if (symmetry_ && !report.vain && !symmetry_->agrees(set, report)) {
+void branching_search::take(const pending& trial, const decision_set& set,
+                            const trial_report& report) {
+    if (!trial.is_sample) require_met(set, report);
+    if (symmetry_ && symmetry_filter::applies_to(set) && !symmetry_->agrees(set, report)) {
         recorder_.sums.asymmetry = difference_at(trials_.describe({&base_, set}));
         return recorder_.stop();
     }
-    if (which.sampled) return;
+    if (trial.is_sample) return;
     recorder_.record(set, report);
-    const auto passed = tree_.offers(which.above).first(which.offer + 1);
-    const bool at_bound = deviations_of(set) >= decisions_max_;
-    keep({set.size(), at_bound, passed, tree_.memory(which.above)}, which, report);
-}
-
-void branching_search::keep(const branch& place, pending which, const trial_report& report) {
-    offers_.clear();
-    rule_.look(place, report, offers_, memory_);
-    if (place.at_bound) {
-        const auto left_out =
-            std::erase_if(offers_, [this](decision_number each) { return !is_longer_wait(each); });
-        if (left_out != 0) recorder_.cut_by_decisions(report.offers.size());
-    }
-    if (offers_.empty()) return;
-    const bool is_first = place.decisions == 0;
-    const decision_number last = is_first ? 0 : place.offers_passed.back();
-    tree_.add(which.above, last, is_first || !is_longer_wait(last), offers_, memory_);
+    const auto passed = std::span(trial.parent->offers).first(trial.offer + 1);
+    decisions_ = trial.parent->decisions;
+    decisions_.push_back(passed.back());
+    deviations_ = deviations_of(set);
+    rule_(*this, {decisions_, passed, trial.parent->memory}, report);
 }
 
 }  // namespace partita::detail

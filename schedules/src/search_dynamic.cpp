@@ -10,23 +10,57 @@
 namespace partita {
 namespace {
 
-/// Every offer is a branch.
-class every_offer final : public detail::branch_rule {
+/// Every offer is a branch, and so is the wait of an earlier message that races for the first time:
+/// a backward revisit (Kokologiannakis et al., Truly Stateless, Optimal Dynamic Partial Order
+/// Reduction, POPL 2022). A branch remembers the messages whose wait is still open.
+class every_offer {
    public:
-    explicit every_offer(detail::decision_interner& decisions) : decisions_(decisions) {}
+    /// `contested`: the nodes at which waits are tried, until a trial contests another one.
+    every_offer(detail::decision_interner& decisions, std::uint64_t contested)
+        : decisions_(decisions), contested_(contested) {}
 
-    void look(const detail::branch& place, const trial_report& report,
-              std::vector<detail::decision_number>& offers, std::span<std::uint32_t>) override {
-        for (const decision& offered : report.offers) {
-            // One deviation tells as much as all of them.
-            if (place.at_bound && offered.action != wait_longer && !offers.empty()) continue;
-            offers.push_back(decisions_.number_of(offered));
+    void operator()(detail::branching_search& search, const detail::tree_position& position,
+                    const trial_report& report) {
+        if ((report.contested & ~contested_) != 0) {
+            contested_ = UINT64_MAX;
+            search.resume_postponed();
+        }
+        open_.clear();
+        offers_ = report.offers;
+        postponed_.clear();
+        revisits_.clear();
+        for (const possible_wait& each : report.waits) {
+            if (each.is_earlier && std::ranges::count(position.memory, number_of(each)) == 0)
+                continue;
+            if (!each.races) {
+                open_.push_back(number_of(each));
+            } else if (each.is_earlier) {
+                revisits_.push_back(&each);
+            } else if ((contested_ >> each.node & 1) == 0) {
+                std::erase(offers_, each.decision);
+                postponed_.push_back(each.decision);
+            }
+        }
+        search.add(offers_, open_);
+        search.add(postponed_, open_, true);
+        // Of two revisits only the earlier one leaves the other open: their pair is tried once.
+        for (auto each = revisits_.rbegin(); each != revisits_.rend(); ++each) {
+            open_.push_back(number_of(**each));
+            search.add({&(*each)->decision, 1}, open_);
         }
     }
-    std::size_t memory_words() const override { return 0; }
 
    private:
+    std::uint32_t number_of(const possible_wait& wait) {
+        return decisions_.number_of({wait.message, {}});
+    }
+
     detail::decision_interner& decisions_;
+    std::uint64_t contested_;
+    std::vector<std::uint32_t> open_;
+    decision_set offers_;
+    decision_set postponed_;
+    std::vector<const possible_wait*> revisits_;
 };
 
 /// Whether a proper subset of these fails that has schedules of its own in some part of the search:
@@ -67,7 +101,8 @@ certificate exhaust_dynamic(runner& trials, const schedule& base, const exhaust_
                             const progress_function& tell, const failing_function& failing) {
     detail::recorder record(options, tell, failing);
     if (const auto undisturbed = run_undisturbed(trials, base, record)) {
-        every_offer rule(record.decisions());
+        const bool sees_all = options.decisions_max == UINT32_MAX && options.part.count == 1;
+        const every_offer rule(record.decisions(), sees_all ? undisturbed->contested : UINT64_MAX);
         detail::branching_search search(trials, base, record, rule, options.decisions_max,
                                         options.part);
         if (options.alike.size() > 1) {

@@ -76,11 +76,18 @@ recorder::recorder(const exhaust_options& options, const progress_function& tell
     : options_(options), tell_(tell), failing_(failing), stopped_(options.trials_max == 0) {}
 
 void recorder::count(const decision_set& decisions, const trial_report& report) {
+    if (report.vain) {
+        ++sums.vain;
+        return;
+    }
     ++sums.trials;
-    sums.commuting += report.commuting;
-    traces_.insert(report.trace_hash);
+    traces_.push_digest(report.trace_hash);
     sums.digest = mix_bits(sums.digest ^ report.trace_hash);
     const std::size_t size = deviations_of(decisions);
+    if (size < options_.decisions_max) {
+        sums.commuting += report.commuting;
+        sums.unobservable += report.unobservable;
+    }
     if (size >= sums.by_decisions.size()) {
         sums.by_decisions.resize(size + 1);
         sums.failing_by_decisions.resize(size + 1);
@@ -107,10 +114,6 @@ void recorder::count(const decision_set& decisions, const trial_report& report) 
 }
 
 void recorder::record(const decision_set& decisions, const trial_report& report) {
-    if (report.vain) {
-        ++sums.vain;
-        return;
-    }
     if (options_.part.index != 0 && decisions.size() < part_decisions) {
         if (report.verdict == verdict::violated) (void)is_minimal(decisions);
         return;
@@ -148,7 +151,7 @@ void recorder::note_tried(const decision& last) {
 }
 
 void recorder::tell_progress() const {
-    if (!tell_) return;
+    if (!tell_ || sums.by_decisions.empty()) return;
     const std::uint64_t total = std::min(trials_expected_, options_.trials_max);
     const auto decisions = static_cast<std::uint32_t>(sums.by_decisions.size() - 1);
     const bool is_next = decisions > sums.deviations_completed;
@@ -167,7 +170,7 @@ void recorder::attempt(const std::function<void()>& part) {
 }
 
 certificate recorder::finish() {
-    sums.executions = traces_.size();
+    sums.executions = count_distinct(std::exchange(traces_, {}));
     sums.complete = !cut_by_stop_ && !cut_by_decisions_;
     sums.stopped = cut_by_stop_;
     if (sums.deviations_completed >= options_.decisions_max) {

@@ -5,11 +5,12 @@
 #include <optional>
 #include <span>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include <partita/schedules/search.hpp>
 #include <partita/text/digest_table.hpp>
+
+#include "spill_queue.hpp"
 
 /// What a search has done so far: the certificate, and the tables behind its numbers.
 namespace partita::detail {
@@ -112,7 +113,7 @@ class recorder {
     const exhaust_options& options_;
     const progress_function& tell_;
     const failing_function& failing_;
-    digest_table<std::monostate> traces_;
+    spill_queue traces_;
     decision_interner decisions_;
     minimal_sets minimal_;
     std::vector<decision_number> numbers_;  ///< scratch of is_minimal

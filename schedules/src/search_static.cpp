@@ -154,7 +154,7 @@ void run_all(runner& trials, const schedule& base, recorder& record, powerset_wa
 /// powerset each trial stands: a trial in which the decisions P were met is also the trial of P
 /// with any decisions of sites that it never meets. Those sites are counted by class, which is
 /// their number of alternatives.
-class powerset_rule final : public detail::branch_rule {
+class powerset_rule {
    public:
     /// The list must outlive the rule. Requires: the interner has not numbered anything yet, so
     /// that a decision's number is its place in the list.
@@ -170,23 +170,29 @@ class powerset_rule final : public detail::branch_rule {
         }
     }
 
-    void look(const detail::branch& place, const trial_report& report,
-              std::vector<decision_number>& offers, std::span<std::uint32_t> memory) override {
+    void operator()(detail::branching_search& search, const detail::tree_position& place,
+                    const trial_report& report) {
+        const site_id last =
+            place.decisions.empty() ? site_id{} : decisions_[place.decisions.back()].site;
+        decision_set listed;
+        std::vector<decision_number> offers;
         for (const decision& offered : report.offers) {
             const decision_number number = decisions_.number_of(offered);
-            if (number < list_.decisions().size()) offers.push_back(number);
+            if (number >= list_.decisions().size() || offered.site == last) continue;
+            listed.push_back(offered);
+            offers.push_back(number);
         }
         // What is remembered of a set: the sites met until its last decision.
-        std::fill(memory.begin(), memory.end(), 0);
-        std::copy(place.memory_above.begin(), place.memory_above.end(), memory.begin());
+        std::vector<std::uint32_t> memory(classes_.size());
+        std::ranges::copy(place.memory, memory.begin());
         count_sites(place.offers_passed, memory);
         key_.assign(memory.begin(), memory.end());
         count_sites(offers, key_);
         for (std::size_t at = 0; at < key_.size(); ++at) key_[at] = sites_in_[at] - key_[at];
-        key_.push_back(static_cast<std::uint32_t>(place.decisions));
+        key_.push_back(static_cast<std::uint32_t>(place.decisions.size()));
         ++tallies_[key_][static_cast<std::size_t>(report.verdict)];
+        search.add(listed, memory);
     }
-    [[nodiscard]] std::size_t memory_words() const override { return classes_.size(); }
 
     /// The subsets of the powerset whose trials had one of these verdicts.
     [[nodiscard]] subset_counts subsets(std::initializer_list<verdict> verdicts) const {
@@ -232,7 +238,7 @@ class powerset_rule final : public detail::branch_rule {
     std::vector<std::size_t> class_of_;    ///< by site
     /// How many trials had each verdict, by sites not met of each class, then decisions.
     std::map<std::vector<std::uint32_t>, std::array<std::uint64_t, 3>> tallies_;
-    std::vector<std::uint32_t> key_;  ///< scratch of look()
+    std::vector<std::uint32_t> key_;  ///< scratch
 };
 
 /// Replaces counts of trials by counts of the subsets they stand for.
@@ -271,7 +277,7 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
     certificate found;
     if (options.reduce) {
         powerset_rule rule(list, record.decisions(), options.decisions_max);
-        detail::branching_search(trials, base, record, rule, options.decisions_max)
+        detail::branching_search(trials, base, record, std::ref(rule), options.decisions_max)
             .run(*undisturbed);
         // A search that ran to its end must have accounted for every subset.
         if (!record.is_cut_by_stop() && rule.subsets() != sizes) {

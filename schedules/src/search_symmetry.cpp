@@ -72,12 +72,8 @@ bool symmetry_filter::is_new(std::span<const decision> set) {
 std::vector<decision_set> symmetry_filter::samples_of(std::span<const decision> set) {
     constexpr std::uint64_t first_ones = 32;
     constexpr std::size_t samples_max = 6;
-    // Of two messages that arrive at once only the first can wait for the other.
-    const bool waits = std::ranges::any_of(set, [](const decision& each) {
-        return each.action == wait_for_event || each.action == let_overtake;
-    });
     const std::uint64_t one_in = ++new_ / first_ones + 1;
-    if (waits || mix_bits(new_) % one_in != 0) return {};
+    if (mix_bits(new_) % one_in != 0) return {};
     std::vector<decision_set> samples(std::min(renamings_.size() - 1, samples_max));
     for (std::size_t at = 0; at < samples.size(); ++at) {
         const std::size_t which = 1 + (mix_bits(new_) + at) % (renamings_.size() - 1);
@@ -99,8 +95,7 @@ std::string symmetry_filter::difference(runner& trials, const schedule& base,
                                         const trial_report& undisturbed) const {
     std::vector<decision_set> sets{{}};
     for (const decision& each : undisturbed.offers) {
-        // Of two messages that arrive at once only the first can wait for the other.
-        if (each.action != wait_for_event && each.action != let_overtake) sets.push_back({each});
+        if (!is_wait(each)) sets.push_back({each});
     }
     for (std::size_t at = 0; at + 1 < names_.size(); ++at) {
         const name_map swapped{{names_[at], names_[at + 1]}, {names_[at + 1], names_[at]}};

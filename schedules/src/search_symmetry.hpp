@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -17,6 +18,10 @@ class symmetry_filter {
     /// The runner must outlive this. Of more names than `names_max` only the first count.
     symmetry_filter(const runner&, const std::vector<std::string>& alike);
 
+    /// Waits count events in the undisturbed order, which depends on names: they cannot be renamed.
+    [[nodiscard]] static bool applies_to(std::span<const decision> set) {
+        return std::ranges::none_of(set, is_wait);
+    }
     /// False: the set equals an earlier one.
     [[nodiscard]] bool is_new(std::span<const decision> set);
     /// Sets that equal a new one, to be tried all the same and compared with it: many of the first,

@@ -103,11 +103,10 @@ time_point event_queue::next_time() {
     return time_point(duration(next.at));
 }
 
-const pending* event_queue::next_at(time_point at) {
-    if (empty() || next_time() > at) return nullptr;
+const pending& event_queue::next() {
     const lane from = next_lane();
-    return from == lane::heap ? &slots_[heap_.front().slot].what
-                              : &(from == lane::now ? now_ : ordered_).front().what;
+    return from == lane::heap ? slots_[heap_.front().slot].what
+                              : (from == lane::now ? now_ : ordered_).front().what;
 }
 
 pending event_queue::pop(time_point& at) {

@@ -11,7 +11,7 @@
 namespace partita::detail {
 
 /// `laned`: a delivery of a message that had to wait its turn. `catch_up`: a node that was paused
-/// takes the first of what it missed.
+/// takes the first of what it missed. `wake`: see world::wake().
 enum class pending_kind : std::uint8_t {
     delivery,
     laned,
@@ -21,7 +21,8 @@ enum class pending_kind : std::uint8_t {
     peer_silent,
     peer_up,
     action,
-    catch_up
+    catch_up,
+    wake
 };
 
 /// Something that will happen. 32 bytes: it is moved about a lot.
@@ -49,8 +50,17 @@ class event_queue {
     [[nodiscard]] std::size_t size() const { return live_; }
     /// The time of the next event. Requires: not empty.
     [[nodiscard]] time_point next_time();
-    /// The next event, if it is due by then; null otherwise.
-    [[nodiscard]] const pending* next_at(time_point);
+    /// The next event. Requires: not empty.
+    [[nodiscard]] const pending& next();
+    /// Calls `visit(due, timer)` for each timer.
+    template <typename Visitor>
+    void visit_timers(const Visitor& visit) const {
+        for (const key& each : heap_) {
+            const pending& event = slots_[each.slot].what;
+            if (!stale(each) && event.kind == pending_kind::timer)
+                visit(time_point(duration(each.when.at)), event);
+        }
+    }
     /// Takes the next event out. Requires: not empty.
     [[nodiscard]] pending pop(time_point& at);
     /// A message that will probably be taken `count` events after the next one; null when there is

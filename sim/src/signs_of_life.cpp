@@ -12,6 +12,8 @@ using detail::pending_kind;
 
 bool world::only_timers_wait() const { return space_.queue_->only_timers(); }
 
+bool world::is_idle() const { return space_.queue_->empty(); }
+
 bool world::is_connected() const { return !connections_->is_any_missing(); }
 
 bool world::hears(std::uint32_t listener, std::uint32_t speaker) const {

@@ -127,7 +127,7 @@ void world::boot(host& place) {
 bool world::quiescent() {
     boot_returning();
     // What happens then may be over at once, such as a restart of a node that does nothing.
-    while (space_.queue_->empty() && released_.empty()) {
+    while (space_.queue_->empty()) {
         if (end_ || !options_.when_idle || !options_.when_idle()) return true;
         boot_returning();
     }
@@ -141,6 +141,8 @@ bool world::quiescent() {
         return lose(what, place.running ? "connection lost" : "node down");
     }
     running_node& running = *place.running;
+    if (what.kind > pending_kind::timer && options_.peer_changed) [[unlikely]]
+        options_.peer_changed(place.id, node_id::from_bits(what.subject));
     switch (what.kind) {
         case pending_kind::delivery:
             return running.deliver(std::move(what.message));
@@ -165,6 +167,7 @@ bool world::quiescent() {
             return peer_up_at(place, node_id::from_bits(what.subject));
         case pending_kind::action:
         case pending_kind::catch_up:
+        case pending_kind::wake:
             return;
     }
 }
@@ -174,6 +177,7 @@ bool world::quiescent() {
         actions_free_.push_back(what.subject);
         return std::exchange(actions_[what.subject], nullptr)();
     }
+    if (what.kind == pending_kind::wake) return;
     host& place = hosts_[what.host];
     if (what.kind == pending_kind::catch_up) return catch_up(place);
     if ((place.paused || place.catching_up) && !options_.fate) [[unlikely]] {
@@ -218,6 +222,18 @@ void world::fetch_ahead() const {
     }
 }
 
+template <typename Event>
+[[gnu::always_inline]] inline void world::run_event(const Event& event) {
+    in_event_ = true;
+    try {
+        event();
+    } catch (const bound_reached& bound) {  // outside any actor: a connection, or what after() runs
+        record_node(event_kind::bound, hosts_.front().id, bound.which);
+    }
+    in_event_ = false;
+    if (options_.event_done) options_.event_done();
+}
+
 bool world::step() {
     graveyard_.clear();
     old_disks_.clear();
@@ -228,55 +244,50 @@ bool world::step() {
     }
     ++handled_;
     fetch_ahead();
-    in_event_ = true;
-    try {
-        handle_next();
-    } catch (const bound_reached& bound) {  // outside any actor: a connection, or what after() runs
-        record_node(event_kind::bound, hosts_.front().id, bound.which);
+    if (woken_ != 0) [[unlikely]] {
+        const pending& next = space_.queue_->next();
+        now_ = space_.queue_->next_time();
+        if (next.kind != pending_kind::local && next.kind != pending_kind::action &&
+            deliver_next_released(hosts_[next.host]))
+            return true;
     }
-    in_event_ = false;
-    if (options_.event_done) options_.event_done();
+    run_event([this]() __attribute__((always_inline)) { handle(space_.queue_->pop(now_)); });
     return true;
 }
 
-/// Whose released message comes next, rather than what the queue has: it follows an event at once
-/// on its node, and comes after all that happens elsewhere at that instant.
-std::optional<std::uint32_t> world::next_released() {
-    if (released_.empty()) return std::nullopt;
-    const pending* const next = space_.queue_->next_at(now_);
-    if (next == nullptr) return released_.front();
-    const bool arrives = next->kind == pending_kind::delivery ||
-                         next->kind == pending_kind::laned || next->kind == pending_kind::timer;
-    const bool is_there =
-        std::find(released_.begin(), released_.end(), next->host) != released_.end();
-    return arrives && is_there ? std::optional(next->host) : std::nullopt;
+void world::wake(node_id id) {
+    const std::uint32_t index = place_of(id);
+    if (std::exchange(hosts_[index].woken, true)) return;
+    ++woken_;
+    // Later than all that this instant has for other nodes, as a message that is late would be.
+    push_for(index, pending_kind::wake, later(now_, duration{1}), nullptr);
 }
 
-void world::handle_next() {
-    while (const auto place = next_released()) {
-        running_node* const running = hosts_[*place].running.get();
-        const time_point before = now_;
-        // Time has passed, however little: equal times would have what it leads to come first.
-        if (space_.queue_->next_at(now_) == nullptr) now_ = later(now_, duration{1});
-        if (running != nullptr && running->deliver_released()) return;
-        now_ = before;
-        std::erase(released_, *place);
+bool world::deliver_next_released(host& place) {
+    if (!place.woken || place.paused) return false;
+    envelope_ptr message = options_.take_released(place.id);
+    if (!message) {
+        place.woken = false;
+        --woken_;
+        return false;
     }
-    if (!space_.queue_->empty()) handle(space_.queue_->pop(now_));
+    run_event([&] { place.running->deliver_admitted(std::move(message)); });
+    return true;
 }
 
-void world::follow_with_released(node_id id) {
-    const std::uint32_t place = place_of(id);
-    if (std::find(released_.begin(), released_.end(), place) == released_.end())
-        released_.push_back(place);
+void world::deliver_released(node_id id) {
+    if (woken_ == 0) return;
+    for (host& place : hosts_) {
+        if (id != node_id{} && id != place.id) continue;
+        while (!end_ && deliver_next_released(place)) boot_returning();
+    }
 }
 
 bool world::run_until(const std::function<bool()>& done, time_point limit) {
     boot_returning();
-    // What waited for the event that made it so comes before anything that others do about it.
-    while (!done() || !released_.empty()) {
+    while (!done()) {
         if (end_ || quiescent()) return done();
-        if (released_.empty() && space_.queue_->next_time() > limit) return false;
+        if (space_.queue_->next_time() > limit) return false;
         if (!step()) return done();
     }
     return true;
@@ -318,25 +329,25 @@ timer_id world::start_timer(duration delay, envelope_ptr message) {
     const timer_id id{push_for(place, pending_kind::timer, later(now_, delay), std::move(message)) +
                       1};
     timed.timer = id;
-    if (options_.timers != nullptr) {
-        options_.timers->push_back({id.value, hosts_[place].id, later(now_, delay), trace_.size()});
-    }
     return id;
 }
 
-void world::note_end_of(std::uint64_t ticket) {
-    if (options_.timers == nullptr) return;
-    const auto found = std::find_if(options_.timers->rbegin(), options_.timers->rend(),
-                                    [&](const timer_span& each) { return each.ticket == ticket; });
-    if (found != options_.timers->rend()) found->ended = trace_.size();
+pending_timers world::timers_of(node_id id) const {
+    pending_timers timers;
+    space_.queue_->visit_timers([&](time_point due, const pending& timer) {
+        const host& place = hosts_[timer.host];
+        if (!place.running || place.incarnation != timer.incarnation) return;
+        timers.any = true;
+        time_point& next = is_timer_of_actor(*timer.message) ? timers.actors : timers.runtime;
+        if (place.id == id) next = std::min(next, due);
+    });
+    return timers;
 }
 
 /// A timer that a pause kept back was asked about already: its subject says so.
 bool world::may_fire(host& place, pending& what) {
     if (what.subject != 0) return true;
-    note_end_of(what.message->timer.value);
     running_node& running = *place.running;
-    running.begin_event();
     options_.timer_due(place.id, *what.message);
     if (place.running.get() != &running) {
         lose(what, "node down");
@@ -350,7 +361,6 @@ bool world::may_fire(host& place, pending& what) {
 
 void world::cancel_timer(timer_id timer) {
     if (timer.value == 0) return;
-    note_end_of(timer.value);
     space_.queue_->cancel(timer.value - 1);
     if (stalls_ == 0) return;
     for (host& place : hosts_) {

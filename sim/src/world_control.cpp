@@ -49,6 +49,7 @@ void world::restart(node_id id) {
     record_node(event_kind::restart, id);
     ++place.incarnation;
     boot(place);
+    if (!in_event_ && options_.event_done) options_.event_done();
 }
 
 void world::restart_at_once(node_id id) {
@@ -65,10 +66,12 @@ bool world::is_returning(node_id id) const {
 }
 
 void world::boot_returning() {
-    if (returning_.empty() || in_event_) return;
-    for (const std::uint32_t each : std::exchange(returning_, {})) {
-        record_node(event_kind::restart, hosts_[each].id);
-        boot(hosts_[each]);
+    while (!returning_.empty() && !in_event_) {
+        host& place = hosts_[returning_.front()];
+        returning_.erase(returning_.begin());
+        record_node(event_kind::restart, place.id);
+        boot(place);
+        if (options_.event_done) options_.event_done();
     }
 }
 

@@ -22,6 +22,7 @@ struct world::host {
     std::uint64_t incarnation = 1;
     std::string role;  // as its overlay tells it, in this life
     bool started = false;
+    bool woken = false;  // see world::wake()
     bool paused = false;
     /// What happened while it was paused, in order; no memory until then.
     std::list<detail::pending> stalled;

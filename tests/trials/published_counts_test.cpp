@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <random>
 #include <set>
 #include <string>
 #include <utility>
@@ -84,88 +83,9 @@ TEST(published_counts, arrivals_are_events_even_if_the_receiver_reorders_them) {
     EXPECT_EQ(executions(routes(), "4", reports(3)), 6U);
 }
 
-// ---- routes drawn at random ---------------------------------------------------------------------
-
-using route = std::vector<int>;  ///< the sender first
-/// The messages that each node received, in order: which route, and how far it had come.
-using arrivals = std::vector<std::vector<std::pair<std::size_t, std::size_t>>>;
-
-/// Goes through all interleavings, where messages between two nodes keep their order.
-class interleavings {
-   public:
-    explicit interleavings(const std::vector<route>& routes) : routes_(routes) {}
-
-    /// In how many ways the nodes can receive the messages.
-    [[nodiscard]] std::size_t count(int nodes) {
-        state first{arrivals(static_cast<std::size_t>(nodes) + 1), {}};
-        for (std::size_t each = 0; each < routes_.size(); ++each) send(first, each, 0);
-        visit(first);
-        return ends_.size();
-    }
-
-   private:
-    struct state {
-        arrivals received;
-        std::map<std::pair<int, int>, std::vector<std::pair<std::size_t, std::size_t>>> links;
-        auto operator<=>(const state&) const = default;
-    };
-    void send(state& now, std::size_t which, std::size_t position) const {
-        const route& nodes = routes_[which];
-        if (position + 1 == nodes.size()) return;
-        now.links[{nodes[position], nodes[position + 1]}].emplace_back(which, position + 1);
-    }
-    void visit(const state& now) {
-        if (!visited_.insert(now).second) return;
-        if (now.links.empty()) ends_.insert(now.received);
-        for (const auto& [link, messages] : now.links) {
-            state next = now;
-            const auto [which, position] = messages.front();
-            auto& waiting = next.links[link];
-            waiting.erase(waiting.begin());
-            if (waiting.empty()) next.links.erase(link);
-            next.received[static_cast<std::size_t>(link.second)].emplace_back(which, position);
-            send(next, which, position);
-            visit(next);
-        }
-    }
-
-    const std::vector<route>& routes_;
-    std::set<state> visited_;
-    std::set<arrivals> ends_;
-};
-
-void expect_all_orders(int nodes, const std::vector<route>& drawn) {
-    std::string steps;
-    for (const route& each : drawn) {
-        steps += "n" + std::to_string(each.front()) + " send";
-        for (std::size_t at = 1; at < each.size(); ++at) steps += " n" + std::to_string(each[at]);
-        steps += " &\n";
-    }
-    EXPECT_EQ(executions(routes(), std::to_string(nodes), steps), interleavings(drawn).count(nodes))
-        << steps;
-}
-
-// Disabled since the search misses orders here: a message behind a held one of its link is received
-// later than the search takes it to be.
-TEST(published_counts, DISABLED_two_messages_on_each_of_two_links) {
-    expect_all_orders(3, {{2, 1}, {3, 1}, {2, 1}, {3, 1}});
-}
-
-TEST(published_counts, DISABLED_routes_drawn_at_random) {
-    std::minstd_rand random(1);
-    const auto draw = [&](int from, int to) {
-        return from + static_cast<int>(random() % static_cast<unsigned>(to - from + 1));
-    };
-    for (int program = 0; program < 100; ++program) {
-        const int nodes = draw(2, 4);
-        std::vector<route> drawn(static_cast<std::size_t>(draw(2, 4)));
-        for (route& each : drawn) {
-            each.push_back(draw(1, nodes));
-            for (int hops = draw(1, 3); hops > 0; --hops)
-                each.push_back((each.back() + draw(1, nodes - 1) - 1) % nodes + 1);
-        }
-        expect_all_orders(nodes, drawn);
-    }
+TEST(published_counts, messages_of_one_lane_keep_their_order) {
+    EXPECT_EQ(executions(routes(), "3", reports(2) + reports(2)), 6U);
+    EXPECT_EQ(executions(routes(), "4", reports(3) + reports(3)), 90U);
 }
 
 // ---- states -------------------------------------------------------------------------------------

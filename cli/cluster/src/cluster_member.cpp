@@ -36,6 +36,7 @@ void cluster_member::begin(time_point at) {
     lives_.push_back(std::make_unique<trace>());
     node_life life = make_(incarnation(), at, *log_);
     life.lives = lives_;
+    life.ordinals = ordinals;
     output_file_ = life.output_file;
     process_ =
         std::make_unique<worker>([&life](pipe_end& pipe, heartbeat&) { live_as_node(life, pipe); });

@@ -53,8 +53,15 @@ class reporter final : public observer {
 };
 
 /// The program records faults itself.
-class deaf final : public observer {
-    event_id record(const trace_event&) override { return {}; }
+class without_faults final : public observer {
+   public:
+    explicit without_faults(observer& next) : next_(next) {}
+    event_id record(const trace_event& event) override {
+        return event.kind == event_kind::fault ? event_id{} : next_.record(event);
+    }
+
+   private:
+    observer& next_;
 };
 
 /// A node, its nemesis, and what the program wants of them.
@@ -67,6 +74,7 @@ class cluster_node final : private node_control_port {
           choices_(life.decisions),
           nemesis_(environment(), life.of.rewrites, life.actions) {
         nemesis_.ask(choices_, asked_sites::of(life.decisions, life.actions));
+        nemesis_.ordinals() = life.ordinals;
         for (const auto& each : life.lives) {
             for (const traced_event& event : each->events()) {
                 if (event.kind == event_kind::disk) ++syncs_;
@@ -198,16 +206,28 @@ class cluster_node final : private node_control_port {
                     tell_done({});
                 });
                 return true;
+            case node_order::release:
+                here_.load()->post([this](node&) { release(); });
+                return true;
             case node_order::ask:
                 tell_pending();
                 return true;
             case node_order::stop:
-                here_.load()->post([this](node&) { crash(life_.id); });
+                here_.load()->post([this](node&) { nemesis_.crash(life_.id); });
                 return true;
             case node_order::end:
                 return false;
         }
         return false;
+    }
+
+    void release() {
+        if (!nemesis_.waits().empty()) {
+            out_.record({event_kind::arrive, now(), life_.id, {}, nullptr, {}, "released"});
+            out_.send(node_report::released);
+            nemesis_.release_oldest(life_.id);
+        }
+        tell_done({});
     }
 
     void connect(const node_address& other) {
@@ -264,6 +284,7 @@ class cluster_node final : private node_control_port {
                               [this, number, it, definition](fiber_context& self) {
                                   tell_response(number, definition->run(self, it));
                               });
+            nemesis_.after_command(life_.id, number);
             tell_done({});
         });
     }
@@ -296,11 +317,13 @@ class cluster_node final : private node_control_port {
     [[nodiscard]] nemesis_environment environment() {
         nemesis_environment outside;
         outside.control = this;
-        outside.events = &nobody_;
+        outside.events = &events_;
+        outside.settles_by_quiet = true;
         outside.now = [this] { return now(); };
         outside.after = [](duration, const std::function<void()>&) {};  // the program does
         outside.seed = mix_bits(life_.settings.number("seed") ^ mix_bits(name_hash("nemesis")));
         outside.find = [this](node_id id) { return id == life_.id ? node_ : nullptr; };
+        outside.injected = [this](const read_fault&) { tell_sites_met(); };
         outside.custom = [this](const read_fault& known) -> result<void> {
             const custom_fault& own = *life_.of.find_custom_fault(known.name);
             return own.strike(*node_, known.arguments.words, known.ends);
@@ -315,12 +338,12 @@ class cluster_node final : private node_control_port {
         // Whoever runs a node has it as that.
         static_cast<running_node*>(node_)->crash();
         if (socket_node* const here = here_) here->flush();
-        out_.send(node_report::stopped, now());
+        out_.send(node_report::stopped, now(), nemesis_.ordinals());
         tell_sites_met();
         for (;;) ::pause();
     }
     void restart(node_id) override {}
-    void pause(node_id) override {}
+    void pause(node_id) override { tell_sites_met(); }
     void resume(node_id) override {}
     [[nodiscard]] std::vector<node_id> nodes() const override { return life_.nodes; }
     [[nodiscard]] bool is_up(node_id) const override { return true; }
@@ -328,7 +351,7 @@ class cluster_node final : private node_control_port {
     const node_life& life_;
     pipe_end& pipe_;
     reporter out_;
-    deaf nobody_;
+    without_faults events_{out_};
     scripted_chooser choices_;
     nemesis nemesis_;
     node* node_ = nullptr;

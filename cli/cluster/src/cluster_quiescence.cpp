@@ -37,8 +37,19 @@ std::vector<node_pending> cluster_venue::look() {
     return all;
 }
 
+bool cluster_venue::release_one() {
+    if (!actions_.names_events()) return false;
+    return std::ranges::any_of(members_, [this](const auto& each) {
+        if (!each->is_up() || !each->started || each->is_stalled()) return false;
+        ++each->undone;
+        each->tell(frame_of(node_order::release));
+        await_done();
+        return std::exchange(released_, false);
+    });
+}
+
 bool cluster_venue::idle_now() {
-    if (!is_quiet()) return false;
+    if (!is_quiet() || release_one()) return false;
     if (!nemesis_.when_quiet()) return true;
     await_connected();  // with the node that came back
     return false;

@@ -298,6 +298,10 @@ void cluster_venue::take(cluster_member& from, frame_reader& reader) {
             return;
         case node_report::stopped:
             from.stopped = reader.take<time_point>();
+            from.ordinals = reader.take<nemesis::event_counts>();
+            return;
+        case node_report::released:
+            released_ = true;
             return;
     }
 }
@@ -420,6 +424,7 @@ void cluster_venue::restart(node_id id) {
     if (member(id).is_up()) return;
     const time_point at = now();
     record({event_kind::restart, at, id, {}, nullptr, {}, {}});
+    restarted_ = true;
     member(id).begin(at);
 }
 
@@ -483,9 +488,10 @@ result<void> cluster_venue::inject(const read_fault& known) {
 }
 
 std::size_t cluster_venue::begin(const command_definition&, const command& asked, node_id id) {
-    const duration pause =
-        clients_.empty() ? duration{0} : nemesis_.before_command(clients_.size() + 1);
+    const duration pause = nemesis_.before_command(clients_.size() + 1);
     if (pause > duration{0}) (void)pump(pause, [] { return false; });
+    // In simulation a restart takes no time.
+    if (std::exchange(restarted_, false)) await_connected();
     begin_step();
     cluster_member& where = member(id);
     client& mine = clients_.emplace_back(client{id, where.incarnation()});
@@ -531,6 +537,7 @@ std::optional<operation> cluster_venue::finish(std::size_t begun) {
         // Asking whether something is left to happen is work for the nodes: not at every turn.
         if (pump(10 * look_pause, decided)) break;
         if ((quiescent_ = idle_now() && !decided())) break;
+        if (limit - steady_now() < application_.bounds.command_max / 2) (void)release_one();
     }
     if (!mine.responded() && is_gone(mine)) respond(mine, now(), response::unknown("node down"));
     if (end_ || !mine.responded()) return std::nullopt;
@@ -551,6 +558,7 @@ void cluster_venue::settle() {
     equal_looks_ = 0;
     while (steady_now() < limit && !end_ && !(quiescent_ = idle_now())) {
         (void)pump(look_pause, [] { return false; });
+        if (limit - steady_now() < application_.bounds.settle_max / 2) (void)release_one();
     }
 }
 

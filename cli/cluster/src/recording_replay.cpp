@@ -114,6 +114,7 @@ std::vector<recorded_change> changes_in(const recording& from) {
             const bool is_due =
                 from.version >= 3 && each.kind == event_kind::arrive && each.type.empty();
             if (is_due) made.kind = each.text.empty() ? event_kind::fire : event_kind::delay;
+            if (is_due && each.text == "released") made.kind = event_kind::fault;
             const bool is_news = each.kind == event_kind::arrive &&
                                  each.type == message_type_of<peer_change>.name &&
                                  decode(each.payload, made.news);

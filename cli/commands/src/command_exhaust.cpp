@@ -1,9 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <map>
 #include <memory>
-#include <set>
 #include <stdexcept>
 
 #include <partita/campaign/engines.hpp>
@@ -51,6 +49,7 @@ struct exhaust_arguments {
     bool original = false;
     bool symmetry = false;
     bool commuting = false;
+    bool all_faults = false;
     bool no_save = false;
     std::uint64_t save_most = 100;
     std::string corpus;
@@ -83,6 +82,7 @@ void declare_all(declaration& to, exhaust_arguments& into) {
     to.toggle("--commuting",
               "Leave out orders of messages that make no difference to the actor that gets them",
               into.commuting);
+    to.toggle("--all-faults", "Also try faults that have no observable effect", into.all_faults);
     to.word({"--resume", "FILE",
              "dynamic: keep what was tried in FILE, and continue from there if it exists"},
             into.resume);
@@ -116,6 +116,8 @@ void check(const exhaust_arguments& given, const fault_plan& plan) {
             "--reduce: expected faults of messages only: what befalls a node decides "
             "which of its events still come");
     }
+    if (given.reduce && plan.allows(fault_kind::order))
+        throw failure("--reduce: expected no --kinds order; --space dynamic tries each order once");
     if (given.space == "worklist") {
         if (kinds != std::vector{fault_kind::omission}) {
             throw failure("--space worklist: expected omissions only, no other --kinds");
@@ -228,6 +230,7 @@ std::string identity_of(const exhaust_arguments& given, const subject& what,
                               plan.membership ? std::string("membership") : "",
                               std::string(given.symmetry ? "symmetry" : ""),
                               std::string(given.commuting ? "commuting" : ""),
+                              std::string(given.all_faults ? "all faults" : ""),
                               std::to_string(options_of(given, what, plan).decisions_max),
                               given.part.value_or(""), given.trial.property.value_or(""), watchdog},
                   "\n");
@@ -292,27 +295,10 @@ search_result search(const exhaust_arguments& given, const subject& what, const 
     done.occurred.assign(found.occurred.begin(), found.occurred.begin() + declared);
     for (const failing_trial& each : found.minimal_failing) {
         schedule& one = done.minimal.emplace_back(describe(each.decisions));
-        const bool waits = std::ranges::any_of(each.decisions, [](const decision& taken) {
-            return taken.action == wait_for_event || taken.action == let_overtake;
-        });
-        if (!waits || interruptions::came() != 0) continue;
+        if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
         one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
     }
     return done;
-}
-
-/// Whether two faults of the plan could strike the same message or event: no search tries that.
-bool may_coincide(const fault_plan& plan) {
-    std::map<site_place, std::set<std::string_view>> verbs;
-    for (const fault_kind kind : kinds_of(plan)) {
-        for (const site_form& each : row_of(kind).sites) {
-            const bool at_events = each.place == site_place::node_end;
-            verbs[at_events ? site_place::node : each.place].insert(each.verb);
-        }
-    }
-    return decisions_most(plan) > 1 &&
-           std::any_of(verbs.begin(), verbs.end(),
-                       [](const auto& each) { return each.second.size() > 1; });
 }
 
 /// The plan as a certificate names it: the powerset of the undisturbed run's messages is bounded by
@@ -388,18 +374,30 @@ trial_frame frame_of(const subject& what, const plan_options& given) {
     return {with.number("nodes"), told, !with.is("overlay", "none"), given.membership};
 }
 
-/// The usual kinds of fault that the plan does not allow.
-std::string not_tried(const fault_plan& plan) {
-    std::vector<fault_kind> kinds = usual_fault_kinds();
-    std::erase_if(kinds, [&](fault_kind each) { return plan.allows(each); });
-    return joined_names(kinds, [](fault_kind each) { return row_of(each).plural; });
+/// The usual kinds of fault that the plan does not allow, and the orders that are out of bounds.
+std::string not_tried(const fault_plan& plan, const certificate& found) {
+    const bool delays = plan.reverses(fault_kind::delay);
+    const bool passes_timers = delays || plan.reverses(fault_kind::reordering);
+    std::vector<std::string_view> gaps;
+    for (const fault_kind each : usual_fault_kinds()) {
+        if (!plan.allows(each) && !(each == fault_kind::order && delays))
+            gaps.push_back(row_of(each).plural);
+    }
+    if (!passes_timers && plan.reverses(fault_kind::order))
+        gaps.emplace_back("messages after a later timer of their node");
+    if (passes_timers || plan.reverses(fault_kind::order))
+        gaps.emplace_back("timers and commands at other times");
+    if (found.stopped && found.uncontested != 0)
+        gaps.emplace_back("orders at nodes that have had one sender so far");
+    return joined(gaps);
 }
 
 certificate_frame frame_of(const exhaust_arguments& given, const subject& what,
                            const search_result& done, const fault_plan& plan,
                            const trial_frame& trials) {
     const fault_plan bounds = bounds_of(given, plan, done.found);
-    const std::string together = may_coincide(plan) ? "one at each message or event" : "";
+    const std::string together =
+        given.space == "static" && kinds_of(plan).size() > 1 ? "one at each message or event" : "";
     certificate_frame frame;
     frame.space = given.space;
     const std::string part = given.part ? "part " + *given.part + " of the search; " : "";
@@ -413,12 +411,7 @@ certificate_frame frame_of(const exhaust_arguments& given, const subject& what,
     if (!together.empty()) frame.faults.push_back(together);
     if (given.space == "static")
         frame.faults.push_back("only where the undisturbed run offers them");
-    frame.not_tried = not_tried(plan);
-    if (plan.reverses(fault_kind::order) || plan.reverses(fault_kind::delay) ||
-        plan.reverses(fault_kind::reordering)) {
-        if (!frame.not_tried.empty()) frame.not_tried += ", ";
-        frame.not_tried += "some orders where several links carry several messages each";
-    }
+    frame.not_tried = not_tried(plan, done.found);
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
                   in_words(trials);
     const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};
@@ -435,10 +428,14 @@ int exhaust(const session& in, const exhaust_arguments& given) {
     const subject what = subject_of(in, given.trial);
     fault_plan plan = exhaustive_plan_of(given.plan, what.of);
     plan.skips_commuting = given.commuting;
+    plan.skips_unobservable = !given.all_faults && given.space != "static";
     if (given.space == "static") {
         if (given.plan.tolerance)
             throw failure("--tolerance: expected --space dynamic; static tries every subset");
         plan.tolerance = fault_plan::unbounded;
+        // Which events a message can wait for depends on the other faults of a subset.
+        for (const fault_kind each : {fault_kind::delay, fault_kind::reordering})
+            if (plan.reverses(each)) plan.sized(each, plan.size_of(each));
     }
     check(given, plan);
     findings kept(what.of, isolation_of(given.workers),

@@ -180,7 +180,8 @@ fault_plan with_usual_bounds(fault_plan plan) {
 }  // namespace
 
 fault_plan exhaustive_plan_of(const plan_options& given, const application& application) {
-    const fault_plan plan = plan_of(given, {fault_kind::omission});
+    fault_plan plan = plan_of(given, {fault_kind::omission});
+    plan.skips_unobservable = true;
     return with_usual_bounds(at_sites(with_custom(plan, application, given), given));
 }
 

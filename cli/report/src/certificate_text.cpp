@@ -89,11 +89,14 @@ std::string next_bound(const certificate& found, const certificate_frame& in) {
 /// What equals something that was tried.
 std::string left_out(const certificate& found) {
     std::string text;
-    if (found.symmetric != 0)
-        text = counted(found.symmetric, "schedule") + " that alike nodes make equal to another";
-    if (found.commuting != 0)
-        text += (text.empty() ? "" : "; ") + counted(found.commuting, "order") +
-                " that made no difference";
+    const auto add = [&](std::uint64_t count, const char* noun, const char* reason) {
+        if (count != 0)
+            text += field(text.empty() ? "left out" : "", counted(count, noun) + reason);
+    };
+    add(found.symmetric, "schedule", " that alike nodes make equal to another");
+    add(found.commuting, "order", " that made no difference");
+    add(found.unobservable, "fault", " without an observable effect");
+    add(found.vain, "trial", " in which a wait led to no new order");
     return text;
 }
 
@@ -146,7 +149,7 @@ std::string in_words(const certificate& found, const certificate_frame& in) {
     text += field("not tried", in.not_tried);
     text += field("coverage", explored(found, in));
     text += field("next", next_bound(found, in));
-    text += field("left out", left_out(found));
+    text += left_out(found);
     text += field("trials", "up to " + longest_trial(found));
     text += field("no crash", in.never_crashed.empty() ? "" : "at " + joined(in.never_crashed));
     return text + table_by_decisions(found, in);
@@ -158,6 +161,7 @@ void add_counts(json_object& to, const certificate& found, const certificate_fra
     to.number("passed", found.passed).number("failed", found.failed);
     to.number("pruned", found.pruned).number("inconclusive", found.inconclusive);
     to.number("symmetric", found.symmetric).number("commuting", found.commuting);
+    to.number("unobservable", found.unobservable).number("vain", found.vain);
     to.number("trials", found.trials)
         .flag("complete", found.complete && !in.limited)
         .text("bound", bound_of(found, in));

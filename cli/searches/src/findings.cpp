@@ -70,6 +70,7 @@ counterexample findings::made_of(schedule from, const trial_report& report) cons
 
 bool findings::is_minimal(const decision_set& decisions) {
     decision_set sorted = decisions;
+    std::erase_if(sorted, [](const decision& each) { return each.action == wait_longer; });
     std::sort(sorted.begin(), sorted.end());
     const bool has_failing_subset =
         std::any_of(minimal_.begin(), minimal_.end(), [&](const auto& known) {

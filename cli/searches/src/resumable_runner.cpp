@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <unistd.h>
+#include <zstd.h>
 
 #include <algorithm>
 #include <array>
@@ -52,56 +53,16 @@ std::uint32_t digest_of(const trial_request& asked) {
     return static_cast<std::uint32_t>(digest);
 }
 
-/// Bytes as they are, and then some that were there before: reports of one search are much alike.
-struct repetition {
-    std::uint32_t fresh = 0;
-    std::uint32_t distance = 0;
-    std::uint32_t length = 0;
-};
-
-/// LZ77 (Ziv and Lempel, 1977) without more: fast, and a tenth of the size is enough.
-payload pack(std::span<const std::byte> from) {
-    constexpr std::size_t length_least = 16;
-    constexpr int table_bits = 16;
-    std::vector<std::uint32_t> last_places(std::size_t{1} << table_bits);
-    payload packed;
-    std::size_t done = 0;
-    const auto put = [&](std::size_t at, std::size_t before, std::size_t length) {
-        const repetition next{static_cast<std::uint32_t>(at - done),
-                              static_cast<std::uint32_t>(at - before),
-                              static_cast<std::uint32_t>(length)};
-        packed.append(&next, sizeof next);
-        packed.append(from.data() + done, at - done);
-        done = at + length;
-    };
-    for (std::size_t at = 0; at + length_least <= from.size();) {
-        std::uint64_t word = 0;
-        std::memcpy(&word, from.data() + at, sizeof word);
-        std::uint32_t& place = last_places[(word * golden_step) >> (64 - table_bits)];
-        const std::size_t before = std::exchange(place, static_cast<std::uint32_t>(at));
-        std::size_t same = 0;
-        while (before < at && at + same < from.size() && from[before + same] == from[at + same])
-            ++same;
-        const bool repeats = same >= length_least;
-        if (repeats) put(at, before, same);
-        at += repeats ? same : 1;
-    }
-    put(from.size(), from.size(), 0);
+std::vector<std::byte> pack(std::span<const std::byte> bytes) {
+    std::vector<std::byte> packed(ZSTD_compressBound(bytes.size()));
+    packed.resize(ZSTD_compress(packed.data(), packed.size(), bytes.data(), bytes.size(), 1));
     return packed;
 }
 
+/// Requires: pack() made it.
 std::vector<std::byte> unpack(std::span<const std::byte> packed) {
-    std::vector<std::byte> bytes;
-    while (!packed.empty()) {
-        repetition next;
-        std::memcpy(&next, packed.data(), sizeof next);
-        packed = packed.subspan(sizeof next);
-        bytes.insert(bytes.end(), packed.begin(), packed.begin() + next.fresh);
-        packed = packed.subspan(next.fresh);
-        // It may overlap what it makes.
-        for (std::uint32_t left = next.length; left > 0; --left)
-            bytes.push_back(bytes[bytes.size() - next.distance]);
-    }
+    std::vector<std::byte> bytes(ZSTD_getFrameContentSize(packed.data(), packed.size()));
+    bytes.resize(ZSTD_decompress(bytes.data(), bytes.size(), packed.data(), packed.size()));
     return bytes;
 }
 
@@ -241,13 +202,13 @@ void resumable_runner::write_block() {
     encode(whole, std::vector(labels.begin() + static_cast<std::ptrdiff_t>(labels_written_),
                               labels.end()));
     whole.append(fresh_.bytes().data(), fresh_.size());
-    const payload block = pack(whole.bytes());
+    const std::vector<std::byte> block = pack(whole.bytes());
     fresh_.clear();
     labels_written_ = labels.size();
-    const block_header header{block.size(), digest_of(block.bytes())};
+    const block_header header{block.size(), digest_of(block)};
     const std::int64_t begin = position_ + static_cast<std::int64_t>(sizeof header);
     // The header last: until then there is no block.
-    if (write_at(descriptor_, begin, block.bytes()) &&
+    if (write_at(descriptor_, begin, block) &&
         write_at(descriptor_, position_, std::as_bytes(std::span(&header, 1)))) {
         position_ = begin + static_cast<std::int64_t>(block.size());
         return;

@@ -4,97 +4,215 @@
 
 namespace partita::detail {
 
-/// Whether the message sent by event `sent` was handled before event `later` and led to it.
-bool race_log::follows(event_id later, event_id sent) const {
-    std::uint64_t event = later.value;
-    while (event > sent.value) event = causes_[event - 1];
-    return event == sent.value;
+void race_log::reset(const options& trial) {
+    options_ = trial;
+    overtakes_ = trial.plan->reverses(fault_kind::reordering);
+    passes_timers_ = overtakes_ || trial.plan->reverses(fault_kind::delay);
+    is_vain_ = false;
+    entries_.clear();
+    undecided_ = 0;
+    sources_.assign(trial.nodes.size(), 0);
+    // To other nodes a lane that waits is the same as one whose messages are all lost.
+    const bool losses_cover_waits =
+        trial.plan->most_of(fault_kind::omission) == fault_plan::unbounded && !passes_timers_ &&
+        !trial.is_opaque && trial.nodes.size() <= 64;
+    contested_ = losses_cover_waits ? 0 : UINT64_MAX;
 }
 
-void race_log::take_down(const trace_event& event) {
-    delivery& one = deliveries_.emplace_back();
-    one.event = causes_.size();
-    one.sent = event.cause.value;
-    if (copies_ == nullptr || event.kind != event_kind::deliver || event.message->ordinal == 0)
+/// The number of nodes, for a node that is none of them.
+std::uint32_t race_log::index_of(node_id node) const {
+    return static_cast<std::uint32_t>(std::ranges::find(options_.nodes, node) -
+                                      options_.nodes.begin());
+}
+
+race_log::entry& race_log::add(entry_kind kind, node_id node) {
+    entry& added = entries_.emplace_back();
+    added.kind = kind;
+    added.node = index_of(node);
+    added.events = options_.world->trace().size();
+    added.time = options_.world->now();
+    if (kind == entry_kind::wait || kind == entry_kind::deviation)
+        undecided_ = static_cast<std::uint32_t>(entries_.size());
+    return added;
+}
+
+void race_log::add_source(node_id node, std::uint64_t source) {
+    if (contested_ == UINT64_MAX) return;
+    const std::uint32_t index = index_of(node);
+    if (index == sources_.size()) return;
+    if (sources_[index] == 0) sources_[index] = source;
+    if (sources_[index] != source) contested_ |= std::uint64_t{1} << index;
+}
+
+event_id race_log::record(const trace_event& event) {
+    if (event.kind == event_kind::send) {
+        const envelope& message = *event.message;
+        add_source(message.destination.node,
+                   mix_bits(event.node.bits() ^ message.channel.hash) + message.partition_key);
+    } else if (event.kind == event_kind::respond) {
+        add(entry_kind::response, event.node);
+    } else if (event.kind == event_kind::fault || event.kind == event_kind::restart ||
+               event.kind == event_kind::resume || event.kind == event_kind::failure) {
+        add(entry_kind::global, event.node);
+    }
+    return options_.next != nullptr ? options_.next->record(event) : event_id{};
+}
+
+/// A message that waited needs the next event of its node; any other, the one before it in its
+/// lane. Requires: it is the last entry.
+std::uint32_t race_log::enabler_of(const entry& message) const {
+    std::uint32_t next_event = none;
+    for (auto index = static_cast<std::uint32_t>(entries_.size() - 1); index-- > 0;) {
+        const entry& each = entries_[index];
+        if (each.node != message.node) continue;
+        if (each.id == message.id) return next_event;
+        if (each.lane == message.lane && !overtakes_) return index;
+        if (each.kind != entry_kind::wait) next_event = index;
+    }
+    return none;
+}
+
+void race_log::ready(const ready_message& arrival) {
+    const envelope& message = arrival.message;
+    const node_id node = message.destination.node;
+    entry& added = add(arrival.waits ? entry_kind::wait : entry_kind::message, node);
+    std::ranges::copy(arrival.alternatives, added.alternatives.begin());
+    added.id = arrival.id;
+    added.question = arrival.question;
+    added.lane = arrival.lane;
+    added.is_opaque = options_.is_opaque || options_.faults->may_affect_nodes();
+    if (added.is_opaque) {
+        contested_ = UINT64_MAX;
         return;
-    running_node* const where = find_(event.node);
-    if (where != nullptr) one.before = copies_->state_of(*where, event.actor);
-    if (one.before != 0) one.message = copies_->keep(*event.message);
-}
-
-const race_log::delivery* race_log::delivery_of(event_id sent, std::uint64_t after) const {
-    const auto found = std::ranges::find_if(deliveries_, [&](const delivery& each) {
-        return each.event > after && each.sent == sent.value;
-    });
-    return found == deliveries_.end() ? nullptr : &*found;
-}
-
-bool race_log::is_possible(const question& asked, std::vector<event_id>& others) const {
-    // Without the message, its node's next timer fires in time, and so do those of others, who may
-    // then send what was never sent here.
-    const delivery* const handled = delivery_of(asked.sent, asked.event);
-    const std::uint64_t delivered = handled == nullptr ? asked.event : handled->event;
-    time_point own_timer = time_point::max();
-    time_point other_timer = time_point::max();
-    for (const timer_span& each : timers) {
-        if (each.begun >= delivered || each.ended < delivered) continue;
-        time_point& next = each.node == asked.here ? own_timer : other_timer;
-        next = std::min(next, each.due);
     }
-    if (over_timers_ && own_timer != time_point::max()) return true;
-    const auto own =
-        std::find_if(arrivals_.begin() + static_cast<std::ptrdiff_t>(asked.arrival),
-                     arrivals_.end(), [&](const arrival& each) { return each.sent == asked.sent; });
-    if (own == arrivals_.end() || other_timer < own_timer) return true;
-    std::vector<node_id> reached;  // by what the message led to
-    for (auto each = own + 1; each != arrivals_.end(); ++each) {
-        if (!over_timers_ && each->at >= own_timer) break;
-        const bool is_consequence = follows(each->sent, asked.sent);
-        const bool is_behind = each->source == own->source && each->channel == own->channel;
-        if (each->here == asked.here) {
-            if (!is_consequence && (asked.alone || !is_behind)) others.push_back(each->sent);
-            continue;
+    added.source = index_of(message.source.node);
+    added.sent = message.cause.value;
+    added.enabler = enabler_of(added);
+    added.timers = options_.world->timers_of(node);
+    if (options_.copies == nullptr || message.delivery) return;
+    added.state = options_.copies->state_of(*options_.world->find(node), message.destination);
+    if (added.state != 0) added.content = options_.copies->keep(message);
+}
+
+void race_log::happened(const event_label& event, event_id cause) {
+    entry& added = add(event.kind == event_kind::fire     ? entry_kind::timer
+                       : event.kind == event_kind::local  ? entry_kind::message
+                       : event.kind == event_kind::invoke ? entry_kind::command
+                                                          : entry_kind::global,
+                       event.node);
+    added.source = added.node;
+    added.sent = cause.value;
+    if (event.kind != event_kind::fire) add_source(event.node, 1);
+}
+
+void race_log::waited_in_vain(node_id cause) {
+    if (std::exchange(is_vain_, true)) return;
+    const time_point now = add(entry_kind::vain, cause).time;
+    options_.faults->stop_offers();
+    options_.world->events().record(
+        {event_kind::bound, now, options_.nodes.front(), {}, nullptr, {}, "wait in vain"});
+}
+
+/// Whether a later entry connects the future of the message with the rest of the trial. Extends
+/// that future by it.
+bool race_log::interferes(const entry& message, std::uint32_t index) {
+    const entry& later = entries_[index];
+    const std::uint32_t reached = future_[later.node];
+    switch (later.kind) {
+        case entry_kind::global:
+            return true;
+        case entry_kind::timer:  // was pending when its node was reached, or is in the future
+            return false;
+        case entry_kind::response:
+            has_responded_ = has_responded_ || reached != none;
+            return false;
+        case entry_kind::command:
+            return has_responded_ || reached != none;
+        case entry_kind::deviation:
+        case entry_kind::vain:
+            return reached != none;
+        case entry_kind::message:
+        case entry_kind::wait:
+            break;
+    }
+    const std::uint32_t origin = future_[later.source];
+    const bool is_consequence = origin != none && later.sent > entries_[origin].events;
+    if (later.is_opaque) return true;
+    if (later.kind == entry_kind::wait) return is_consequence || reached != none;
+    if (reached == none) {
+        if (!is_consequence) return false;
+        future_[later.node] = index;
+        const time_point timer = std::min(later.timers.actors, later.timers.runtime);
+        return timer != time_point::max() && timer <= deadline_;
+    }
+    if (is_consequence) return false;
+    const bool is_blocked = later.enabler != none && later.enabler >= reached;
+    if (later.node != message.node) return !is_blocked;
+    if (later.lane == message.lane && !overtakes_) return false;
+    (is_blocked ? blocked_ : rivals_).push_back(later.content);
+    return !is_blocked && (message.content == nullptr || later.content == nullptr);
+}
+
+race_log::finding race_log::examine(std::uint32_t index) {
+    const entry& message = entries_[index];
+    // What came before the last decision was in an earlier trial too, which offered this wait.
+    const auto race_at = [this](std::uint32_t at) {
+        return at < undecided_ ? finding::closed : finding::races;
+    };
+    if (message.is_opaque || (passes_timers_ && message.timers.any) ||
+        message.timers.runtime != time_point::max())
+        return race_at(index);
+    deadline_ = message.timers.actors;
+    future_.assign(options_.nodes.size() + 1, none);
+    future_[message.node] = index;
+    rivals_.clear();
+    blocked_.clear();
+    has_responded_ = false;
+    for (std::uint32_t at = index + 1; at < entries_.size(); ++at) {
+        if (entries_[at].time > deadline_) {
+            if (at < undecided_) return finding::closed;
+            break;
         }
-        if (!is_consequence && over_timers_) return true;
-        const bool was_reached = std::ranges::find(reached, each->here) != reached.end();
-        if (is_consequence && !was_reached) reached.push_back(each->here);
-        // That node would have been in another state, and may have sent something.
-        if (!is_consequence && was_reached) return true;
+        if (interferes(message, at)) return race_at(at);
+        if (entries_[at].kind == entry_kind::vain) break;
     }
-    return false;
+    if (rivals_.empty()) return finding::no_race;
+    rivals_.insert(rivals_.end(), blocked_.begin(), blocked_.end());
+    const bool commutes = std::ranges::count(rivals_, nullptr) == 0 &&
+                          options_.copies->commutes(message.state, *message.content, rivals_);
+    return commutes ? finding::commutes : finding::races;
 }
 
-/// Whether the message may as well come before all those others.
-bool race_log::commutes(const question& asked, const std::vector<event_id>& others) {
-    if (copies_ == nullptr || asked.alone) return false;
-    const delivery* const own = delivery_of(asked.sent, asked.event);
-    if (own == nullptr || own->message == nullptr) return false;
-    std::vector<const envelope*> messages;
-    for (const event_id each : others) {
-        const delivery* const other = delivery_of(each, asked.event);
-        if (other == nullptr || other->message == nullptr) return false;
-        messages.push_back(other->message);
+void race_log::report(trial_report& report) {
+    if (!options_.world->is_idle()) add(entry_kind::global, {});  // more could have happened
+    report.vain = is_vain_;
+    if (is_vain_) {
+        report.verdict = verdict::inconclusive;
+        report.violation.reset();
     }
-    if (!copies_->commutes(own->before, *own->message, messages)) return false;
-    ++commuting_;
-    return true;
-}
-
-void race_log::keep_possible(std::vector<decision>& offers) {
-    auto next = questions_.begin();
-    std::vector<event_id> others;
-    std::erase_if(offers, [&](const decision& each) {
-        const bool waits = each.action == wait_for_event || each.action == wait_longer ||
-                           each.action == let_overtake;
-        if (!waits) return false;
-        next = std::find_if(next, questions_.end(),
-                            [&](const question& one) { return one.id == each.site; });
-        if (next == questions_.end()) return false;
-        const question& asked = *next++;
-        others.clear();
-        if (is_possible(asked, others)) return false;
-        return others.empty() || commutes(asked, others);
-    });
+    report.contested = contested_;
+    for (std::uint32_t index = 0; index < entries_.size(); ++index) {
+        const entry& each = entries_[index];
+        if (each.kind != entry_kind::message || !each.alternatives.front()) continue;
+        const finding result = examine(index);
+        if (result == finding::closed) continue;
+        const bool races = result == finding::races;
+        const bool is_earlier = index < undecided_;
+        const auto node = static_cast<std::uint8_t>(each.node % 64);
+        if (races && !is_earlier && (contested_ >> node & 1) != 0) continue;
+        if (result == finding::commutes && !is_earlier) ++report.commuting;
+        for (const action_id action : each.alternatives) {
+            if (!action) continue;
+            const decision wait{each.question, action};
+            if (!races && !is_earlier) std::erase(report.offers, wait);
+            if (!options_.faults->waits().permits(action)) continue;
+            report.waits.push_back({.decision = wait,
+                                    .message = each.id,
+                                    .node = node,
+                                    .races = races,
+                                    .is_earlier = is_earlier});
+        }
+    }
 }
 
 }  // namespace partita::detail

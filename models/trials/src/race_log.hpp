@@ -1,89 +1,105 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
-#include <functional>
-#include <utility>
 #include <vector>
 
 #include <partita/faults/nemesis.hpp>
 #include <partita/runtime/rehearsal.hpp>
-#include <partita/runtime/trace_event.hpp>
+#include <partita/schedules/trial.hpp>
 #include <partita/sim/world.hpp>
 
 namespace partita::detail {
 
-/// Takes down what happened at each node, and tells which messages may wait there for another
-/// event: two events of one node of which neither caused the other are a race, and both orders are
-/// possible. So a search needs no trial to see that nothing else could have come first.
+/// Finds the messages of a trial that race with something.
+///
+/// The *future* of a message is all that happens after its receipt on its node, and after the
+/// receipt of any message from that future on others. If nothing from outside reaches a node in the
+/// future of the message, then everything else happens in the same way while the message waits, and
+/// nothing can overtake it. A later deviation can change that, so these waits are reported too; see
+/// trial_report::waits. In case of doubt a message races: that costs a trial, and loses nothing.
 class race_log final : public observer, public arrival_listener {
    public:
-    /// `next` gets every event, too; it may be null. `over_timers`: messages may wait for
-    /// timers as well; otherwise timers wait for the messages that are under way.
-    race_log(observer* next, bool over_timers) : next_(next), over_timers_(over_timers) {}
-    /// Also leaves out waits that make no difference to the actor.
-    void leave_out_commuting(rehearsal& copies, std::function<running_node*(node_id)> find) {
-        copies_ = &copies;
-        find_ = std::move(find);
-    }
+    /// All of it must outlive the trial.
+    struct options {
+        partita::world* world = nullptr;
+        nemesis* faults = nullptr;
+        const fault_plan* plan = nullptr;
+        std::span<const node_id> nodes;
+        observer* next = nullptr;     ///< also receives each event; may be null
+        rehearsal* copies = nullptr;  ///< null: no receives commute
+        bool is_opaque = false;       ///< nodes affect each other in other ways than by messages
+    };
+    /// Begins a trial, in the memory of the previous one.
+    void reset(const options&);
 
-    event_id record(const trace_event& event) override {
-        causes_.push_back(event.cause.value);
-        if (event.kind == event_kind::deliver || event.kind == event_kind::drop) take_down(event);
-        return next_ != nullptr ? next_->record(event) : event_id{};
-    }
-    void asked(site_id where, node_id here, event_id sent, bool alone) override {
-        questions_.push_back({where, here, sent, alone, causes_.size(), arrivals_.size()});
-    }
-    void arrived(node_id here, event_id sent, node_id source, std::uint64_t channel,
-                 time_point at) override {
-        arrivals_.push_back({here, sent, source, channel, at});
-    }
+    event_id record(const trace_event&) override;
+    void ready(const ready_message&) override;
+    void happened(const event_label&, event_id cause) override;
+    void deviated(node_id node) override { add(entry_kind::deviation, node); }
+    void waited_in_vain(node_id cause) override;
 
-    /// Leaves out the waits that no event could end.
-    void keep_possible(std::vector<decision>& offers);
-    /// How many it left out because the order makes no difference.
-    [[nodiscard]] std::uint32_t commuting() const { return commuting_; }
-
-    std::vector<timer_span> timers;  ///< of the world
+    /// Moves the waits without a race out of the report's offers.
+    void report(trial_report&);
 
    private:
-    struct question {
-        site_id id;
-        node_id here;
-        event_id sent;
-        bool alone = false;
-        std::uint64_t event = 0;  // how many there were before it was asked
-        std::size_t arrival = 0;  // its own, or that of an event before
+    enum class entry_kind : std::uint8_t {
+        message,  ///< was received
+        wait,     ///< a message could have been received
+        timer,
+        command,
+        response,
+        deviation,
+        vain,   ///< see waited_in_vain()
+        global  ///< may depend on, or affect, any node
     };
-    struct arrival {
-        node_id here;
-        event_id sent;
-        node_id source;
-        std::uint64_t channel = 0;
-        time_point at;
+    static constexpr std::uint32_t none = UINT32_MAX;
+    struct entry {
+        entry_kind kind = entry_kind::message;
+        std::uint32_t node = 0;
+        std::uint64_t events = 0;  ///< of the trace before it
+        time_point time{};
+        // Of messages.
+        std::uint32_t source = 0;
+        std::uint32_t enabler = none;  ///< the entry of its node without which it cannot come
+        std::uint64_t sent = 0;        ///< the event
+        std::uint64_t lane = 0;
+        site_id id{};
+        site_id question{};
+        std::array<action_id, 2> alternatives{};
+        bool is_opaque = false;
+        pending_timers timers{};
+        rehearsal::state state = 0;         ///< of its actor before; 0: unknown
+        const envelope* content = nullptr;  ///< null: unknown
     };
-    struct delivery {
-        std::uint64_t event = 0;
-        std::uint64_t sent = 0;
-        rehearsal::state before = 0;  // of its actor
-        const envelope* message = nullptr;
+    enum class finding : std::uint8_t {
+        no_race,
+        commutes,
+        races,
+        closed  ///< the decisions of this trial rule out that it waits
     };
-    void take_down(const trace_event&);
-    /// `others`: those that the message can wait for, if they are all there is.
-    [[nodiscard]] bool is_possible(const question&, std::vector<event_id>& others) const;
-    [[nodiscard]] bool commutes(const question&, const std::vector<event_id>& others);
-    [[nodiscard]] const delivery* delivery_of(event_id sent, std::uint64_t after) const;
-    [[nodiscard]] bool follows(event_id later, event_id sent) const;
+    entry& add(entry_kind, node_id);
+    [[nodiscard]] std::uint32_t index_of(node_id) const;
+    [[nodiscard]] std::uint32_t enabler_of(const entry&) const;
+    void add_source(node_id, std::uint64_t source);
+    [[nodiscard]] finding examine(std::uint32_t message);
+    [[nodiscard]] bool interferes(const entry& message, std::uint32_t later);
 
-    observer* next_;
-    bool over_timers_;
-    std::vector<std::uint64_t> causes_;  // by event
-    std::vector<question> questions_;
-    std::vector<arrival> arrivals_;
-    std::vector<delivery> deliveries_;
-    rehearsal* copies_ = nullptr;
-    std::function<running_node*(node_id)> find_;
-    std::uint32_t commuting_ = 0;
+    options options_;
+    bool passes_timers_ = false;
+    bool overtakes_ = false;
+    bool is_vain_ = false;
+    std::vector<entry> entries_;
+    std::uint32_t undecided_ = 0;         // the entry after the last decision
+    std::vector<std::uint64_t> sources_;  // by node, of its first event
+    std::uint64_t contested_ = 0;         // see trial_report
+
+    // Of the message that is being examined.
+    std::vector<std::uint32_t> future_;     // by node, its first entry
+    std::vector<const envelope*> rivals_;   // could come before it
+    std::vector<const envelope*> blocked_;  // could, after a rival
+    time_point deadline_;
+    bool has_responded_ = false;
 };
 
 }  // namespace partita::detail

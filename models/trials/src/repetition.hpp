@@ -1,5 +1,6 @@
 #pragma once
 
+#include <partita/faults/event_site.hpp>
 #include <partita/runtime/envelope.hpp>
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/digest_table.hpp>
@@ -22,8 +23,11 @@ class repetition final : public observer {
     [[nodiscard]] time_point since() const { return since_; }
     /// When a fault last struck or ended.
     [[nodiscard]] time_point last_fault() const { return last_fault_; }
+    /// How many observable events there were.
+    [[nodiscard]] const std::uint64_t& observable() const { return observable_; }
 
     event_id record(const trace_event& event) override {
+        observable_ += site_of(event.kind).is_observable ? 1 : 0;
         if (event.kind == event_kind::fault) last_fault_ = event.at;
         if (listens_ && tells_news(event)) since_ = event.at;
         return next_ != nullptr ? next_->record(event) : event_id{};
@@ -44,6 +48,7 @@ class repetition final : public observer {
     }
 
     observer* next_;
+    std::uint64_t observable_ = 0;
     bool listens_ = false;
     time_point since_;
     time_point last_fault_;

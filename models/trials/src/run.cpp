@@ -40,6 +40,7 @@ struct local_runner::engine {
     result<detail::prepared_schedule> prepared;
     workspace space;
     std::optional<rehearsal> copies;
+    detail::race_log races{};
 
     /// What there is to choose from in a cluster of these nodes.
     void offer(const std::vector<node_id>& all) {
@@ -80,10 +81,10 @@ trial_report local_runner::run_prepared(std::span<const decision> decisions, wan
     // Where nodes find each other first, what a copy sees of the others would be another matter.
     if (with.plan.skips_commuting && !with.copies && !with.prepared->overlay)
         with.copies.emplace(with.prepared->nodes);
-    detail::trial_run trial(
-        *with.prepared, decisions,
-        {what, &with.words, &with.plan, with.alternatives, with.copies ? &*with.copies : nullptr},
-        {.detail = trace_detail::notes, .listener = listener}, with.space);
+    detail::trial_run trial(*with.prepared, decisions,
+                            {what, &with.words, &with.plan, with.alternatives,
+                             with.copies ? &*with.copies : nullptr, &with.races},
+                            {.detail = trace_detail::notes, .listener = listener}, with.space);
     return trial.run();
 }
 

@@ -35,7 +35,6 @@ world_options options_of(const prepared_schedule& schedule, const run_options& w
     options.events_max = application.bounds.events_max * scale;
     options.pending_max = application.bounds.pending_max * scale;
     options.node.mailbox_max = application.bounds.mailbox_max;
-    options.node.defers_released = true;
     options.node.channels = schedule.channels;
     options.overlay = schedule.overlay;
     options.detail = with.detail;
@@ -58,12 +57,17 @@ world_options options_of(const prepared_schedule& schedule, const run_options& w
     return options;
 }
 
-world_options with(world_options options, nemesis& faults, race_log* races) {
-    options.timer_due = [&faults](node_id here, const envelope& timer) {
-        faults.at_timer(here, timer);
-    };
-    options.event_done = [&faults] { faults.after_event(); };
-    if (races != nullptr) options.timers = &races->timers;
+world_options with(world_options options, nemesis& faults) {
+    if (!options.fate) {  // a replay has the sites of real nodes
+        options.timer_due = [&faults](node_id here, const envelope& timer) {
+            faults.at_timer(here, timer);
+        };
+        options.peer_changed = [&faults](node_id here, node_id peer) {
+            faults.at_peer(here, peer);
+        };
+        options.event_done = [&faults] { faults.after_event(); };
+        options.take_released = [&faults](node_id here) { return faults.waits().take_next(here); };
+    }
     // In a replay, what happened when all was quiet is recorded.
     if (!options.replace_ports) options.when_idle = [&faults] { return faults.when_quiet(); };
     options.passes = [&faults](node_id from, node_id to) { return !faults.is_cut(from, to); };
@@ -82,29 +86,6 @@ result<void> apply_custom(const application& application, world& in, const read_
     return {};
 }
 
-nemesis_environment environment_of(const application& application, world& in, bool recorded,
-                                   race_log* races) {
-    nemesis_environment outside;
-    outside.recorded = recorded;
-    outside.settles_by_quiet = true;
-    outside.released = [&in](node_id id) { in.follow_with_released(id); };
-    outside.arrivals = races;
-    outside.control = &in.control();
-    outside.events = &in.events();
-    outside.now = [&in] { return in.now(); };
-    outside.after = [&in](duration delay, std::function<void()> action) {
-        in.after(delay, std::move(action));
-    };
-    outside.seed = in.seed_of("nemesis");
-    outside.find = [&in](node_id id) -> node* { return in.find(id); };
-    outside.under_way = [&in](node_id id) { return in.under_way_to(id); };
-    outside.links_changed = [&in] { in.links_changed(); };
-    outside.custom = [&application, &in](const read_fault& known) {
-        return apply_custom(application, in, known);
-    };
-    return outside;
-}
-
 /// Another one for nearly every schedule.
 std::uint64_t salt_of(const prepared_schedule& schedule) {
     std::uint64_t salt = schedule.seed;
@@ -116,13 +97,11 @@ std::uint64_t salt_of(const prepared_schedule& schedule) {
     return salt;
 }
 
-std::unique_ptr<race_log> races_for(const inquiry& asked, observer* next) {
+race_log* races_for(const inquiry& asked) {
     if (asked.what != wanted::offers) return nullptr;
-    const auto reverses = [&](fault_kind kind) { return asked.plan->reverses(kind); };
-    const bool over_timers = reverses(fault_kind::delay);
-    if (!over_timers && !reverses(fault_kind::order) && !reverses(fault_kind::reordering))
-        return nullptr;
-    return std::make_unique<race_log>(next, over_timers);
+    for (const fault_kind each : {fault_kind::order, fault_kind::delay, fault_kind::reordering})
+        if (asked.plan->reverses(each)) return asked.races;
+    return nullptr;
 }
 
 decision_set joined(const decision_set& own, std::span<const decision> more) {
@@ -151,21 +130,26 @@ trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision
       driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
       meter_(asked.what == wanted::tally ? std::make_unique<behaviour_meter>(given.listener)
                                          : nullptr),
-      races_(races_for(asked, given.listener)),
+      races_(races_for(asked)),
       repetition_(meter_   ? static_cast<observer*>(meter_.get())
-                  : races_ ? races_.get()
+                  : races_ ? races_
                            : given.listener),
-      world_(with(options_of(schedule, given, &repetition_, timers_), nemesis_, races_.get()),
-             space),
+      world_(with(options_of(schedule, given, &repetition_, timers_), nemesis_), space),
       choices_(joined(schedule.decisions, decisions), schedule.decisions.size()),
-      nemesis_(
-          environment_of(*schedule.application, world_, given.recorded != nullptr, races_.get()),
-          schedule.application->rewrites, schedule.actions),
+      nemesis_(environment(asked, given.recorded), schedule.application->rewrites,
+               schedule.actions),
       recorded_(given.recorded) {
     asked_sites sites = asked_sites::of(schedule.decisions, schedule.actions);
     sites.add(asked_sites::of(decisions, schedule.actions));
-    if (races_ && asked.copies != nullptr)
-        races_->leave_out_commuting(*asked.copies, [this](node_id id) { return world_.find(id); });
+    if (races_ != nullptr) {
+        races_->reset({.world = &world_,
+                       .faults = &nemesis_,
+                       .plan = asked.plan,
+                       .nodes = schedule.nodes,
+                       .next = given.listener,
+                       .copies = asked.copies,
+                       .is_opaque = schedule.overlay || !schedule.decisions.empty()});
+    }
     if (asked.what == wanted::offers) {
         choices_.take_offers(*asked.words);
         nemesis_.offer(*asked.plan, asked.alternatives, *asked.words);
@@ -178,6 +162,29 @@ trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision
         sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
     }
     nemesis_.ask(choices_, sites);
+}
+
+nemesis_environment trial_run::environment(const inquiry& asked, const recorded_network* recorded) {
+    nemesis_environment outside;
+    outside.recorded = recorded != nullptr;
+    outside.settles_by_quiet = recorded == nullptr || recorded->has_timers;
+    if (recorded == nullptr) outside.wake = [this](node_id id) { world_.wake(id); };
+    if (asked.plan != nullptr && asked.plan->skips_unobservable)
+        outside.observable = &repetition_.observable();
+    outside.arrivals = races_;
+    outside.control = &world_.control();
+    outside.events = &world_.events();
+    outside.now = [this] { return world_.now(); };
+    outside.after = [this](duration delay, std::function<void()> action) {
+        world_.after(delay, std::move(action));
+    };
+    outside.seed = world_.seed_of("nemesis");
+    outside.find = [this](node_id id) -> node* { return world_.find(id); };
+    outside.links_changed = [this] { world_.links_changed(); };
+    outside.custom = [this](const read_fault& fault) {
+        return apply_custom(*schedule_.application, world_, fault);
+    };
+    return outside;
 }
 
 outcome trial_run::run() {
@@ -201,15 +208,9 @@ outcome trial_run::run() {
     });
     outcome made = std::move(driver_.so_far);
     choices_.report(made);
-    if (races_) {
-        races_->keep_possible(made.offers);
-        made.commuting = races_->commuting();
-    }
-    made.vain = nemesis_.has_waited_in_vain();
-    if (made.vain) {
-        std::erase_if(made.offers, [](const decision& each) { return each.action != wait_longer; });
-    }
-    made.named_holds = nemesis_.named_holds();
+    if (races_ != nullptr) races_->report(made);
+    made.unobservable = nemesis_.unobservable();
+    made.named_holds = nemesis_.waits().named();
     if (meter_) take_tally(made);
     made.counters = {world_.trace().size(), world_.now().time_since_epoch()};
     made.virtual_time = made.counters.virtual_time;
@@ -313,11 +314,14 @@ void trial_run::follow(const recorded_change& change) {
     if (running == nullptr) return;
     switch (change.kind) {
         case event_kind::crash:
+            nemesis_.waits().lose(change.node);
             return control.crash(change.node);
         case event_kind::pause:
             return control.pause(change.node);
         case event_kind::resume:
             return control.resume(change.node);
+        case event_kind::fault:
+            return (void)nemesis_.release_oldest(change.node);
         case event_kind::fire:
         case event_kind::delay: {
             const bool held = change.kind == event_kind::delay;
@@ -341,6 +345,7 @@ void trial_run::follow(const recorded_change& change) {
 }
 
 bool trial_run::quiescent() {
+    world_.deliver_released();
     const bool waits = std::ranges::any_of(timers_, [this](const auto& each) {
         return world_.find(each.first) != nullptr && !each.second->empty();
     });
@@ -354,11 +359,15 @@ time_point trial_run::limit_of(time_point usual) const {
 
 void trial_run::wait(duration time) {
     begin_step();
-    if (recorded_ == nullptr) world_.run_for(time);
+    if (recorded_ != nullptr) return;
+    nemesis_.waits().expect_steps(true);
+    world_.run_for(time);
+    nemesis_.waits().expect_steps(false);
 }
 
 result<void> trial_run::inject(const read_fault& fault) {
     begin_step();
+    world_.deliver_released();
     return nemesis_.inject(fault);
 }
 
@@ -367,6 +376,7 @@ std::size_t trial_run::begin(const command_definition& definition, const command
     begin_step();
     const std::size_t number = clients_.size();
     if (recorded_ == nullptr) {
+        world_.deliver_released(id);
         const duration pause = nemesis_.before_command(number + 1);
         // Who restarts now does so before anything else happens.
         world_.run_until([] { return true; }, world_.now());
@@ -422,8 +432,12 @@ bool trial_run::is_finished(std::size_t begun) {
 std::optional<operation> trial_run::finish(std::size_t begun) {
     client& mine = *clients_[begun];
     if (mine.responded()) return mine.done;
-    world_.run_until([&] { return mine.answer || is_gone(mine); },
-                     limit_of(later(mine.done.invoked, schedule_.application->bounds.command_max)));
+    // Where heartbeats go on, a message that waits does not use up the time of the command.
+    time_point from = mine.done.invoked;
+    while (!world_.run_until([&] { return mine.answer || is_gone(mine); },
+                             limit_of(later(from, schedule_.application->bounds.command_max))) &&
+           recorded_ == nullptr && !world_.end() && nemesis_.waits().end_all())
+        from = world_.now();
     if (mine.responded()) return mine.done;
     if (is_gone(mine)) mine.answer = response::unknown("node down");
     if (!mine.answer && world_.is_paused(mine.where)) {
@@ -438,7 +452,7 @@ void trial_run::settle() {
     begin_step();
     nemesis_.settle();
     const trial_bounds& bounds = schedule_.application->bounds;
-    repetition_.begin(world_.now());
+    if (bounds.repeats_max > duration{0}) repetition_.begin(world_.now());
     const auto only_repeats = [&] {
         // Real nodes do not end early, so neither does a replay.
         return recorded_ == nullptr && bounds.repeats_max > duration{0} &&
@@ -453,7 +467,10 @@ void trial_run::settle() {
         at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max / 2)));
         if (at_rest_ || world_.end()) return;
         // Where heartbeats go on, no message waits for all of the time in which things settle.
-        nemesis_.end_waits();
+        if (recorded_ == nullptr) {
+            nemesis_.waits().allow(false);
+            nemesis_.waits().end_all();
+        }
         at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max)));
     } while (!at_rest_ && !world_.end() && repetition_.last_fault() > from);
 }

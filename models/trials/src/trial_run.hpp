@@ -24,6 +24,7 @@ struct inquiry {
     const fault_plan* plan = nullptr;
     std::span<const action_id> alternatives{};
     rehearsal* copies = nullptr;  ///< null: all orders count
+    race_log* races = nullptr;    ///< memory for trials that offer waits
 };
 
 /// One trial: a world, its nemesis, and a driver that takes the steps one after the other.
@@ -58,6 +59,7 @@ class trial_run final : private venue {
 
         [[nodiscard]] bool responded() const { return done.responded_position != 0; }
     };
+    [[nodiscard]] nemesis_environment environment(const inquiry&, const recorded_network*);
     void take_tally(outcome&);
     void begin_step();
     /// Does what a recording says of nodes.
@@ -74,7 +76,7 @@ class trial_run final : private venue {
     driver driver_;                                 // its steps and
     std::vector<std::unique_ptr<client>> clients_;  // these are what fibers of world_ refer to
     std::unique_ptr<behaviour_meter> meter_;        // null: nobody asks
-    std::unique_ptr<race_log> races_;               // null: no orders are searched
+    race_log* races_;                               // null: no orders are searched
     repetition repetition_;
     recorded_timers_by_node timers_;  // with a recording; the nodes of world_ refer to them
     partita::world world_;

@@ -35,14 +35,15 @@ struct message_rewrite {
 /// The words that stand behind a fault's name.
 enum class fault_word : std::uint8_t {
     none,
-    node,    ///< `NODE`
-    peer,    ///< `[PEER]`: only what passes between the two
-    time,    ///< `DURATION`
-    bit,     ///< `bit N`
-    groups,  ///< `{ NODES } { NODES } ...`
-    own,     ///< one word with a meaning of its own; see own_word
-    event,   ///< what another message waits for, at sites only
-    rest,    ///< all that follows
+    node,             ///< `NODE`
+    peer,             ///< `[PEER]`: only what passes between the two
+    time,             ///< `DURATION`
+    bit,              ///< `bit N`
+    groups,           ///< `{ NODES } { NODES } ...`
+    own,              ///< one word with a meaning of its own; see own_word
+    event,            ///< what another message waits for, at sites only
+    rest,             ///< all that follows
+    message = event,  ///< alias
 };
 
 /// A word that only one kind of fault knows.
@@ -263,8 +264,11 @@ class action_table {
     decision add(const site_action&, const site_label&);
     /// Null: there is none such.
     [[nodiscard]] const site_action* find(action_id) const;
+    /// Whether any action makes a message wait for events.
+    [[nodiscard]] bool names_events() const { return names_events_; }
 
    private:
+    bool names_events_ = false;
     std::vector<std::pair<action_id, site_action>> actions_;  // few
 };
 

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <functional>
-#include <list>
 #include <map>
 #include <optional>
 #include <span>
@@ -10,23 +9,12 @@
 #include <vector>
 
 #include <partita/faults/fault_row.hpp>
+#include <partita/faults/message_waits.hpp>
 #include <partita/runtime/ports.hpp>
+#include <partita/runtime/running_node.hpp>
 #include <partita/schedules/chooser.hpp>
 
 namespace partita {
-
-/// Learns which messages arrive, and which of them may wait for other events first.
-class arrival_listener {
-   public:
-    /// At `question` the search may have the message wait, which was sent by event `sent`.
-    virtual void asked(site_id question, node_id here, event_id sent, bool alone) = 0;
-    /// It reached its actor.
-    virtual void arrived(node_id here, event_id sent, node_id source, std::uint64_t channel,
-                         time_point at) = 0;
-
-   protected:
-    ~arrival_listener() = default;
-};
 
 /// What a nemesis needs of the world, simulated or real, besides the nodes' interposition.
 struct nemesis_environment {
@@ -39,7 +27,7 @@ struct nemesis_environment {
     std::function<node*(node_id)> find;
     /// Applies a fault of the application's own.
     std::function<result<void>(const read_fault&)> custom;
-    /// The messages on their way to a node; null: unknown.
+    /// Not used.
     std::function<std::vector<const envelope*>(node_id)> under_way{};
     /// Told of each fault that begins or ends, for others that must know; null: nobody.
     std::function<void(const read_fault&)> injected{};
@@ -50,8 +38,12 @@ struct nemesis_environment {
     /// when_quiet() is called in the settle phase too, until it returns false. Where it is not, the
     /// settle phase begins by releasing all messages that wait.
     bool settles_by_quiet = false;
-    /// Told that a message was released that waited at that node; may be null.
-    std::function<void(node_id)> released{};
+    /// Has the simulator call message_waits::take_next() for that node; it then also calls
+    /// at_timer() and after_event(). Null: the nemesis does all three itself, and a node knows only
+    /// its own events.
+    std::function<void(node_id)> wake{};
+    /// How many observable events there were; see fault_plan::skips_unobservable. May be null.
+    const std::uint64_t* observable = nullptr;
     arrival_listener* arrivals = nullptr;  ///< null: no search asks for orders
 };
 
@@ -71,7 +63,7 @@ struct asked_sites {
 /// Makes faults happen while a trial runs: asks the chooser at each site and does what it says, and
 /// keeps the faults that last. What a fault is, it reads from the table (fault_row.hpp). It sits in
 /// every node's interposition under the name "nemesis" and knows nothing of simulators.
-class nemesis {
+class nemesis final : private event_gate {
    public:
     /// The tables must outlive the nemesis.
     nemesis(nemesis_environment, const std::vector<message_rewrite>&, const action_table&);
@@ -80,15 +72,21 @@ class nemesis {
 
     /// Whom to ask, and where. Call before the nodes start; the chooser must outlive the nemesis.
     void ask(chooser&, const asked_sites&);
-    /// What may be chosen there, within this plan; without a call of this, nothing is offered. The
-    /// words of messages that others may be held for go there.
+    /// What may be chosen there, within this plan; without a call of this, nothing is offered.
     void offer(const fault_plan&, std::span<const action_id> alternatives, vocabulary&);
+    void stop_offers();
+    /// How many faults were not offered since the last decision, as they have no effect.
+    [[nodiscard]] std::uint32_t unobservable() const { return unobservable_; }
+    /// Whether a fault lasts, or a fault of a whole node may still be chosen.
+    [[nodiscard]] bool may_affect_nodes() const;
 
     /// Installs the hooks; to be called at every start of a node.
     void attach(node&);
     /// To be called before that node does something to its disk, and before a timer of it fires.
     void at_disk(node_id, disk_operation&);
     void at_timer(node_id, const envelope&);
+    /// To be called before that node learns that a peer came up or went down.
+    void at_peer(node_id, node_id peer);
     /// To be called when all that follows from an event at once is done.
     void after_event();
     /// Begins or ends a fault now.
@@ -131,17 +129,18 @@ class nemesis {
     /// Nothing is left to happen: lets the message go that has been held for longest, or else a
     /// node come back, or crash where that is chosen. False when there is none of them.
     bool when_quiet();
-    /// No message waits for events any more.
-    void end_waits();
+    [[nodiscard]] message_waits& waits() { return waits_; }
+    /// Without `wake`: delivers the message that has waited longest there. False: none waits.
+    bool release_oldest(node_id);
+    /// How often each timer and local message occurred. The next process of a real node continues
+    /// from these.
+    using event_counts = std::vector<std::pair<std::uint64_t, std::uint64_t>>;
+    [[nodiscard]] event_counts& ordinals() { return ordinals_; }
     /// A command is about to begin, and before it any node may crash that has nothing else to do
     /// until then. How long the command waits: until those are back that crash here for a time.
     [[nodiscard]] duration before_command(std::uint64_t number);
     /// That command has begun there.
     void after_command(node_id, std::uint64_t number);
-    /// A message waited for an event that did not come: the trial equals one without that decision.
-    [[nodiscard]] bool has_waited_in_vain() const { return vain_; }
-    /// The events that ended the waits of `hold MESSAGE past N`, as deviations that name them.
-    [[nodiscard]] const std::vector<deviation>& named_holds() const { return named_holds_; }
     /// Whether a partition keeps everything back that goes from one node to the other.
     [[nodiscard]] bool is_cut(node_id from, node_id to) const;
     /// Ends all faults of a kind.
@@ -153,51 +152,22 @@ class nemesis {
     void note(std::string_view text);
 
    private:
+    [[nodiscard]] bool admits(envelope_ptr&, std::uint64_t lane) override;
+    void before_local(const envelope&) override;
+    void handled(node_id) override;
+    /// With the next ordinal of its kind.
+    [[nodiscard]] event_label numbered(event_label);
+    void happened(const event_label&, event_id cause = {});
+    [[nodiscard]] passing passing_of(node_id here, direction, const envelope&, site_id);
     [[nodiscard]] disposition answer(node_id here, direction, const envelope&);
     void choose_at_disk(node_id, disk_operation&);
     void choose_between_sent_to(const envelope&);
-    void choose_at_moment(node_id, const site&);
+    void choose_at_moment(node_id, const site&, const envelope&);
     [[nodiscard]] bool strike_at_end();
     /// Sites of all nodes that are up, where nothing happens but to the whole node.
     void choose_between_events(const std::string& event, std::uint64_t ordinal);
-
-    // Messages that wait for other events: nemesis_orders.cpp.
-    enum class waits_for : std::uint8_t {
-        lane,    ///< those before it in its lane
-        event,   ///< the event that a schedule names
-        events,  ///< as many events of its node as a schedule says
-        search   ///< one event of its node, and then a search is asked again
-    };
-    struct held_message {
-        node_id node;
-        site_id message;
-        node_id source;
-        std::uint64_t channel = 0;
-        event_id sent;
-        std::uint64_t ordinal = 0;
-        waits_for what = waits_for::lane;
-        bool searchable = false;   ///< a search may have it wait
-        bool alone = false;        ///< others of its lane overtake it
-        bool due = false;          ///< its event has happened
-        bool overtaken = false;    ///< by one of its lane
-        site_id until{};           ///< event
-        std::uint64_t events = 0;  ///< events: still to come; search: passed
-        std::uint64_t since =
-            0;  ///< search: how many events of all nodes there were when it was asked
-        std::string label{};
-    };
-    using held_messages = std::list<held_message>;
-    [[nodiscard]] disposition arrive(const passing&);
-    [[nodiscard]] bool begins_to_wait(held_message&, const site&);
-    [[nodiscard]] bool waits_on(held_message&, node_id here, bool is_timer);
-    [[nodiscard]] bool is_behind(const held_message&) const;
-    /// Releases what waited for that event, and what waited for those messages in turn.
-    void happened(node_id here, const site& event, site_id message = {}, bool is_timer = false);
-    void note_event(const site& event, site_id message);
-    [[nodiscard]] bool release_next();
-    void release(held_messages::iterator);
-    void report_arrival(const held_message&);
-    void lose_held(node_id);
+    void permit(const passing&, site_place here, std::span<const site_action* const> chosen);
+    [[nodiscard]] bool is_unobservable(action_id, const site_action&, const passing&);
     [[nodiscard]] disposition decide(const site&, const passing&, site_place here, bool is_lost);
     [[nodiscard]] bool may_suffer(const passing&, bool at_node) const;
     [[nodiscard]] std::span<const node_id> struck_by(const site_action&, const passing&);
@@ -227,25 +197,20 @@ class nemesis {
     std::vector<node_id> returning_;  // when all is quiet
     std::map<node_id, std::uint64_t> last_crashes_;
     std::uint64_t crashes_ever_ = 0;
-    bool acting_ = false;           // doing what was chosen at a site, which was counted already
-    std::vector<node_id> struck_;   // scratch of struck_by()
-    held_messages held_;            // in the order in which they arrived
-    std::vector<site_id> past_;     // events so far, while schedules may name them
-    std::string last_event_;        // for named_holds_
-    std::string event_;             // that is being handled, for after_event()
-    std::vector<node_id> sent_to_;  // while it is
-    std::vector<deviation> named_holds_;
-    bool vain_ = false;
-    bool waits_ended_ = false;
-    std::uint64_t events_ever_ = 0;
-    std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> timers_fired_;  // by type
-    vocabulary* words_ = nullptr;
+    bool acting_ = false;          // doing what was chosen at a site, which was counted already
+    std::vector<node_id> struck_;  // scratch of struck_by()
+    message_waits waits_;
+    std::optional<event_label> event_;         // that is being handled, for after_event()
+    std::vector<node_id> sent_to_;             // while it is
+    event_counts ordinals_;                    // sorted
+    digest_table<std::uint64_t> last_offers_;  // by node and crash: the moment
+    std::uint32_t unobservable_ = 0;
     std::vector<std::pair<node_id, time_point>> stalls_;  // nodes paused at a site, until when
     random_source random_;
 };
 
 /// The identity of the site `n1 -> n2 [on CHANNEL] TYPE #k` of a message, and its label, appended.
-/// Copies that faults made are no sites: they bear the labels of their originals.
+/// A copy that a fault made has those of its original.
 [[nodiscard]] site_id message_site(const envelope&);
 void spell_message(std::string& into, const envelope&);
 /// The same for `NODE at send|receive MESSAGE`.

@@ -33,6 +33,9 @@ struct fault_plan {
     /// Whether a search leaves out orders of messages that make no difference to the actor that
     /// receives them; see behaviour::copy().
     bool skips_commuting = false;
+    /// Whether a dynamic search leaves out faults without an observable effect: those of a message
+    /// for a node that is down, and a crash that equals the one at the previous site.
+    bool skips_unobservable = false;
 
     [[nodiscard]] std::uint32_t most_of(fault_kind kind) const {
         return most[static_cast<std::size_t>(kind)];

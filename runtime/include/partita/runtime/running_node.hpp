@@ -23,9 +23,6 @@ struct node_options {
     std::uint64_t incarnation = 1;
     std::size_t mailbox_max = 1'000'000;  ///< envelopes that may wait in one mailbox
     std::uint8_t relays_max = 5;          ///< how often a message to others may be relayed
-    /// A message that a hook releases waits for deliver_released(), so that what an event leads to
-    /// on its node comes first. Otherwise it follows the event at once.
-    bool defers_released = false;
     std::shared_ptr<const channel_table> channels;  ///< null: none declared
     /// A node may run on several threads, each with a node object of its own; 0 to 127.
     std::uint32_t thread = 0;
@@ -49,6 +46,24 @@ PARTITA_MESSAGE(peer_change, what, peer, number, reason)
 /// The reason of a connection's end that says nothing against the node at the other end.
 inline constexpr std::string_view nobody_asks = "nobody asked for it";
 
+/// False for messages, timers of the runtime and receipts of the disk.
+[[nodiscard]] bool is_timer_of_actor(const envelope&);
+
+/// Sees the messages and timers of a node before its hooks and actors do.
+class event_gate {
+   public:
+    /// For a message of another node. False: the gate took it, and passes it to
+    /// running_node::deliver_admitted() later. `lane` differs between the lanes to this node.
+    [[nodiscard]] virtual bool admits(envelope_ptr&, std::uint64_t lane) = 0;
+    /// Before a timer, or a message of the node to itself, is handled.
+    virtual void before_local(const envelope&) = 0;
+    /// After any of these was handled.
+    virtual void handled(node_id) = 0;
+
+   protected:
+    ~event_gate() = default;
+};
+
 /// A node as whoever runs it has it. It touches the world only through its ports, and is told here
 /// what comes from there. Destroying it is what a crash does: everything but storage is gone.
 class running_node : public node {
@@ -64,12 +79,12 @@ class running_node : public node {
 
     /// From the transport: passes the receive hooks, then reaches its actor.
     void deliver(envelope_ptr);
+    /// The same for a message that the gate kept back.
+    void deliver_admitted(envelope_ptr);
+    /// The gate must outlive all calls of this node.
+    void set_gate(event_gate& gate) { gate_ = &gate; }
     /// From the task port: reaches its actor.
     void deliver_local(envelope_ptr);
-    /// Messages that are released from now until the next event was handled follow it.
-    void begin_event();
-    /// Takes the next of them; false when there is none. Requires: node_options::defers_released.
-    bool deliver_released();
     /// From the clock: a timer of an actor, or a message that a receive hook held back.
     void deliver_timer(envelope_ptr);
     /// From the transport: that node, in the life given, is connected on all declared channels,
@@ -107,6 +122,9 @@ class running_node : public node {
 
    protected:
     running_node() = default;
+
+   private:
+    event_gate* gate_ = nullptr;
 };
 
 }  // namespace partita

@@ -7,13 +7,13 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include <partita/schedules/label_list.hpp>
 #include <partita/schedules/schedule.hpp>
 #include <partita/schedules/site.hpp>
+#include <partita/text/digest_table.hpp>
 
 namespace partita {
 
@@ -52,6 +52,17 @@ inline constexpr action_id wait_for_event{name_hash("wait for event")};
 inline constexpr action_id let_overtake{name_hash("let overtake")};
 /// One that waits already waits for one more event. It is no deviation of its own.
 inline constexpr action_id wait_longer{name_hash("wait longer")};
+[[nodiscard]] constexpr bool is_wait(const decision& one) {
+    return one.action == wait_for_event || one.action == let_overtake || one.action == wait_longer;
+}
+/// The digest of `hold ... until MESSAGE` and its inverse, for vocabulary::spelled(). Trials take
+/// their actions from an action_table.
+[[nodiscard]] constexpr action_id hold_until(site_id message) {
+    return {message.value ^ name_hash("hold until")};
+}
+[[nodiscard]] constexpr site_id held_until(action_id hold) {
+    return {hold_until({hold.value}).value};
+}
 /// Where it is chosen what a crash leaves of something done to a file and not synced: a site that
 /// bears the label of that operation.
 [[nodiscard]] constexpr site_id unsynced_of(site_id operation) {
@@ -84,7 +95,7 @@ class chooser {
     virtual ~chooser() = default;
     /// What is done at this site: nothing, or one of the alternatives. A schedule may name others
     /// than a search is offered, whose plan bounds them; one that makes no sense there is ignored.
-    /// It may name several: who got an answer asks again, without alternatives.
+    /// It may name several: after an answer the site asks again, with what may be added.
     [[nodiscard]] virtual action_id choose(const site&,
                                            std::span<const action_id> alternatives) = 0;
 };
@@ -98,7 +109,7 @@ using name_map = std::map<std::string, std::string, std::less<>>;
 /// them. Grows over the trials of a search.
 class vocabulary {
    public:
-    [[nodiscard]] bool knows(site_id id) const { return labels_.contains(id.value); }
+    [[nodiscard]] bool knows(site_id id) const { return labels_.find(id.value) != nullptr; }
     void add(site_id, std::string label);
     /// The labels added since the last call, in order: for those who search in other processes.
     [[nodiscard]] std::vector<std::pair<site_id, std::string>> take_fresh() {
@@ -110,8 +121,10 @@ class vocabulary {
     /// Appends the decisions as deviations; the waits of one message become one. Requires: sites
     /// and actions are known.
     void spell(std::span<const decision>, std::vector<deviation>& into) const;
-    /// The same decision where nodes have other names. Requires: site and action are known; those
-    /// of the result are afterwards.
+    /// The same for one decision.
+    [[nodiscard]] deviation spelled(const decision&) const;
+    /// The same decision where nodes have other names. Requires: it is no wait, and site and action
+    /// are known; those of the result are afterwards.
     [[nodiscard]] decision renamed(const decision&, const name_map&);
 
    private:
@@ -119,7 +132,10 @@ class vocabulary {
         std::string verb;
         std::vector<std::string> arguments;
     };
-    std::unordered_map<std::uint64_t, std::string> labels_;  // order: never iterated
+    /// Throws std::out_of_range for an unknown site.
+    [[nodiscard]] const std::string& label_of(site_id) const;
+
+    digest_table<std::string> labels_;
     std::map<action_id, words> actions_;
     std::vector<std::pair<site_id, std::string>> fresh_;
 };
@@ -167,6 +183,7 @@ class scripted_chooser final : public chooser {
     bool takes_labels_ = false;
     std::optional<std::uint64_t> salt_;
     site_id last_asked_{};
+    bool adds_ = false;    // the last answer was a decision of the search, to which it may add
     decision_set offers_;  // after the last decision that was met, or all
     label_list labels_;
 };

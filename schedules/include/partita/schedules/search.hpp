@@ -83,13 +83,13 @@ struct certificate {
     std::uint64_t passed = 0;
     std::uint64_t failed = 0;
     std::uint64_t pruned = 0;
-    /// Trials in which a message waited for an event that did not come: each equals another one,
-    /// and is counted nowhere else.
-    std::uint64_t vain = 0;
-    std::uint64_t symmetric =
-        0;  ///< schedules left out because alike nodes make them equal another
-    std::uint64_t commuting = 0;  ///< orders left out because they make no difference
-    std::string asymmetry;        ///< the nodes are not alike: nothing was tried
+    std::uint64_t vain = 0;  ///< see trial_report::vain; these trials are in no other count
+    // Left out, with all schedules that extend them.
+    std::uint64_t symmetric = 0;     ///< schedules that alike nodes make equal to another
+    std::uint64_t commuting = 0;     ///< waits that make no difference to the actor
+    std::uint64_t unobservable = 0;  ///< faults without an observable effect
+    std::uint64_t uncontested = 0;   ///< waits; see trial_report::contested
+    std::string asymmetry;           ///< the nodes are not alike: nothing was tried
     std::uint64_t lost = 0;  ///< trials that ended their process: nothing was tried beyond them
     /// static, dynamic: every schedule with at most this many deviations was tried.
     std::uint32_t deviations_completed = 0;

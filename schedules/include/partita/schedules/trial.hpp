@@ -78,6 +78,15 @@ struct trial_tally {
     std::uint32_t waited_for = 0;  ///< that happened at a node while a message was under way to it
 };
 
+/// A wait of a message that only some searches need to try.
+struct possible_wait {
+    partita::decision decision;
+    site_id message;
+    std::uint8_t node = 0;    ///< its bit in trial_report::contested
+    bool races = false;       ///< in this trial; without a race nothing can overtake the message
+    bool is_earlier = false;  ///< than the last decision, which does not depend on the message
+};
+
 /// What searches, shrinks and replays learn from a trial: nothing of networks.
 struct trial_report {
     partita::verdict verdict = partita::verdict::holds;
@@ -89,21 +98,28 @@ struct trial_report {
     /// the order in which their sites are met, within the fault plan's kinds and bounds.
     std::vector<decision> offers;
     bool lost = false;  ///< it ended its process: what it would have offered is not known
-    /// The last decision changed nothing: a message waited, and no event of its node came before
-    /// it. Only waiting longer may.
-    bool vain = false;
-    std::uint32_t commuting = 0;  ///< waits not offered since they make no difference to the actor
-    /// `hold MESSAGE until EVENT` for each `hold MESSAGE past N` of the schedule.
-    std::vector<deviation> named_holds;
     /// The labels of all sites of messages and nodes, in the order met.
     label_list sites;
     /// What happened of that which ought to happen sometimes: a bit for each that the application
     /// declares, the first in bit 0.
     std::uint64_t occurred = 0;
+    trial_tally tally{};
     std::chrono::nanoseconds virtual_time{0};  ///< from the start to the end of the trial
     /// Commands that began before an earlier one had its response.
     std::uint32_t overlapping = 0;
-    trial_tally tally{};
+    /// A message waited for an event that did not come. The trial was ended there and has no
+    /// verdict, but one of its offers may cause such an event.
+    bool vain = false;
+    /// Waits without a race, earlier ones, and those at nodes that are not contested. The ones that
+    /// race and are not earlier are in `offers` too.
+    std::vector<possible_wait> waits{};
+    /// A bit for each node that has events from several sources. If a node has one source in every
+    /// trial of a search without bounds, no wait there has an effect. All bits: not known.
+    std::uint64_t contested = UINT64_MAX;
+    std::uint32_t commuting = 0;     ///< waits left out; see fault_plan::skips_commuting
+    std::uint32_t unobservable = 0;  ///< faults left out; see fault_plan::skips_unobservable
+    /// `hold MESSAGE until EVENT` for each `hold MESSAGE past N` of the schedule.
+    std::vector<deviation> named_holds{};
 };
 
 /// The schedule of that trial, with `hold MESSAGE until EVENT` in place of `hold MESSAGE past N`.

@@ -24,14 +24,11 @@ namespace partita {
 
 class simulated_storage;
 
-/// A timer of a world, for those who ask what could have happened in another order.
-struct timer_span {
-    static constexpr std::uint64_t pending = UINT64_MAX;
-    std::uint64_t ticket = 0;
-    node_id node;
-    time_point due;
-    std::uint64_t begun = 0;        ///< how many events there were before
-    std::uint64_t ended = pending;  ///< likewise, when it fired or was cancelled
+/// When the next timers of a node are due.
+struct pending_timers {
+    time_point actors = time_point::max();
+    time_point runtime = time_point::max();  ///< retransmissions and the disk
+    bool any = false;                        ///< whether any node has a timer
 };
 
 namespace detail {
@@ -76,8 +73,11 @@ struct world_options {
     std::function<void(node_id, const envelope& timer)> timer_due;
     /// Told when an event and all that followed from it at once is done. May be empty.
     std::function<void()> event_done;
-    std::vector<timer_span>* timers = nullptr;  ///< takes down all timers, unless it is null
-    observer* listener = nullptr;               ///< also told of every event, as it happens
+    /// Called before a node learns that a peer came up or went down. May be empty.
+    std::function<void(node_id, node_id peer)> peer_changed;
+    /// The next message that was kept back at a node and may go on, or null; see world::wake().
+    std::function<envelope_ptr(node_id)> take_released;
+    observer* listener = nullptr;  ///< also told of every event, as it happens
 };
 
 /// Why a world will do no more.
@@ -144,9 +144,14 @@ class world final : private clock_port,
     /// To be called when `passes` may answer otherwise. Who hears nothing from a peer for
     /// silence_max loses the connection with it, and gets it back once both hear each other.
     void links_changed();
-    /// A message that a hook kept back at that node was released: it comes next, once what the
-    /// current event leads to at this instant is done.
-    void follow_with_released(node_id);
+    /// Delivers what take_released returns for that node: before its next event other than a local
+    /// message, and at the latest after 1 ns.
+    void wake(node_id);
+    /// Does so at once, for that node or for all.
+    void deliver_released(node_id = {});
+    [[nodiscard]] pending_timers timers_of(node_id) const;
+    /// True when no event is queued.
+    [[nodiscard]] bool is_idle() const;
     /// Runs `action` after `delay`, as an event of its own.
     void after(duration delay, std::function<void()> action);
 
@@ -178,10 +183,10 @@ class world final : private clock_port,
     [[nodiscard]] bool is_returning(node_id) const;
     /// False: the node crashed or stalled just before.
     [[nodiscard]] bool may_fire(host&, detail::pending&);
-    void note_end_of(std::uint64_t ticket);
     void handle(detail::pending&&);
-    [[nodiscard]] std::optional<std::uint32_t> next_released();
-    void handle_next();
+    template <typename Event>
+    void run_event(const Event&);
+    [[nodiscard]] bool deliver_next_released(host&);
     void handle_at(host&, detail::pending&&);
     void fetch_ahead() const;
     void catch_up(host&);
@@ -226,7 +231,7 @@ class world final : private clock_port,
     std::vector<std::unique_ptr<running_node>> graveyard_;
     std::vector<std::unique_ptr<simulated_storage>> old_disks_;
     std::vector<std::uint32_t> returning_;        // crashed, and back before the next event
-    std::vector<std::uint32_t> released_;         // have messages that were kept back
+    std::size_t woken_ = 0;                       // nodes; see wake()
     bool in_event_ = false;                       // code of nodes may be running
     std::size_t stalls_ = 0;                      // nodes paused, or catching up
     std::vector<std::function<void()>> actions_;  // what after() was asked to run, by number

@@ -24,7 +24,8 @@ enum class node_report : std::uint8_t {
     done,                ///< what was told to be done is: error or empty
     met,                 ///< a site of the schedule's deviations: its index
     pending,             ///< see node_pending
-    stopped,             ///< it crashed, as it was told to or at a site: when
+    stopped,             ///< it crashed, as it was told to or at a site: when, nemesis::ordinals()
+    released,            ///< a message that waited
 };
 
 /// To a node's process.
@@ -35,6 +36,7 @@ enum class node_order : std::uint8_t {
     command,  ///< number, command
     fault,    ///< begins or ends: fault_step
     settle,   ///< lift all faults
+    release,  ///< the message that has waited longest, if any
     ask,      ///< for node_pending
     stop,     ///< as in a crash, between two events
     end,

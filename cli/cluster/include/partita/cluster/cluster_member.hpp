@@ -52,6 +52,7 @@ class cluster_member {
     std::optional<node_pending> pending;
     std::size_t undone = 0;             ///< told to do, and not yet done
     std::optional<time_point> stopped;  ///< when its present life did, or the last one
+    nemesis::event_counts ordinals;     ///< when it last stopped
 
    private:
     void forget_process();

@@ -29,6 +29,7 @@ struct node_life {
     std::string output_file;  ///< what the application prints
     shared_log& log;
     std::span<const std::unique_ptr<trace>> lives{};  ///< what happened in all so far
+    nemesis::event_counts ordinals{};                 ///< at the end of the previous one
 };
 
 /// Runs until it is told to end, or the program is gone.

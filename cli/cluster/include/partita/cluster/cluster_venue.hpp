@@ -99,6 +99,8 @@ class cluster_venue final : public venue, private node_control_port, private obs
     /// Nothing is left to happen, nor does any node come back for that.
     [[nodiscard]] bool idle_now();
     [[nodiscard]] bool is_quiet();
+    /// Ends the wait of one message. False: none waits.
+    [[nodiscard]] bool release_one();
     [[nodiscard]] bool is_gone(const client&);
     void respond(client&, time_point, response);
     void stop_all();
@@ -130,6 +132,8 @@ class cluster_venue final : public venue, private node_control_port, private obs
     std::vector<time_point> step_times_;
     std::vector<node_pending> last_look_;
     std::size_t equal_looks_ = 0;
+    bool released_ = false;
+    bool restarted_ = false;  // a node, since the last command began
     bool quiescent_ = false;
     bool stopped_ = false;
     std::optional<trial_end> end_;

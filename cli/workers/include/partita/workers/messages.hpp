@@ -78,8 +78,12 @@ PARTITA_MESSAGE(violation, property, kind, explanation)
 PARTITA_MESSAGE(trial_tally, behaviours, effects, commands, slowest, time, clients, events, kinds,
                 crashed_after, waited_for)
 PARTITA_MESSAGE(label_list, lines)
-PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, vain, commuting,
-                named_holds, sites, occurred, virtual_time, overlapping, tally)
+PARTITA_MESSAGE(action_id, value)
+PARTITA_MESSAGE(decision, site, action)
+PARTITA_MESSAGE(possible_wait, decision, message, node, races, is_earlier)
+PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost, sites, occurred,
+                tally, virtual_time, overlapping, vain, waits, contested, commuting, unobservable,
+                named_holds)
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)

@@ -1,0 +1,132 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <variant>
+#include <vector>
+
+#include <partita/faults/event_site.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/digest_table.hpp>
+
+namespace partita {
+
+/// A message that can be the next event of its node, and the chooser's answer.
+struct ready_message {
+    const envelope& message;
+    site_id id;
+    std::uint64_t lane;
+    site_id question;
+    std::span<const action_id> alternatives;
+    bool waits;
+};
+
+/// Follows a trial of a search over orders.
+class arrival_listener {
+   public:
+    virtual void ready(const ready_message&) = 0;
+    /// An event that is no message of another node. `cause`: of a local message.
+    virtual void happened(const event_label&, event_id cause) = 0;
+    /// A fault was chosen at that node.
+    virtual void deviated(node_id) = 0;
+    /// The rest of the trial is redundant: a wait ended without a new order, or beyond the plan.
+    /// `cause`: the node whose event ended it, or none.
+    virtual void waited_in_vain(node_id cause) = 0;
+
+   protected:
+    ~arrival_listener() = default;
+};
+
+struct nemesis_environment;
+
+/// Keeps messages back at their destination until other events have happened.
+///
+/// Each message at the front of its lane is asked whether it waits, and asked again after each
+/// event of its node, in the order of arrival. The first one that does not wait is the next event.
+/// So each order of a node's events has exactly one set of answers.
+class message_waits {
+   public:
+    /// Both must outlive this.
+    message_waits(const nemesis_environment& outside, const action_table& actions)
+        : outside_(outside), actions_(actions) {}
+    void ask(chooser& choices) { chooser_ = &choices; }
+    /// Offers the waits that this plan allows. It must outlive this.
+    void offer(const fault_plan& plan) { plan_ = &plan; }
+
+    [[nodiscard]] bool empty() const { return waiting_.empty(); }
+    /// False: the message waits, and was moved here. `lane` differs between the lanes to a node.
+    [[nodiscard]] bool admits(envelope_ptr&, std::uint64_t lane);
+    void happened(const event_label&);
+    /// The next message for that node whose wait is over, or null.
+    [[nodiscard]] envelope_ptr take_next(node_id);
+    /// Drops the messages for a node that crashed.
+    void lose(node_id);
+
+    /// Nothing else is left to happen: ends the oldest wait, at that node if one is named. False:
+    /// there is none.
+    bool end_oldest(node_id = {});
+    /// Ends all waits. False: there is none.
+    bool end_all();
+    /// Whether new waits may begin.
+    void allow(bool may_begin) { may_begin_ = may_begin; }
+    /// While more steps are certain to follow, end_oldest() only ends waits `until quiet`.
+    void expect_steps(bool expected) { expects_steps_ = expected; }
+
+    /// Whether the plan allows this wait on top of those so far.
+    [[nodiscard]] bool permits(action_id) const;
+    /// `hold MESSAGE until EVENT` for each `hold MESSAGE past N` that has ended.
+    [[nodiscard]] const std::vector<deviation>& named() const { return named_; }
+
+   private:
+    enum class waits_for : std::uint8_t {
+        lane,     ///< those before it in its lane; it was not asked yet
+        event,    ///< the event that a schedule names
+        count,    ///< the number of events that a schedule names
+        chooser,  ///< one event; then it is asked again
+        nothing
+    };
+    struct waiting_message {
+        envelope_ptr message;
+        node_id node;
+        site_id id;
+        std::uint64_t lane = 0;
+        waits_for condition = waits_for::lane;
+        site_id until{};
+        std::uint64_t events = 0;      ///< of its node since it was first asked
+        std::uint64_t events_min = 0;  ///< that end the wait
+        std::uint64_t timeouts = 0;    ///< timeouts_ when it was last asked
+        event_label last_event{};
+        bool alone = false;           ///< later messages of its lane overtake it
+        bool needs_overtake = false;  ///< unless one does, it repeats a wait of the whole lane
+        bool passed_timer = false;
+        bool passed_quiet = false;
+    };
+    [[nodiscard]] bool is_behind(const waiting_message&) const;
+    [[nodiscard]] bool waits(waiting_message&);
+    [[nodiscard]] action_id choose(waiting_message&);
+    void begin(waiting_message&, action_id);
+    void pass_timer(waiting_message&, node_id cause);
+    void overtake(const waiting_message&);
+    void end(waiting_message&);
+    void name(const waiting_message&, const std::string& event);
+    void waited_in_vain(node_id cause) const;
+    void wake(node_id) const;
+    [[nodiscard]] std::uint64_t bound_of(fault_kind) const;
+
+    const nemesis_environment& outside_;
+    const action_table& actions_;
+    chooser* chooser_ = nullptr;
+    const fault_plan* plan_ = nullptr;      // null: nothing is offered
+    std::vector<waiting_message> waiting_;  // in the order of arrival
+    digest_table<node_id> past_;            // where events happened, if the schedule names any
+    std::vector<deviation> named_;
+    std::uint64_t timeouts_ = 0;  // timers and commands of all nodes
+    std::uint64_t holds_ = 0;     // waits with their lane,
+    std::uint64_t delays_ = 0;    // those of them that passed a timer,
+    std::uint64_t reorders_ = 0;  // and waits without their lane
+    bool may_begin_ = true;
+    bool expects_steps_ = false;
+};
+
+}  // namespace partita

@@ -1,0 +1,214 @@
+#include <partita/faults/message_waits.hpp>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include <partita/faults/nemesis.hpp>
+#include <partita/runtime/channel_options.hpp>
+#include <partita/text/list.hpp>
+
+#include "event_label.hpp"
+
+namespace partita {
+
+bool message_waits::admits(envelope_ptr& message, std::uint64_t lane) {
+    const envelope& content = *message;
+    waiting_message arrival{.message = std::move(message),
+                            .node = content.destination.node,
+                            .id = id_of(label_of(content)),
+                            .lane = lane};
+    if (!waits(arrival)) {
+        overtake(arrival);
+        message = std::move(arrival.message);
+        return true;
+    }
+    outside_.events->record({event_kind::delay, outside_.now(), arrival.node, content.source,
+                             &content, content.cause, "held"});
+    waiting_.push_back(std::move(arrival));
+    return false;
+}
+
+envelope_ptr message_waits::take_next(node_id node) {
+    for (auto each = waiting_.begin(); each != waiting_.end(); ++each) {
+        if (each->node != node || waits(*each)) continue;
+        if (each->needs_overtake) waited_in_vain(node);
+        if (each->condition == waits_for::count) name(*each, to_text(each->last_event));
+        overtake(*each);
+        envelope_ptr message = std::move(each->message);
+        waiting_.erase(each);
+        return message;
+    }
+    return nullptr;
+}
+
+bool message_waits::is_behind(const waiting_message& one) const {
+    for (const waiting_message& each : waiting_) {
+        if (&each == &one) break;
+        if (!each.alone && each.node == one.node && each.lane == one.lane) return true;
+    }
+    return false;
+}
+
+void message_waits::overtake(const waiting_message& one) {
+    for (waiting_message& each : waiting_) {
+        if (&each == &one) break;
+        if (each.node == one.node && each.lane == one.lane) each.needs_overtake = false;
+    }
+}
+
+bool message_waits::waits(waiting_message& one) {
+    if (one.condition == waits_for::lane) {
+        if (is_behind(one)) return true;
+        const action_id answer = choose(one);
+        if (!answer) return false;
+        begin(one, answer);
+    }
+    if (one.condition == waits_for::nothing) return false;
+    if (one.condition == waits_for::event || one.events < one.events_min) return true;
+    return one.condition == waits_for::chooser && choose(one);
+}
+
+action_id message_waits::choose(waiting_message& one) {
+    const envelope& message = *one.message;
+    std::array<action_id, 2> actions;
+    std::size_t count = 0;
+    if (plan_ != nullptr && may_begin_ && plan_->covers(one.node) &&
+        (plan_->membership || message.channel.hash != membership_channel.hash)) {
+        const bool is_first = one.condition == waits_for::lane;
+        for (const action_id each : {wait_for_event, let_overtake, wait_longer}) {
+            if (is_first != (each == wait_longer) && permits(each)) actions[count++] = each;
+        }
+    }
+    const std::span alternatives(actions.data(), count);
+    const lazy_site question(arrival_of(one.id, one.events), message.ordinal,
+                             [&] { return to_text(label_of(message)); });
+    const action_id answer = may_begin_ ? chooser_->choose(question, alternatives) : action_id{};
+    if (outside_.arrivals != nullptr) {
+        outside_.arrivals->ready({.message = message,
+                                  .id = one.id,
+                                  .lane = one.lane,
+                                  .question = question.id,
+                                  .alternatives = alternatives,
+                                  .waits = static_cast<bool>(answer)});
+    }
+    one.events_min = one.events + 1;
+    one.timeouts = timeouts_;
+    return answer;
+}
+
+void message_waits::begin(waiting_message& one, action_id answer) {
+    const site_action* const action = actions_.find(answer);
+    one.alone = action == nullptr ? answer == let_overtake : action->kind == fault_kind::reordering;
+    if (action == nullptr) {
+        one.condition = waits_for::chooser;
+        one.needs_overtake = one.alone && permits(wait_for_event);
+    } else if (action->arguments.bit) {
+        one.events_min = *action->arguments.bit;
+        one.condition = one.events_min == 0 ? waits_for::nothing : waits_for::count;
+    } else {
+        one.until = action->arguments.message;
+        const node_id* const node = past_.find(one.until.value);
+        const bool is_past = node != nullptr && (*node == one.node || outside_.wake);
+        one.condition = is_past ? waits_for::nothing : waits_for::event;
+    }
+    ++(one.alone ? reorders_ : holds_);
+}
+
+void message_waits::happened(const event_label& event) {
+    if (event.kind == event_kind::fire || event.kind == event_kind::invoke) ++timeouts_;
+    site_id id;
+    if (actions_.names_events()) {
+        id = id_of(event);
+        past_.insert(id.value).value = event.node;
+    }
+    for (waiting_message& each : waiting_) {
+        const bool is_here = each.node == event.node;
+        // A real node knows only its own events.
+        if (each.condition == waits_for::event && each.until == id && (is_here || outside_.wake)) {
+            each.condition = waits_for::nothing;
+            wake(each.node);
+        }
+        if (!is_here || each.condition == waits_for::lane) continue;
+        ++each.events;
+        each.last_event = event;
+        if (event.kind == event_kind::fire) pass_timer(each, each.node);
+        wake(each.node);
+    }
+}
+
+void message_waits::lose(node_id node) {
+    std::erase_if(waiting_, [&](const waiting_message& each) {
+        if (each.node != node) return false;
+        const bool is_unchanged = each.events < each.events_min || each.needs_overtake;
+        if (each.condition == waits_for::chooser && is_unchanged) waited_in_vain(node);
+        const envelope& message = *each.message;
+        outside_.events->record({event_kind::drop, outside_.now(), node, message.destination,
+                                 &message, message.cause, "node crashed"});
+        return true;
+    });
+}
+
+bool message_waits::end_oldest(node_id node) {
+    constexpr site_id quiet = site_hasher{}.word("quiet").id();
+    for (waiting_message& each : waiting_) {
+        if (each.condition == waits_for::lane || each.condition == waits_for::nothing) continue;
+        if (node != node_id{} && each.node != node) continue;
+        if (!expects_steps_ || each.until == quiet) {
+            end(each);
+            return true;
+        }
+        each.passed_quiet = true;
+    }
+    return false;
+}
+
+bool message_waits::end_all() {
+    bool any = false;
+    while (end_oldest()) any = true;
+    return any;
+}
+
+/// Without another event of its node. That is still a new execution if others timed out.
+void message_waits::end(waiting_message& one) {
+    if (one.condition == waits_for::chooser && one.timeouts == timeouts_) waited_in_vain({});
+    pass_timer(one, {});
+    if (one.condition == waits_for::count && !one.passed_quiet) name(one, "quiet");
+    one.condition = waits_for::nothing;
+    wake(one.node);
+}
+
+/// From here on the wait counts as a delay, not as an order.
+void message_waits::pass_timer(waiting_message& one, node_id cause) {
+    if (one.condition != waits_for::chooser || std::exchange(one.passed_timer, true)) return;
+    const bool may_delay = delays_ < bound_of(fault_kind::delay);
+    one.needs_overtake = one.needs_overtake && may_delay;
+    if (one.alone) return;
+    ++delays_;
+    if (!may_delay) waited_in_vain(cause);
+}
+
+std::uint64_t message_waits::bound_of(fault_kind kind) const {
+    return plan_ != nullptr && plan_->reverses(kind) ? plan_->most_of(kind) : 0;
+}
+
+bool message_waits::permits(action_id action) const {
+    if (action == let_overtake) return reorders_ < bound_of(fault_kind::reordering);
+    return action == wait_longer ||
+           holds_ < bound_of(fault_kind::order) + bound_of(fault_kind::delay);
+}
+
+void message_waits::name(const waiting_message& one, const std::string& event) {
+    named_.push_back({one.alone ? "reorder" : "hold", site_label(to_text(label_of(*one.message))),
+                      words_in("until " + event)});
+}
+
+void message_waits::waited_in_vain(node_id cause) const {
+    if (outside_.arrivals != nullptr) outside_.arrivals->waited_in_vain(cause);
+}
+
+void message_waits::wake(node_id node) const {
+    if (outside_.wake) outside_.wake(node);
+}
+
+}  // namespace partita
