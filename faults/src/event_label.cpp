@@ -58,12 +58,12 @@ event_label label_of_original(const envelope& message) {
 
 std::uint64_t word_of(node_id id) {
     if (id.bits() >> 63 != 0) return site_hasher::hash_of(id.name());
-    char letters[8];
-    const auto length = static_cast<std::size_t>(id.bits() >> 56);
-    for (std::size_t at = 0; at < length; ++at) {
-        letters[length - 1 - at] = static_cast<char>((id.bits() >> (7 * at)) & 0x7f);
+    std::uint64_t hash = name_hash({});
+    for (auto at = id.bits() >> 56; at-- > 0;) {
+        const auto letter = static_cast<char>((id.bits() >> (7 * at)) & 0x7f);
+        hash = name_hash({&letter, 1}, hash);
     }
-    return site_hasher::hash_of(std::string_view(letters, length));
+    return hash;
 }
 
 site_id id_of(const event_label& event, site_hasher prefix) {

@@ -25,6 +25,9 @@ bool message_waits::admits(envelope_ptr& message, std::uint64_t lane) {
     }
     outside_.events->record({event_kind::delay, outside_.now(), arrival.node, content.source,
                              &content, content.cause, "held"});
+    if (arrival.condition == waits_for::lane && outside_.arrivals != nullptr)
+        outside_.arrivals->queued(content);
+    arrival.has_waited = true;
     waiting_.push_back(std::move(arrival));
     return false;
 }
@@ -90,6 +93,7 @@ action_id message_waits::choose(waiting_message& one) {
                                   .lane = one.lane,
                                   .question = question.id,
                                   .alternatives = alternatives,
+                                  .has_waited = one.has_waited,
                                   .waits = static_cast<bool>(answer)});
     }
     one.events_min = one.events + 1;

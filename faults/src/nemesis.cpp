@@ -77,7 +77,9 @@ bool nemesis::may_affect_nodes() const {
 void nemesis::attach(node& fresh) {
     const node_id here = fresh.id();
     fresh.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
-        return answer(here, way, message);
+        const bool matters = asked_.nodes || !active_.empty() || !stalls_.empty() ||
+                             (way == direction::send ? asked_.messages : asked_.arrivals);
+        return matters ? answer(here, way, message) : disposition{};
     });
     for (const read_fault& each : active_) {
         if (each.arguments.node == here) fit(each, fresh, true);
@@ -89,6 +91,7 @@ void nemesis::attach(node& fresh) {
 }
 
 void nemesis::note(std::string_view text) {
+    last_fault_ = outside_.now();
     outside_.events->record({event_kind::fault,
                              outside_.now(),
                              outside_.control->nodes().front(),
@@ -112,7 +115,12 @@ bool nemesis::when_quiet() {
         return true;
     }
     const bool struck = returning_.empty() && strike_at_end();
-    if (returning_.empty()) return struck;
+    return restart_oldest() || struck;
+}
+
+bool nemesis::restart_oldest() {
+    if (returning_.empty()) return false;
+    last_fault_ = outside_.now();
     const node_id next = returning_.front();
     returning_.erase(returning_.begin());
     if (!outside_.control->is_up(next)) restart(next);
@@ -323,7 +331,9 @@ void nemesis::settle() {
         waits_.end_all();
         for (const node_id id : outside_.control->nodes()) handled(id);
     }
-    for (const fault_kind each : all_fault_kinds()) lift(each);
+    if (!active_.empty()) {
+        for (const fault_kind each : all_fault_kinds()) lift(each);
+    }
     for (const node_id id : outside_.control->nodes()) resume(id);
 }
 

@@ -129,6 +129,8 @@ void nemesis::permit(const passing& at, site_place here,
             !budget_.permits(action.kind, struck_by(action, at)) ||
             !action.form->fits(action.arguments, at))
             continue;
+        // In the settle phase a partition loses one message, as an omission does.
+        if (!chosen.empty() && settling_ && action.kind == fault_kind::partition) continue;
         if (chosen.empty() && is_unobservable(alternative.first, action, at)) {
             ++unobservable_;
         } else {
@@ -137,10 +139,10 @@ void nemesis::permit(const passing& at, site_place here,
     }
 }
 
-/// Asks what is done there until the chooser has no more answers, and does it.
-disposition nemesis::decide(const site& where, const passing& at, site_place here, bool is_lost) {
+/// Asks what is done there until the chooser has no more answers, and adds it to `sum`.
+void nemesis::decide(const site& where, const passing& at, site_place here, disposition& sum) {
     const bool at_node = here >= site_place::node;
-    const bool offers = !is_lost && !alternatives_.empty() && may_suffer(at, at_node);
+    const bool offers = !sum.dropped && !alternatives_.empty() && may_suffer(at, at_node);
     // All answers first: what they do may meet other sites.
     boost::container::small_vector<const site_action*, 2> answers;
     for (;;) {
@@ -155,20 +157,23 @@ disposition nemesis::decide(const site& where, const passing& at, site_place her
         unobservable_ = 0;
         if (outside_.arrivals != nullptr) outside_.arrivals->deviated(at.here);
     }
-    disposition sum;
-    if (answers.empty()) return sum;
+    if (answers.empty()) return;
     const bool was_up = at_node && outside_.control->is_up(at.here);
     for (const site_action* const action : answers) {
         const bool stops = action->kind == fault_kind::crash || action->kind == fault_kind::pause;
         const bool is_up = stops ? outside_.control->is_up(at.here) : was_up;
         const bool possible = here == site_place::unsynced || returns_when_quiet(at.here) ||
-                              (at_node ? is_up : !is_lost && !sum.dropped);
+                              (at_node ? is_up : !sum.dropped);
         if (!possible) continue;
         const bool outer = std::exchange(acting_, true);
         add(sum, action->form->act(action->arguments, at, *this));
         acting_ = outer;
     }
-    return sum;
+}
+
+void nemesis::decide(const site& where, const passing& at, site_place here) {
+    disposition ignored;
+    decide(where, at, here, ignored);
 }
 
 // ---- messages ----------------------------------------------------------------------------------
@@ -192,7 +197,7 @@ disposition nemesis::answer(node_id here, direction way, const envelope& message
     disposition sum;
     if ((sent_here || arrives) && !message.is_copy && asked_.nodes) {
         const auto where = site_at(here, way, message);
-        sum = decide(where, passing_of(here, way, message, where.id), site_place::node, false);
+        decide(where, passing_of(here, way, message, where.id), site_place::node, sum);
         if (sum.dropped) return sum;
     }
     if (!active_.empty())
@@ -203,9 +208,8 @@ disposition nemesis::answer(node_id here, direction way, const envelope& message
         const lazy_site where(message_site(message), message.ordinal,
                               [&] { return to_text(label_of(message)); });
         // Any other fault of a message that is lost already would be the same execution.
-        add(sum,
-            decide(where, {here, way, message, where.id, random_, rewrites_, active_, settling_},
-                   site_place::leaving, sum.dropped));
+        decide(where, {here, way, message, where.id, random_, rewrites_, active_, settling_},
+               site_place::leaving, sum);
     }
     if (arrives && !sum.dropped && (asked_.nodes || asked_.arrivals)) happened(label_of(message));
     if (!sum.dropped && !stalls_.empty()) {
@@ -254,8 +258,7 @@ void nemesis::at_timer(node_id here, const envelope& timer) {
         {.kind = event_kind::fire, .node = here, .channel = timer.channel, .type = timer.type});
     if (asked_.nodes) {
         const lazy_site where(id_of(event), event.ordinal, [&] { return to_text(event); });
-        (void)decide(where, passing_of(here, direction::receive, timer, where.id), site_place::node,
-                     false);
+        decide(where, passing_of(here, direction::receive, timer, where.id), site_place::node);
         if (!outside_.control->is_up(here)) return;
     }
     happened(event);
@@ -310,8 +313,7 @@ void nemesis::after_event() {
 
 void nemesis::choose_at_moment(node_id there, const site& where, const envelope& message) {
     if (!outside_.control->is_up(there) && !returns_when_quiet(there)) return;
-    (void)decide(where, passing_of(there, direction::send, message, where.id), site_place::moment,
-                 false);
+    decide(where, passing_of(there, direction::send, message, where.id), site_place::moment);
 }
 
 /// Once a batch is under way, it can still be lost with its node, and nothing else.
@@ -349,10 +351,10 @@ void nemesis::choose_at_disk(node_id here, disk_operation& what) {
     const lazy_site where(what.unsynced ? unsynced_of(which) : which, what.ordinal,
                           [&] { return label; });
     const envelope none{};
-    (void)decide(where,
-                 {here, direction::send, none, where.id, random_, rewrites_, active_, settling_,
-                  outside_.now(), &what},
-                 place, false);
+    decide(where,
+           {here, direction::send, none, where.id, random_, rewrites_, active_, settling_,
+            outside_.now(), &what},
+           place);
 }
 
 void nemesis::choose_between_events(const std::string& event, std::uint64_t ordinal) {
@@ -361,8 +363,7 @@ void nemesis::choose_between_events(const std::string& event, std::uint64_t ordi
         const std::string label = here.name() + " at " + event + " #" + std::to_string(ordinal);
         const lazy_site where(site_id_of(label), ordinal, [&] { return label; });
         const envelope none{};
-        (void)decide(where, passing_of(here, direction::send, none, where.id), site_place::node_end,
-                     false);
+        decide(where, passing_of(here, direction::send, none, where.id), site_place::node_end);
     }
 }
 

@@ -20,6 +20,16 @@ void envelope_pool::grow() {
     }
 }
 
+// Not inline: most pointers are null when they are destroyed, and that test alone is inlined.
+void envelope_release::operator()(envelope* done) const noexcept {
+    if (done->home_ == nullptr) {
+        delete done;
+        return;
+    }
+    done->payload.clear();
+    done->home_->free_.push_back(done);
+}
+
 envelope_ptr detached(envelope_ptr pooled) {
     if (pooled->home_ == nullptr) return pooled;
     auto loose = std::make_unique<envelope>(std::move(*pooled));

@@ -14,7 +14,7 @@ bool node_held::keep(envelope_ptr& message, const disposition& answer) {
     const time_point now = home_.outside.clock->now();
     const time_point due = later(now, answer.delay);
     lane_name name = name_of(*message);
-    if (answer.ticket && answer.overtakable) name.alone = ++last_alone_;
+    if (answer.ticket && answer.overtakable) name.alone = mix_bits(*answer.ticket) | 1;
     const auto known = lanes_.find(name);
     // Those kept back until this very instant may still be on their way.
     const bool behind = known != lanes_.end() && !answer.overtakable &&

@@ -43,7 +43,7 @@ class node_held {
         node_id source;
         std::uint64_t channel = 0;
         std::uint32_t index = 0;
-        std::uint64_t alone = 0;  // numbers messages that wait, but may be overtaken
+        std::uint64_t alone = 0;  // of the ticket of messages that wait, but may be overtaken
         auto operator<=>(const lane_name&) const = default;
     };
     struct waiting_envelope {
@@ -62,7 +62,6 @@ class node_held {
 
     node_core& home_;
     std::map<lane_name, lane> lanes_;
-    std::uint64_t last_alone_ = 0;
     std::uint32_t waiting_ = 0;
     bool in_event_ = false;
     std::vector<envelope_ptr> ready_;  // seldom any; an empty deque takes memory

@@ -87,7 +87,12 @@ std::uint64_t digest_of(std::span<const std::byte> bytes) {
         hash = (hash ^ word_at(at, 8)) * multiplier;
         hash ^= hash >> 29;
     }
-    if (bytes.size() % 8 != 0) hash = (hash ^ word_at(at, bytes.size() % 8)) * multiplier;
+    if (const std::size_t rest = bytes.size() % 8; rest != 0) {
+        // One load is faster than a copy of variable length.
+        const std::uint64_t last =
+            bytes.size() > 8 ? word_at(at + rest - 8, 8) >> (64 - 8 * rest) : word_at(at, rest);
+        hash = (hash ^ last) * multiplier;
+    }
     return mix_bits(hash);
 }
 

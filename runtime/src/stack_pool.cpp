@@ -50,12 +50,8 @@ void stack_pool::map_slab() {
                              MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
     if (fresh == MAP_FAILED) throw std::bad_alloc();
     madvise(fresh, slab_bytes, MADV_NOHUGEPAGE);
-    auto* const slab = static_cast<std::byte*>(fresh);
-    slabs_.push_back(slab);
-    const std::size_t count = slab_bytes / stride_;
-    free_.reserve(made_ + count);
-    for (std::size_t at = count; at-- > 0;) free_.push_back(carve(slab + at * stride_, made_ + at));
-    made_ += count;
+    slabs_.push_back(static_cast<std::byte*>(fresh));
+    free_.reserve(made_ + slab_bytes / stride_);
 }
 
 /// Within its place a stack begins `colour` bytes in; its lowest page, or nearly that, is the guard
@@ -71,7 +67,11 @@ stack_pool::stack stack_pool::carve(std::byte* place, std::size_t number) const 
 }
 
 stack_pool::stack stack_pool::take() {
-    if (free_.empty()) map_slab();
+    if (free_.empty()) {  // one at a time: each guard page takes a system call
+        const std::size_t index = made_ % (slab_bytes / stride_);
+        if (index == 0) map_slab();
+        free_.push_back(carve(slabs_.back() + index * stride_, made_++));
+    }
     const stack taken = free_.back();
     free_.pop_back();
     // A guarded stack has no canary: it would be a page and a cache line more to touch.

@@ -37,6 +37,14 @@ void world::links_changed() {
     }
 }
 
+/// On sockets a message needs a connection. Without this, a node could hear from a peer that it
+/// believes to be down, and never learn of that peer's next crash.
+void world::reconnect(std::uint32_t from, std::uint32_t to) {
+    if (!hosts_[to].running || !hears(from, to) || !hears(to, from)) return;
+    open(from, to);
+    open(to, from);
+}
+
 /// Takes down when a silence begins, and forgets it when it ends.
 void world::listen(std::uint32_t listener, std::uint32_t speaker) {
     const std::pair<std::uint32_t, std::uint32_t> ends{listener, speaker};

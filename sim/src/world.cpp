@@ -125,6 +125,7 @@ void world::boot(host& place) {
 // ---- the clock ---------------------------------------------------------------------------------
 
 bool world::quiescent() {
+    if (returning_.empty() && !space_.queue_->empty()) return false;
     boot_returning();
     // What happens then may be over at once, such as a restart of a node that does nothing.
     while (space_.queue_->empty()) {
@@ -409,6 +410,8 @@ void world::send(envelope_ptr message, const passage_options& passage) {
                 message->cause, "not connected"});
         return;
     }
+    if (!connections_matter_ && connections_->is_any_missing()) [[unlikely]]
+        reconnect(place_of(message->link_from), to);
     if (options_.fate && meets_fate(message)) [[unlikely]]
         return;
     if (lanes_) [[unlikely]]
@@ -485,7 +488,7 @@ void world::connect(node_id self, const peer_spec& peer) {
         peer.id != node_id{} ? peer.id : node_id(address.substr(0, address.rfind(':')));
     const auto known = index_of(id);
     const std::uint32_t from = place_of(self);
-    if (!hosts_[from].running || known == from) return;
+    if (!hosts_[from].running || (known && *known == from)) return;
     if (!known) return tell_peer_down(self, id);
     connections_->want(from, *known, peer.address);
     open(from, *known);
@@ -565,11 +568,6 @@ bool world::is_paused(node_id id) const { return host_of(id).paused; }
 running_node* world::find(node_id id) {
     const auto known = index_of(id);
     return known ? hosts_[*known].running.get() : nullptr;
-}
-
-std::optional<std::uint32_t> world::index_of(node_id id) const {
-    const std::uint32_t* const known = places_.find(id.bits());
-    return known != nullptr ? std::optional(*known) : std::nullopt;
 }
 
 std::uint32_t world::place_of(node_id id) const {

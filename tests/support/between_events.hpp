@@ -16,8 +16,6 @@ struct between_events_case {
     application target;
     std::vector<std::string> steps;
     std::vector<std::string> deviations;
-    /// False: today's schedules cannot express the fault, and `steps` are the undisturbed ones.
-    bool expressible = true;
 };
 
 /// For GoogleTest.
@@ -37,7 +35,7 @@ inline void PrintTo(const between_events_case& printed, std::ostream* stream) {
     return {
         {write_behind(), joined({{"n1 subscribe ann &", "wait 50ms"}, crash("n2")}), {}},
         {transfer(), joined({{"n1 transfer", "wait 200ms"}, crash("n2")}), {}},
-        {archive(), {"n1 archive report"}, {}, false},
+        {archive(), {"n1 archive report"}, {"restart n2 at sync #2"}},
         {lease(), joined({{"n2 compete &", "wait 50ms"}, crash("n1")}), {}},
         {recovery(),
          joined({{"n1 submit", "wait 50ms"}, crash("n2"), {"wait 10ms"}, crash("n2")}),

@@ -70,7 +70,17 @@ inline bool is_offered_at(const site_form& form, const std::string& label) {
     return is_site_of(form.place, label) && (!between || restarts);
 }
 
-/// Every set of up to `most` deviations, one at each site that any trial shows.
+/// False for two deviations at one site of which one hides the other.
+inline bool may_join(const deviation& added, const std::vector<deviation>& others) {
+    return std::ranges::none_of(others, [&](const deviation& each) {
+        if (each.site != added.site) return false;
+        const std::set kinds{parse_action(each).value().kind, parse_action(added).value().kind};
+        return kinds.size() == 1 || kinds.contains(fault_kind::omission) ||
+               kinds == std::set{fault_kind::crash, fault_kind::pause};
+    });
+}
+
+/// Every set of up to `most` deviations at the sites that any trial shows.
 inline executions by_brute_force(const application& of, const schedule& base,
                                  const std::vector<site_action>& actions, std::size_t most) {
     executions all;
@@ -78,7 +88,7 @@ inline executions by_brute_force(const application& of, const schedule& base,
     workspace space;
     std::vector<schedule> open{base};
     while (!open.empty()) {
-        const schedule next = std::move(open.back());
+        const schedule next = canonical(std::move(open.back()));
         open.pop_back();
         if (!tried.insert(text_of(next.deviations)).second) continue;
         life lived;
@@ -87,13 +97,13 @@ inline executions by_brute_force(const application& of, const schedule& base,
         all.emplace(lived.hash(seen.verdict), text_of(next.deviations));
         if (next.deviations.size() == most) continue;
         std::set<std::string> labels(seen.sites.begin(), seen.sites.end());
-        for (const deviation& each : next.deviations) labels.erase(each.site.text());
         for (const std::string& label : labels) {
             for (const site_action& action : actions) {
                 if (!is_offered_at(*action.form, label)) continue;
-                open.push_back(next);
-                open.back().deviations.push_back(
-                    {std::string(action.form->verb), site_label(label), words_of(action)});
+                const deviation added{std::string(action.form->verb), site_label(label),
+                                      words_of(action)};
+                if (may_join(added, next.deviations))
+                    open.emplace_back(next).deviations.push_back(added);
             }
         }
     }

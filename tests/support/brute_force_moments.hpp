@@ -224,7 +224,8 @@ class outcome_collector final : public runner {
         const run_options notes_only{.detail = trace_detail::notes, .record_sites = false};
         trials_.run(requests, [&](std::size_t index, const trial_report& report) {
             const schedule attempt = trials_.describe(requests[index]);
-            outcomes_.insert(text_(partita::run(target_, attempt, notes_only, space_)));
+            if (!report.vain)
+                outcomes_.insert(text_(partita::run(target_, attempt, notes_only, space_)));
             done(index, report);
         });
     }
@@ -242,13 +243,14 @@ class outcome_collector final : public runner {
     workspace space_;
 };
 
-/// The outcomes that the exhaustive search reaches with at most one decision.
+/// The outcomes that the exhaustive search reaches with at most this many deviations.
 [[nodiscard]] inline std::set<std::string> outcomes_by_search(const application& target,
                                                               const schedule& base,
                                                               const fault_plan& plan,
-                                                              const outcome_text& text) {
+                                                              const outcome_text& text,
+                                                              std::uint32_t deviations = 1) {
     outcome_collector trials(target, plan, text);
-    (void)exhaust_dynamic(trials, base, {.decisions_max = 1});
+    (void)exhaust_dynamic(trials, base, {.decisions_max = deviations});
     return trials.outcomes();
 }
 

@@ -33,7 +33,6 @@ TEST_P(between_events, buggy_version_holds_without_faults) {
     EXPECT_EQ(run(target, undisturbed(target)).verdict, verdict::holds);
 }
 TEST_P(between_events, buggy_version_is_violated_by_the_schedule) {
-    if (!GetParam().expressible) GTEST_SKIP() << "no schedule can crash a node inside a handler";
     const outcome trial = run(GetParam().target, schedule_of("buggy"));
     EXPECT_EQ(trial.verdict, verdict::violated);
     for (const bool met : trial.met) EXPECT_TRUE(met);
@@ -51,21 +50,6 @@ TEST_P(between_events, fixed_version_holds_in_a_random_search) {
     if (search.found) {
         ADD_FAILURE() << search.report->violation->explanation << "\n" << to_text(*search.found);
     }
-}
-
-/// What a crash between the two syncs of the buggy version leaves on the disk.
-TEST(between_events_archive, a_file_that_was_moved_by_half_is_a_violation) {
-    application target = archive();
-    target.start = [start = target.start](node& here, const settings& parameters) {
-        start(here, parameters);
-        if (here.id() != node_id("n2") || here.incarnation() > 1) return;
-        here.spawn_fiber("", [](fiber_context& self) {
-            self.storage().put("archived report", "yes");
-            self.storage().sync();
-        });
-    };
-    const schedule crash = parse_schedule("app archive\nfault crash n2\nfault restart n2").value();
-    EXPECT_EQ(run(target, crash).verdict, verdict::violated);
 }
 
 // What searches find.

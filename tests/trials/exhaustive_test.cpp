@@ -35,9 +35,9 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
     std::set<std::string> tried;
     std::vector<schedule> open{base};
     while (!open.empty()) {
-        const schedule next = open.back();
+        const schedule next = canonical(open.back());
         open.pop_back();
-        if (!tried.insert(to_text(canonical(next))).second) continue;
+        if (!tried.insert(to_text(next)).second) continue;
         const outcome seen = run(of, next, {.detail = trace_detail::notes});
         if (!std::all_of(seen.met.begin(), seen.met.end(), [](bool met) { return met; })) continue;
         hashes.insert(seen.trace_hash);
@@ -49,13 +49,11 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
                     {std::string(action.form->verb), site_label(label), words_of(action)});
                 std::map<fault_kind, std::uint32_t> used;
                 std::set<std::string> struck;
-                std::set<std::string> sites;
                 std::set<std::string> cut;  // for good, and so not again
-                bool allowed = true;
+                bool allowed = may_join(more.deviations.back(), next.deviations);
                 for (const deviation& each : more.deviations) {
                     const site_action what = parse_action(each).value();
                     allowed = allowed && ++used[what.kind] <= plan.most_of(what.kind);
-                    allowed = allowed && sites.insert(each.site.text()).second;
                     const std::string node = each.site.text().substr(0, 2);
                     if (what.form->at_node()) struck.insert(node);
                     if (what.kind == fault_kind::partition)

@@ -203,7 +203,7 @@ void compare_with_enumeration(std::uint64_t programs) {
 
 TEST(races, each_execution_of_an_enumeration_runs_once) { compare_with_enumeration(60); }
 TEST(many_random_machines, DISABLED_each_execution_of_an_enumeration_runs_once) {
-    compare_with_enumeration(400);
+    compare_with_enumeration(1'000);
 }
 
 void expect_no_outcome_lost(const search_result& reduced, const search_result& all) {

@@ -54,7 +54,15 @@ comparison compare_crashes(std::uint64_t seed) {
     const outcome_map brute_force = moments.run();
     EXPECT_TRUE(moments.unfaithful().empty()) << to_text(moments.unfaithful().front());
     const fault_plan plan = fault_plan::of(fault_kind::crash, 1);
-    return compare(brute_force, outcomes_by_search(target, base, plan, outcome_of));
+    comparison result = compare(brute_force, outcomes_by_search(target, base, plan, outcome_of));
+    // Between messages of one instant brute force needs a late message as well as the crash. The
+    // search gets the same two faults.
+    std::erase_if(result.missing, [&](const missing_outcome& each) {
+        const fault_plan both = fault_plan(plan).allow(fault_kind::reordering, 1);
+        return !each.second.schedule.deviations.empty() &&
+               outcomes_by_search(target, base, both, outcome_of, 2).contains(each.first);
+    });
+    return result;
 }
 
 /// A message after any later event of its destination, and a search in which one message is late.

@@ -558,7 +558,8 @@ void cluster_venue::settle() {
     equal_looks_ = 0;
     while (steady_now() < limit && !end_ && !(quiescent_ = idle_now())) {
         (void)pump(look_pause, [] { return false; });
-        if (limit - steady_now() < application_.bounds.settle_max / 2) (void)release_one();
+        if (limit - steady_now() < application_.bounds.settle_max / 2 && !release_one())
+            (void)nemesis_.restart_oldest();
     }
 }
 

@@ -276,9 +276,9 @@ search_result search(const exhaust_arguments& given, const subject& what, const 
         if (!trials.leak())
             done.leak = nondeterminism{what.base, {0, wrong.what(), "a trial of it"}};
     }
+    done.seconds = std::max(bar.seconds() - storing, 1e-6);
     if (!done.leak && interruptions::came() == 0) trials.compare_with_twin();
     if (trials.leak()) done.leak = trials.leak();
-    done.seconds = std::max(bar.seconds() - storing, 1e-6);
     certificate& found = done.found;
     if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
     const std::uint64_t read = resumable ? resumable->reports_read() : 0;

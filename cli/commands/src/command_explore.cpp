@@ -6,6 +6,7 @@
 #include <partita/options/plan_options.hpp>
 #include <partita/options/reproduction.hpp>
 #include <partita/options/trial_options.hpp>
+#include <partita/report/certificate_text.hpp>
 #include <partita/report/failure.hpp>
 #include <partita/report/occurrences.hpp>
 #include <partita/report/outcome_text.hpp>
@@ -162,10 +163,15 @@ std::string text_of(const session& in, const exploration& done) {
 
 std::string bounds_in_words(const application_reference& given, const fault_plan& plan,
                             const trial_frame& about) {
-    return in_columns("random, bound: " + in_words(plan) + (limits_nodes(plan) ? " at once" : "") +
-                      "; " + in_words(about) +
-                      (about.overlay && !about.membership ? ", but for faults that last" : "") +
-                      varied_in_words(given) + "\n");
+    std::vector<std::string> faults;
+    for (const fault_kind kind : kinds_of(plan)) faults.push_back(in_words(plan, kind));
+    if (limits_nodes(plan))
+        faults.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");
+    const std::string searched =
+        "at random: " + in_words(about) +
+        (about.overlay && !about.membership ? ", except by faults that last" : "") +
+        varied_in_words(given);
+    return "\n" + fields("searched", {searched}) + fields("faults", faults);
 }
 
 /// For applications that tell more of a trial than its commands.

@@ -128,6 +128,12 @@ std::string hanging(std::string name, const std::string& text, std::size_t inden
     return lines + line + "\n";
 }
 
+std::string fields(const std::string& name, const std::vector<std::string>& lines) {
+    std::string text;
+    for (const std::string& each : lines) text += field(text.empty() ? name : "", each);
+    return text;
+}
+
 std::string passed_and_failed(const certificate& of) {
     return std::to_string(of.passed) + " passed, " + std::to_string(of.failed) + " failed";
 }
@@ -144,8 +150,7 @@ std::string headline(const certificate& found) {
 
 std::string in_words(const certificate& found, const certificate_frame& in) {
     std::string text = field("searched", in.searched);
-    for (const std::string& each : in.faults)
-        text += field(&each == &in.faults.front() ? "faults" : "", each);
+    text += fields("faults", in.faults);
     text += field("not tried", in.not_tried);
     text += field("coverage", explored(found, in));
     text += field("next", next_bound(found, in));

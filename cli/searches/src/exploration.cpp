@@ -8,6 +8,7 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/json.hpp>
 
+#include <partita/report/certificate_text.hpp>
 #include <partita/report/occurrences.hpp>
 #include <partita/report/progress_bar.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -141,51 +142,29 @@ std::string joined_counts(std::span<const std::string_view> names,
 std::string tested_in_words(const application& application, const fault_plan& plan,
                             const explore_outcome& done) {
     const std::vector<std::string> gaps = gaps_of(application, plan, done);
-    std::string text;
+    std::vector<std::string> commands;
     std::uint64_t succeeded = 0;
     for (std::size_t at = 0; at < done.commands.size(); ++at) {
         const std::string counts = joined_counts(endings, done.commands[at]);
-        if (counts.empty()) continue;
         succeeded += done.commands[at][0];
-        text += (text.empty() ? "commands: " : "; ") + application.commands[at].name + " " + counts;
+        if (!counts.empty()) commands.push_back(application.commands[at].name + " " + counts);
     }
-    if (!text.empty()) text += succeeded == 0 ? "; NONE SUCCEEDED\n" : "\n";
+    if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
     const std::span<const std::uint64_t> all(done.effects);
     const std::string messages =
         joined_counts(std::span(effects).first(of_messages), all.first(of_messages));
     const std::string nodes =
         joined_counts(std::span(effects).subspan(of_messages), all.subspan(of_messages));
-    text += "faults did: " + (messages.empty() ? "" : "messages " + messages) +
-            (messages.empty() || nodes.empty() ? "" : "; ") + nodes +
-            (messages.empty() && nodes.empty() ? "nothing to messages, nodes, disks" : "") + "\n";
-    text += "behaviours: " + grouped(done.behaviours);
-    constexpr std::uint64_t thousand = 1'000;  // of fewer trials a rate says nothing
-    if (done.trials >= thousand)
-        text += " (" + grouped(done.behaviours * thousand / done.trials) + " a thousand trials)";
-    text += ", the last in trial " + grouped(done.last_fresh) +
-            (is_saturated(done, gaps) ? ": saturated" : ": not saturated") + "\n";
-    if (!gaps.empty()) text += "not tried:\n";
-    for (const std::string& each : gaps) text += "  " + each + "\n";
-    return in_columns(text);
-}
-
-std::string in_columns(const std::string& text) {
-    constexpr std::size_t columns = 80;
-    std::string made;
-    for (std::size_t from = 0; from < text.size();) {
-        const std::size_t end = std::min(text.find('\n', from), text.size());
-        const std::size_t indent = std::min(text.find_first_not_of(' ', from), end) - from;
-        std::string line = text.substr(from, end - from);
-        while (line.size() > columns) {
-            const std::size_t at = line.rfind(' ', columns);
-            if (at == std::string::npos || at < indent + 2) break;
-            made += line.substr(0, at) + "\n";
-            line = std::string(indent + 2, ' ') + line.substr(at + 1);
-        }
-        made += line + "\n";
-        from = end + 1;
-    }
-    return made;
+    const std::string trials =
+        "up to " + to_text(std::chrono::ceil<std::chrono::seconds>(done.most.time)) +
+        " of virtual time, " + counted(done.most.clients, "command") + " at a time";
+    const std::string coverage = counted(done.behaviours, "behaviour") +
+                                 ", the last new one in trial " + grouped(done.last_fresh) +
+                                 (is_saturated(done, gaps) ? ": saturated" : ": not saturated");
+    return fields("commands", commands) +
+           fields("injected", {messages.empty() ? "" : "messages " + messages,
+                               messages.empty() && nodes.empty() ? "nothing" : nodes}) +
+           fields("trials", {trials}) + fields("coverage", {coverage}) + fields("not tried", gaps);
 }
 
 std::string json_of_tested(const application& application, const fault_plan& plan,

@@ -53,7 +53,12 @@ void behaviour_meter::count(const trace_event& event, events_of_node& here) {
     if (event.kind == event_kind::invoke) tally_.clients = std::max(tally_.clients, ++clients_);
     if (event.kind == event_kind::respond) --clients_;
     if (event.kind == event_kind::crash) tally_.crashed_after |= bit_of(here.last);
-    if (is_step(event.kind)) here.last = event.kind;
+    // A message or a disk operation is in the trace before the crash that prevents it.
+    if ((event.kind == event_kind::disk_fault && event.text == "not done") ||
+        (event.kind == event_kind::drop && event.text == "node crashed" &&
+         event.message->source.node == event.node))
+        tally_.crashed_after |= bit_of(here.before_last);
+    if (is_step(event.kind)) here.before_last = std::exchange(here.last, event.kind);
     for (std::size_t at = 0; at < waited_for.size(); ++at) {
         if (event.kind == event_kind::deliver && here.latest[at] > event.cause.value)
             tally_.waited_for |= bit_of(waited_for[at]);

@@ -14,6 +14,7 @@ namespace partita::detail {
 struct events_of_node {
     std::uint64_t label = 0;              ///< of what reached the node last
     event_kind last = event_kind::spawn;  ///< between which events it can crash
+    event_kind before_last = event_kind::spawn;
     /// The last event_id of each of `waited_for`, as the number of its place there.
     std::array<std::uint64_t, 3> latest{};
 };

@@ -159,6 +159,7 @@ bool driver::take(const prepared_step& each) {
 }
 
 bool driver::take_command(const prepared_command& command) {
+    command_text = command.text;
     const open_command begun{
         &command, venue_.begin(*command.definition, command.command, command.node), step_};
     if (!command.command.background) return finish(begun);

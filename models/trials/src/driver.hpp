@@ -31,6 +31,7 @@ class driver {
     void play();
 
     /// What the trial came to: verdict, course and occurrences. The rest is for others.
+    std::string_view command_text;  ///< of the command that begins
     outcome so_far;
 
    private:

@@ -23,11 +23,6 @@ namespace {
 /// How many commands overlap at most unless the application says more.
 constexpr std::size_t clients_usual = 3;
 
-template <typename T>
-const T& pick(const std::vector<T>& from, random_source& random) {
-    return from[random.below(from.size())];
-}
-
 std::vector<std::string> drawn_words(const argument_generator& from, random_source& random) {
     constexpr std::uint64_t sizes = 100;
     const auto size = static_cast<int>(random.below(sizes));
@@ -168,6 +163,7 @@ schedule schedule_generator::draw() {
 }
 
 schedule schedule_generator::drawn_with_faults(const arsenal& with) {
+    if (clients_ > 1 && !contests_.all.empty() && random_.chance(1, 8)) return bad_network();
     const bool varies = !recent_.all.empty() && random_.chance(1, 2);
     const bool plays = !varies && !commands_.empty() && random_.chance(3, 4);
     const fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
@@ -199,6 +195,8 @@ bool schedule_generator::learn(const schedule& tried, const trial_report& seen) 
     if (fault_count(tried) == 0) {
         learn_overlap(seen);
         if (seen.verdict == verdict::holds) calm_.keep({tried, seen.sites}, 64);
+        if (seen.tally.clients > 1 && tried.steps.size() == seen.tally.clients)
+            contests_.keep({tried, seen.sites}, 32);
     }
     if (const duration waited = longest_wait(tried); waited >= long_wait)
         learn_patience(waited, seen.tally.events);
@@ -329,41 +327,6 @@ void schedule_generator::vary_world(std::map<std::string, std::string>& paramete
     const bool jitter = random_.chance(3, 4);
     if (another_seed) parameters.try_emplace("seed", std::to_string(1 + random_.below(seeds)));
     if (jitter) parameters.try_emplace("latency", std::string(jittering_latency));
-}
-
-/// A workload without faults, whose events others are put between. Now and then it lasts long: so
-/// happens what the application does after hours.
-schedule schedule_generator::calm() {
-    schedule made{reference_, {}, {}};
-    if (random_.chance(1, 2)) vary_world(made.application.parameters);
-    if (random_.chance(1, 4)) made.steps = undisturbed(application_, reference_.parameters).steps;
-    for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
-        made.steps.push_back(*draw_command());
-        if (random_.chance(1, 4)) made.steps.push_back(draw_wait());
-    }
-    if (patience_ >= long_wait && random_.chance(1, 4)) {
-        duration time = patience_;
-        while (time / 10 >= long_wait && random_.chance(1, 2)) time /= 10;
-        const auto at = static_cast<std::ptrdiff_t>(random_.below(made.steps.size() + 1));
-        // No command takes that long.
-        made.steps.insert(made.steps.begin() + at, {await_step{}, wait_step{time}});
-    }
-    return made;
-}
-
-/// A few faults at events that a workload without others showed, or that showed with the faults
-/// that are there already.
-schedule schedule_generator::between_events() {
-    const bool goes_on = !fertile_.all.empty() && random_.chance(1, 4);
-    const tried_schedule& from = pick(goes_on ? fertile_.all : calm_.all, random_);
-    schedule made = from.schedule;
-    // Crashes and late messages, which any node meets, come more often than others.
-    arsenal with;
-    for (const fault_kind each : {fault_kind::crash, fault_kind::order, fault_kind::reordering})
-        if (plan_.allows(each)) with.push_back(each);
-    for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
-        add_deviation(with.empty() || random_.chance(1, 4) ? draw_arsenal() : with, from, made);
-    return made;
 }
 
 /// A few steps that go together.

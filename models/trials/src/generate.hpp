@@ -33,6 +33,11 @@ inline constexpr duration long_wait = std::chrono::minutes(1);
 [[nodiscard]] std::vector<std::string_view> events_after(std::string_view message,
                                                          const label_list& sites);
 
+template <typename T>
+const T& pick(const std::vector<T>& from, random_source& random) {
+    return from[random.below(from.size())];
+}
+
 /// Draws whole schedules within a plan, and learns from their trials. Some are drawn afresh, as a
 /// story: work, faults that begin and end, and time between. Others vary one that was tried, whose
 /// sites are known: a recent one, or one that showed new behaviour. In most only some commands and
@@ -84,6 +89,8 @@ class schedule_generator {
     [[nodiscard]] schedule drawn_with_faults(const arsenal&);
     [[nodiscard]] schedule calm();
     [[nodiscard]] schedule between_events();
+    [[nodiscard]] schedule contest();
+    [[nodiscard]] schedule bad_network();
     void vary_world(std::map<std::string, std::string>& parameters);
     [[nodiscard]] schedule story(const arsenal&);
     [[nodiscard]] schedule acts(const arsenal&);
@@ -116,6 +123,7 @@ class schedule_generator {
     tried_schedules recent_;             // without deviations
     tried_schedules fertile_;            // showed something new
     tried_schedules calm_;               // held, without faults
+    tried_schedules contests_;           // of those, two or three commands at once
     digest_table<std::monostate> seen_;  // behaviours
     std::uint64_t marks_ = 0;            // occurrences that happened
     std::string focus_;                  // of the schedule that is being drawn; see draw_command()

@@ -131,7 +131,7 @@ class preparer {
                                       : command.node;
         const node_id where = name.empty() ? nodes_.front() : node_id(name);
         if (!knows(where)) return unknown_node(name, line);
-        return prepared_step{prepared_command{definition, command, where}};
+        return prepared_step{prepared_command{definition, command, where, to_text(command)}};
     }
 
     const application& application_;

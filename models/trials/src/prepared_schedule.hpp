@@ -17,6 +17,7 @@ struct prepared_command {
     const command_definition* definition = nullptr;
     partita::command command;
     node_id node;
+    std::string text;  ///< of the command
 };
 struct prepared_check {
     const partita::property* property = nullptr;

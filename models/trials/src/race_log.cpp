@@ -64,7 +64,7 @@ std::uint32_t race_log::enabler_of(const entry& message) const {
     std::uint32_t next_event = none;
     for (auto index = static_cast<std::uint32_t>(entries_.size() - 1); index-- > 0;) {
         const entry& each = entries_[index];
-        if (each.node != message.node) continue;
+        if (each.node != message.node || each.kind == entry_kind::queued) continue;
         if (each.id == message.id) return next_event;
         if (each.lane == message.lane && !overtakes_) return index;
         if (each.kind != entry_kind::wait) next_event = index;
@@ -79,6 +79,7 @@ void race_log::ready(const ready_message& arrival) {
     std::ranges::copy(arrival.alternatives, added.alternatives.begin());
     added.id = arrival.id;
     added.question = arrival.question;
+    added.has_waited = arrival.has_waited;
     added.lane = arrival.lane;
     added.is_opaque = options_.is_opaque || options_.faults->may_affect_nodes();
     if (added.is_opaque) {
@@ -92,6 +93,12 @@ void race_log::ready(const ready_message& arrival) {
     if (options_.copies == nullptr || message.delivery) return;
     added.state = options_.copies->state_of(*options_.world->find(node), message.destination);
     if (added.state != 0) added.content = options_.copies->keep(message);
+}
+
+void race_log::queued(const envelope& message) {
+    entry& added = add(entry_kind::queued, message.destination.node);
+    added.source = index_of(message.source.node);
+    added.sent = message.cause.value;
 }
 
 void race_log::happened(const event_label& event, event_id cause) {
@@ -113,6 +120,16 @@ void race_log::waited_in_vain(node_id cause) {
         {event_kind::bound, now, options_.nodes.front(), {}, nullptr, {}, "wait in vain"});
 }
 
+/// Whether messages that waited were asked because of this arrival, and not 1 ns later.
+bool race_log::follows_release(std::uint32_t arrival) const {
+    const entry& last = entries_[arrival];
+    for (std::uint32_t at = arrival; at-- > 0;) {
+        if (entries_[at].node != last.node || entries_[at].time != last.time) break;
+        if (entries_[at].has_waited) return true;
+    }
+    return false;
+}
+
 /// Whether a later entry connects the future of the message with the rest of the trial. Extends
 /// that future by it.
 bool race_log::interferes(const entry& message, std::uint32_t index) {
@@ -129,15 +146,19 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
         case entry_kind::command:
             return has_responded_ || reached != none;
         case entry_kind::deviation:
-        case entry_kind::vain:
             return reached != none;
+        case entry_kind::vain:
+            return reached != none || (overtakes_ && later.node != options_.nodes.size());
+        case entry_kind::queued:
         case entry_kind::message:
         case entry_kind::wait:
             break;
     }
     const std::uint32_t origin = future_[later.source];
     const bool is_consequence = origin != none && later.sent > entries_[origin].events;
-    if (later.is_opaque) return true;
+    if (later.is_opaque || (is_consequence && reached == none && follows_release(index)))
+        return true;
+    if (later.kind == entry_kind::queued) return false;
     if (later.kind == entry_kind::wait) return is_consequence || reached != none;
     if (reached == none) {
         if (!is_consequence) return false;

@@ -35,6 +35,7 @@ class race_log final : public observer, public arrival_listener {
 
     event_id record(const trace_event&) override;
     void ready(const ready_message&) override;
+    void queued(const envelope&) override;
     void happened(const event_label&, event_id cause) override;
     void deviated(node_id node) override { add(entry_kind::deviation, node); }
     void waited_in_vain(node_id cause) override;
@@ -46,6 +47,7 @@ class race_log final : public observer, public arrival_listener {
     enum class entry_kind : std::uint8_t {
         message,  ///< was received
         wait,     ///< a message could have been received
+        queued,
         timer,
         command,
         response,
@@ -67,6 +69,7 @@ class race_log final : public observer, public arrival_listener {
         site_id id{};
         site_id question{};
         std::array<action_id, 2> alternatives{};
+        bool has_waited = false;
         bool is_opaque = false;
         pending_timers timers{};
         rehearsal::state state = 0;         ///< of its actor before; 0: unknown
@@ -82,6 +85,7 @@ class race_log final : public observer, public arrival_listener {
     [[nodiscard]] std::uint32_t index_of(node_id) const;
     [[nodiscard]] std::uint32_t enabler_of(const entry&) const;
     void add_source(node_id, std::uint64_t source);
+    [[nodiscard]] bool follows_release(std::uint32_t arrival) const;
     [[nodiscard]] finding examine(std::uint32_t message);
     [[nodiscard]] bool interferes(const entry& message, std::uint32_t later);
 

@@ -16,19 +16,17 @@ class repetition final : public observer {
     /// `next` is told of every event, too; it may be null.
     explicit repetition(observer* next) : next_(next) {}
 
+    [[nodiscard]] observer* next() const { return next_; }
     void begin(time_point now) {
         since_ = now;
         listens_ = true;
     }
     [[nodiscard]] time_point since() const { return since_; }
-    /// When a fault last struck or ended.
-    [[nodiscard]] time_point last_fault() const { return last_fault_; }
     /// How many observable events there were.
     [[nodiscard]] const std::uint64_t& observable() const { return observable_; }
 
     event_id record(const trace_event& event) override {
         observable_ += site_of(event.kind).is_observable ? 1 : 0;
-        if (event.kind == event_kind::fault) last_fault_ = event.at;
         if (listens_ && tells_news(event)) since_ = event.at;
         return next_ != nullptr ? next_->record(event) : event_id{};
     }
@@ -51,7 +49,6 @@ class repetition final : public observer {
     std::uint64_t observable_ = 0;
     bool listens_ = false;
     time_point since_;
-    time_point last_fault_;
     digest_table<std::uint64_t> last_;  // content, by type and ends
 };
 

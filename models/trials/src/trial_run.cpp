@@ -104,6 +104,15 @@ race_log* races_for(const inquiry& asked) {
     return nullptr;
 }
 
+bool skips_unobservable(const inquiry& asked) {
+    return asked.what == wanted::offers && asked.plan->skips_unobservable;
+}
+
+bool needs_repetition(const prepared_schedule& schedule, const inquiry& asked) {
+    return schedule.application->bounds.repeats_max > duration{0} ||
+           (skips_unobservable(asked) && asked.plan->allows(fault_kind::crash));
+}
+
 decision_set joined(const decision_set& own, std::span<const decision> more) {
     decision_set all;
     all.reserve(own.size() + more.size());
@@ -134,7 +143,11 @@ trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision
       repetition_(meter_   ? static_cast<observer*>(meter_.get())
                   : races_ ? races_
                            : given.listener),
-      world_(with(options_of(schedule, given, &repetition_, timers_), nemesis_), space),
+      world_(with(options_of(schedule, given,
+                             needs_repetition(schedule, asked) ? &repetition_ : repetition_.next(),
+                             timers_),
+                  nemesis_),
+             space),
       choices_(joined(schedule.decisions, decisions), schedule.decisions.size()),
       nemesis_(environment(asked, given.recorded), schedule.application->rewrites,
                schedule.actions),
@@ -169,8 +182,7 @@ nemesis_environment trial_run::environment(const inquiry& asked, const recorded_
     outside.recorded = recorded != nullptr;
     outside.settles_by_quiet = recorded == nullptr || recorded->has_timers;
     if (recorded == nullptr) outside.wake = [this](node_id id) { world_.wake(id); };
-    if (asked.plan != nullptr && asked.plan->skips_unobservable)
-        outside.observable = &repetition_.observable();
+    if (skips_unobservable(asked)) outside.observable = &repetition_.observable();
     outside.arrivals = races_;
     outside.control = &world_.control();
     outside.events = &world_.events();
@@ -386,7 +398,7 @@ std::size_t trial_run::begin(const command_definition& definition, const command
     mine.done.invoked = world_.now();
     mine.done.invoked_position = ++position_;
     world_.events().record(
-        {event_kind::invoke, mine.done.invoked, id, {}, nullptr, {}, to_text(command)});
+        {event_kind::invoke, mine.done.invoked, id, {}, nullptr, {}, driver_.command_text});
     node* const where = world_.find(id);
     if (where == nullptr || world_.is_paused(id)) {
         respond(mine, response::unknown(where == nullptr ? "node down" : "node paused"));
@@ -463,16 +475,17 @@ void trial_run::settle() {
     time_point from;
     do {
         // A node that crashes as a message is released does so after the time that it is then.
-        from = std::max(world_.now(), repetition_.last_fault());
+        from = std::max(world_.now(), nemesis_.last_fault());
         at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max / 2)));
         if (at_rest_ || world_.end()) return;
-        // Where heartbeats go on, no message waits for all of the time in which things settle.
+        // Where heartbeats go on, it is never quiet: nothing waits for that any longer.
         if (recorded_ == nullptr) {
             nemesis_.waits().allow(false);
             nemesis_.waits().end_all();
+            (void)nemesis_.restart_oldest();
         }
         at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max)));
-    } while (!at_rest_ && !world_.end() && repetition_.last_fault() > from);
+    } while (!at_rest_ && !world_.end() && nemesis_.last_fault() > from);
 }
 
 }  // namespace partita::detail

@@ -19,6 +19,7 @@ struct ready_message {
     std::uint64_t lane;
     site_id question;
     std::span<const action_id> alternatives;
+    bool has_waited;
     bool waits;
 };
 
@@ -26,6 +27,8 @@ struct ready_message {
 class arrival_listener {
    public:
     virtual void ready(const ready_message&) = 0;
+    /// A message arrived behind one that waits.
+    virtual void queued(const envelope&) = 0;
     /// An event that is no message of another node. `cause`: of a local message.
     virtual void happened(const event_label&, event_id cause) = 0;
     /// A fault was chosen at that node.
@@ -99,6 +102,7 @@ class message_waits {
         event_label last_event{};
         bool alone = false;           ///< later messages of its lane overtake it
         bool needs_overtake = false;  ///< unless one does, it repeats a wait of the whole lane
+        bool has_waited = false;
         bool passed_timer = false;
         bool passed_quiet = false;
     };

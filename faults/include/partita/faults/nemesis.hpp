@@ -98,6 +98,8 @@ class nemesis final : private event_gate {
     /// for (`fault restart`, `crash ... for`, `fault resolve_all`).
     void settle();
     [[nodiscard]] bool is_settling() const { return settling_; }
+    /// When a fault last began or ended.
+    [[nodiscard]] time_point last_fault() const { return last_fault_; }
     /// Every node that crashed, paused or was cut off, in order of happening.
     [[nodiscard]] const std::vector<node_id>& faulty() const { return budget_.faulty(); }
     /// The faults that last now, in the order in which they began.
@@ -129,6 +131,8 @@ class nemesis final : private event_gate {
     /// Nothing is left to happen: lets the message go that has been held for longest, or else a
     /// node come back, or crash where that is chosen. False when there is none of them.
     bool when_quiet();
+    /// Restarts one node that is down until quiet. False: there is none.
+    bool restart_oldest();
     [[nodiscard]] message_waits& waits() { return waits_; }
     /// Without `wake`: delivers the message that has waited longest there. False: none waits.
     bool release_oldest(node_id);
@@ -168,7 +172,8 @@ class nemesis final : private event_gate {
     void choose_between_events(const std::string& event, std::uint64_t ordinal);
     void permit(const passing&, site_place here, std::span<const site_action* const> chosen);
     [[nodiscard]] bool is_unobservable(action_id, const site_action&, const passing&);
-    [[nodiscard]] disposition decide(const site&, const passing&, site_place here, bool is_lost);
+    void decide(const site&, const passing&, site_place here, disposition& sum);
+    void decide(const site&, const passing&, site_place here);
     [[nodiscard]] bool may_suffer(const passing&, bool at_node) const;
     [[nodiscard]] std::span<const node_id> struck_by(const site_action&, const passing&);
     void changed(fault_kind);
@@ -193,6 +198,7 @@ class nemesis final : private event_gate {
     bool ended_ = false;     // it was asked what happens after all
     bool restarts_offered_ = true;
     time_point back_at_{};  // when those are back that crashed before a command
+    time_point last_fault_{};
     std::vector<node_id> crashed_;
     std::vector<node_id> returning_;  // when all is quiet
     std::map<node_id, std::uint64_t> last_crashes_;

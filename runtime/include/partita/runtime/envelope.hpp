@@ -106,13 +106,4 @@ class envelope_pool {
     std::size_t made_ = 0;
 };
 
-inline void envelope_release::operator()(envelope* done) const noexcept {
-    if (done->home_ == nullptr) {
-        delete done;
-        return;
-    }
-    done->payload.clear();
-    done->home_->free_.push_back(done);
-}
-
 }  // namespace partita

@@ -201,6 +201,7 @@ class world final : private clock_port,
     [[nodiscard]] bool is_congested(std::uint32_t from, node_id to, const channel&,
                                     std::uint64_t partition_key);
     void open(std::uint32_t from, std::uint32_t to);
+    void reconnect(std::uint32_t from, std::uint32_t to);
     [[nodiscard]] bool hears(std::uint32_t listener, std::uint32_t speaker) const;
     void listen(std::uint32_t listener, std::uint32_t speaker);
     void fall_silent(std::uint32_t listener, std::uint32_t speaker, std::uint64_t since);
@@ -211,7 +212,9 @@ class world final : private clock_port,
     [[nodiscard]] std::uint32_t place_of(node_id) const;
     [[nodiscard]] host& host_of(node_id);
     [[nodiscard]] const host& host_of(node_id) const;
-    [[nodiscard]] std::optional<std::uint32_t> index_of(node_id) const;
+    [[nodiscard]] const std::uint32_t* index_of(node_id id) const {
+        return places_.find(id.bits());
+    }
     [[nodiscard]] time_point arrival_of(const envelope&, const passage_options&, std::uint32_t to);
     void record_node(event_kind, node_id, std::string_view text = {});
     void at_disk(node_id, disk_operation&);

@@ -6,9 +6,9 @@
 namespace partita {
 
 /// 64-bit FNV-1a (Fowler, Noll, Vo). The digest of every name that crosses a process border, and of
-/// every word of a site.
-[[nodiscard]] constexpr std::uint64_t name_hash(std::string_view name) {
-    std::uint64_t hash = 0xcbf29ce484222325ULL;
+/// every word of a site. `hash`: that of the letters before.
+[[nodiscard]] constexpr std::uint64_t name_hash(std::string_view name,
+                                                std::uint64_t hash = 0xcbf29ce484222325ULL) {
     for (const char letter : name) {
         hash = (hash ^ static_cast<unsigned char>(letter)) * 0x100000001b3ULL;
     }

@@ -39,5 +39,7 @@ struct certificate_frame {
 void add_counts(json_object&, const certificate&, const certificate_frame&);
 /// The short form: passed, failed, pruned, schedules.
 [[nodiscard]] std::string json_of_counts(const certificate&);
+/// Lines of a certificate, the first with this name. Empty ones are left out.
+[[nodiscard]] std::string fields(const std::string& name, const std::vector<std::string>& lines);
 
 }  // namespace partita::cli

@@ -46,7 +46,5 @@ struct exploration_request {
                                           const explore_outcome&);
 [[nodiscard]] std::string json_of_tested(const application&, const fault_plan&,
                                          const explore_outcome&);
-/// The same lines, those of more than 80 columns broken between words.
-[[nodiscard]] std::string in_columns(const std::string& text);
 
 }  // namespace partita::cli

@@ -1,0 +1,128 @@
+// Random schedules that put faults between the events of an earlier trial.
+
+#include <algorithm>
+#include <utility>
+
+#include <partita/runtime/channel_options.hpp>
+#include <partita/schedules/trial.hpp>
+#include <partita/text/list.hpp>
+
+#include "generate.hpp"
+
+namespace partita::detail {
+
+std::vector<std::string_view> events_after(std::string_view message, const label_list& sites) {
+    const std::string here = words_in(message)[2];
+    const std::string arrives = "-> " + here + " ";
+    const std::string fires = here + " at timer ";
+    std::vector<std::string_view> events;
+    bool is_sent = false;
+    for (const std::string_view label : sites) {
+        const bool is_later = std::exchange(is_sent, is_sent || label == message);
+        const bool is_message = is_site_of(site_place::arriving, label) &&
+                                label.substr(label.find(' ') + 1).starts_with(arrives);
+        if (is_later && (is_message || label.starts_with(fires))) events.push_back(label);
+    }
+    return events;
+}
+
+duration longest_wait(const schedule& given) {
+    duration longest{0};
+    for (const step& each : given.steps) {
+        if (const auto* const wait = std::get_if<wait_step>(&each))
+            longest = std::max<duration>(longest, wait->duration);
+    }
+    return longest;
+}
+
+/// Two or three commands at the same time, different ones on different nodes where possible.
+schedule schedule_generator::contest() {
+    schedule result{reference_, {}, {}};
+    std::vector<node_id> nodes = nodes_;
+    std::vector<const command_definition*> commands = commands_;
+    random_.shuffle(nodes);
+    random_.shuffle(commands);
+    const std::size_t count = clients_ > 2 && random_.chance(1, 3) ? 3 : 2;
+    for (std::size_t each = 0; each < count; ++each) {
+        in_use_ = {commands[each % commands.size()]};
+        result.steps.push_back(draw_command_at(nodes[each % nodes.size()]));
+    }
+    return result;
+}
+
+/// A contest in which most messages for several nodes reach one of them late or never. A quorum
+/// hides each of these faults alone.
+schedule schedule_generator::bad_network() {
+    constexpr std::size_t broadcasts_max = 24;
+    constexpr std::size_t later_max = 4;
+    const tried_schedule& calm = pick(contests_.all, random_);
+    const std::string membership = " on " + std::string(membership_channel.name) + " ";
+    const auto is_of_application = [&](std::string_view label) {
+        return is_site_of(site_place::leaving, label) &&
+               label.find("monitor_request #") == label.npos &&
+               (plan_.membership || label.find(membership) == label.npos);
+    };
+    std::map<std::vector<std::string>, std::vector<std::string_view>> broadcasts;
+    for (const std::string_view label : calm.sites) {
+        if (broadcasts.size() == broadcasts_max) break;
+        if (!is_of_application(label)) continue;
+        std::vector<std::string> words = words_in(label);
+        words[2].clear();  // the destination
+        broadcasts[words].push_back(label);
+    }
+    schedule result = calm.schedule;
+    for (const auto& [words, labels] : broadcasts) {
+        if (!random_.chance(labels.size() > 1 ? 10 : 1, 12)) continue;
+        const std::string_view label = pick(labels, random_);
+        std::vector<std::string_view> later = events_after(label, calm.sites);
+        std::erase_if(later, std::not_fn(is_of_application));
+        later.resize(std::min(later.size(), later_max));
+        const bool overtaken = plan_.reverses(fault_kind::reordering);
+        if (!later.empty() && (overtaken || plan_.reverses(fault_kind::order)) &&
+            random_.chance(1, 2)) {
+            result.deviations.push_back({overtaken ? "reorder" : "hold", site_label(label),
+                                         words_in("until " + std::string(pick(later, random_)))});
+        } else if (plan_.allows(fault_kind::omission)) {
+            result.deviations.push_back({"omit", site_label(label), {}});
+        }
+    }
+    return result;
+}
+
+/// A workload without faults, whose events others are put between. Now and then it lasts long: so
+/// happens what the application does after hours.
+schedule schedule_generator::calm() {
+    if (clients_ > 1 && random_.chance(1, 4)) return contest();
+    schedule made{reference_, {}, {}};
+    if (random_.chance(1, 2)) vary_world(made.application.parameters);
+    if (random_.chance(1, 4)) made.steps = undisturbed(application_, reference_.parameters).steps;
+    for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
+        made.steps.push_back(*draw_command());
+        if (random_.chance(1, 4)) made.steps.push_back(draw_wait());
+    }
+    if (patience_ >= long_wait && random_.chance(1, 4)) {
+        duration time = patience_;
+        while (time / 10 >= long_wait && random_.chance(1, 2)) time /= 10;
+        const auto at = static_cast<std::ptrdiff_t>(random_.below(made.steps.size() + 1));
+        // No command takes that long.
+        made.steps.insert(made.steps.begin() + at, {await_step{}, wait_step{time}});
+    }
+    return made;
+}
+
+/// A few faults at events that a workload without others showed, or that showed with the faults
+/// that are there already.
+schedule schedule_generator::between_events() {
+    const bool goes_on = !fertile_.all.empty() && random_.chance(1, 4);
+    const tried_schedule& from = pick(goes_on ? fertile_.all : calm_.all, random_);
+    schedule made = from.schedule;
+    // Crashes and late messages, which any node meets, come more often than others.
+    arsenal with;
+    for (const fault_kind each : {fault_kind::crash, fault_kind::order, fault_kind::reordering})
+        if (plan_.allows(each)) with.push_back(each);
+    for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
+        add_deviation(with.empty() || random_.chance(1, 4) ? draw_arsenal() : with, from, made);
+    return made;
+}
+
+}  // namespace partita::detail
