@@ -1,6 +1,7 @@
 #include "event_label.hpp"
 
 #include <partita/faults/nemesis.hpp>
+#include <partita/text/list.hpp>
 
 namespace partita {
 namespace {
@@ -79,6 +80,17 @@ std::string to_text(const event_label& event) {
     add_words(event, words);
     words.text.append("#").append(std::to_string(event.ordinal));
     return std::move(words.text);
+}
+
+bool depends_on_other_node(const deviation& line) {
+    const auto node_of = [](std::span<const std::string> event) {
+        return event.size() > 2 && event[1] == "->" ? event[2] : event[0];
+    };
+    const std::vector<std::string> site = words_in(line.site.text());
+    if (site.size() > 2 && site[1] == "after")
+        return node_of(std::span(site).subspan(2)) != site[0];
+    return line.arguments.size() > 2 && line.arguments[0] == "until" &&
+           node_of(std::span(line.arguments).subspan(1)) != node_of(site);
 }
 
 site_id message_site(const envelope& message) { return id_of(label_of_original(message)); }

@@ -17,40 +17,58 @@ bool message_waits::admits(envelope_ptr& message, std::uint64_t lane) {
     waiting_message arrival{.message = std::move(message),
                             .node = content.destination.node,
                             .id = id_of(label_of(content)),
-                            .lane = lane};
-    if (!waits(arrival)) {
+                            .lane = lane,
+                            .arrival = ++arrivals_};
+    const bool is_behind = std::ranges::any_of(waiting_, [&](const waiting_message& each) {
+        return !each.alone && each.node == arrival.node && each.lane == lane;
+    });
+    if (!is_behind && !waits(arrival)) {
         overtake(arrival);
         message = std::move(arrival.message);
         return true;
     }
     outside_.events->record({event_kind::delay, outside_.now(), arrival.node, content.source,
                              &content, content.cause, "held"});
-    if (arrival.condition == waits_for::lane && outside_.arrivals != nullptr)
-        outside_.arrivals->queued(content);
     arrival.has_waited = true;
-    waiting_.push_back(std::move(arrival));
+    if (is_behind) {
+        if (outside_.arrivals != nullptr) outside_.arrivals->queued(content);
+        queues_[{content.destination.node, lane}].push_back(std::move(arrival));
+    } else {
+        waiting_.push_back(std::move(arrival));
+    }
     return false;
 }
 
 envelope_ptr message_waits::take_next(node_id node) {
-    for (auto each = waiting_.begin(); each != waiting_.end(); ++each) {
-        if (each->node != node || waits(*each)) continue;
-        if (each->needs_overtake) waited_in_vain(node);
-        if (each->condition == waits_for::count) name(*each, to_text(each->last_event));
-        overtake(*each);
-        envelope_ptr message = std::move(each->message);
-        waiting_.erase(each);
+    for (std::size_t index = 0; index < waiting_.size(); ++index) {
+        waiting_message& each = waiting_[index];
+        if (each.node != node) continue;
+        const bool blocked_lane = !each.alone;
+        const std::uint64_t lane = each.lane;
+        if (waits(each)) {
+            if (blocked_lane && each.alone) advance(node, lane);
+            continue;
+        }
+        if (each.needs_overtake) waited_in_vain(node);
+        if (each.condition == waits_for::count) name(each, to_text(each.last_event));
+        overtake(each);
+        envelope_ptr message = std::move(each.message);
+        waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));
+        if (blocked_lane) advance(node, lane);
         return message;
     }
     return nullptr;
 }
 
-bool message_waits::is_behind(const waiting_message& one) const {
-    for (const waiting_message& each : waiting_) {
-        if (&each == &one) break;
-        if (!each.alone && each.node == one.node && each.lane == one.lane) return true;
-    }
-    return false;
+/// The next message of a lane comes to its front.
+void message_waits::advance(node_id node, std::uint64_t lane) {
+    const auto found = queues_.find({node, lane});
+    if (found == queues_.end() || found->second.empty()) return;
+    waiting_message& next = found->second.front();
+    const auto position =
+        std::ranges::upper_bound(waiting_, next.arrival, {}, &waiting_message::arrival);
+    waiting_.insert(position, std::move(next));
+    found->second.pop_front();
 }
 
 void message_waits::overtake(const waiting_message& one) {
@@ -62,7 +80,6 @@ void message_waits::overtake(const waiting_message& one) {
 
 bool message_waits::waits(waiting_message& one) {
     if (one.condition == waits_for::lane) {
-        if (is_behind(one)) return true;
         const action_id answer = choose(one);
         if (!answer) return false;
         begin(one, answer);
@@ -142,7 +159,7 @@ void message_waits::happened(const event_label& event) {
 }
 
 void message_waits::lose(node_id node) {
-    std::erase_if(waiting_, [&](const waiting_message& each) {
+    const auto drop = [&](const waiting_message& each) {
         if (each.node != node) return false;
         const bool is_unchanged = each.events < each.events_min || each.needs_overtake;
         if (each.condition == waits_for::chooser && is_unchanged) waited_in_vain(node);
@@ -150,7 +167,10 @@ void message_waits::lose(node_id node) {
         outside_.events->record({event_kind::drop, outside_.now(), node, message.destination,
                                  &message, message.cause, "node crashed"});
         return true;
-    });
+    };
+    std::erase_if(waiting_, drop);
+    for (auto& [lane, queue] : queues_)
+        if (lane.first == node) queue.remove_if(drop);
 }
 
 bool message_waits::end_oldest(node_id node) {

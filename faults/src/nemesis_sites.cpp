@@ -306,7 +306,7 @@ void nemesis::after_event() {
                               [&] { return id.name() + " after " + to_text(event); });
         choose_at_moment(id, where, none);
     };
-    if (!outside_.wake) return choose_at(event.node);
+    if (!outside_.after_others) return choose_at(event.node);
     // It matters how far the others are when a node comes back.
     for (const node_id each : outside_.control->nodes()) choose_at(each);
 }

@@ -33,7 +33,7 @@ class served_world {
         options.event_done = [this] { nemesis_->after_event(); };
         world_ = std::make_unique<world>(options, space_);
         nemesis_environment outside;
-        outside.wake = [this](node_id id) { world_->wake(id); };
+        outside.after_others = true;
         outside.control = &world_->control();
         outside.events = &world_->events();
         outside.now = [this] { return world_->now(); };

@@ -92,7 +92,7 @@ std::string again(const session& in, const subject& what, const std::optional<st
 }
 
 /// The files of real nodes are on the disk of this machine, which no fault reaches.
-void warn_of_disk_faults(const schedule& from) {
+void warn_of_unsupported_faults(const schedule& from) {
     std::vector<std::string> lines;
     for (const step& each : from.steps) {
         const auto* const words = std::get_if<fault_step>(&each);
@@ -101,6 +101,8 @@ void warn_of_disk_faults(const schedule& from) {
     }
     for (const deviation& each : from.deviations) {
         if (is_site_of(site_place::disk, each.site.text())) lines.push_back(to_text(each));
+        if (depends_on_other_node(each))
+            complain("'" + to_text(each) + "': a real node does not see the events of another");
     }
     for (const std::string& line : lines)
         complain("'" + line + "' has no effect: real nodes use the disk of this machine");
@@ -127,7 +129,7 @@ int run(const session& in, cluster_arguments given) {
                           "properties at the end only");
         }
     }
-    warn_of_disk_faults(what.base);
+    warn_of_unsupported_faults(what.base);
     if (given.record) write_file(*given.record, "");
     const cluster_run ran = run_to_end(what, given);
     if (interruptions::came() != 0) interruptions::obey();

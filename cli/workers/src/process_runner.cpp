@@ -340,7 +340,8 @@ void process_runner::pool::sample() {
         number < 2 || (std::has_single_bit(number) && std::countr_zero(number) % 2 == 0);
     const bool comparable = !report_.violation || (report_.violation->property != "no failures" &&
                                                    report_.violation->property != "schedule");
-    if (!drawn || !comparable || report_.vain) return;
+    // Searches end some trials early; those are inconclusive.
+    if (!drawn || !comparable || report_.verdict == verdict::inconclusive) return;
     if (sample_.empty()) begun_ = std::time(nullptr);
     sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
 }

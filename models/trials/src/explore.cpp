@@ -299,26 +299,30 @@ void add_patient_ends(const schedule& failing, std::vector<schedule>& to) {
 
 constexpr std::size_t events_most = 200;  // that take the place of a time
 
-/// The same with a restart after an event in place of a crash and a restart between steps, which
-/// may need other steps to let time pass.
-void add_restarts_at_events(const schedule& failing, const label_list& sites,
-                            std::vector<schedule>& to) {
+/// The same with a restart or a pause at an event in place of one between steps, which may need
+/// other steps to let time pass.
+void add_faults_at_events(const schedule& failing, const label_list& sites,
+                          std::vector<schedule>& to) {
     for (std::size_t at = 0; at < failing.steps.size(); ++at) {
-        const auto* const begun = std::get_if<fault_step>(&failing.steps[at]);
-        if (begun == nullptr || begun->name != "crash") continue;
+        const auto* const fault = std::get_if<fault_step>(&failing.steps[at]);
+        if (fault == nullptr || (fault->name != "crash" && fault->name != "pause")) continue;
+        const bool pauses = fault->name == "pause";
         schedule less = failing;
-        const auto crashed = less.steps.begin() + static_cast<std::ptrdiff_t>(at);
-        const auto ended = std::find(crashed, less.steps.end(), step{end(*begun)});
-        if (ended == less.steps.end()) continue;
-        less.steps.erase(ended);
-        less.steps.erase(crashed);
-        const std::string here = begun->arguments.front() + " ";
+        const auto first = less.steps.begin() + static_cast<std::ptrdiff_t>(at);
+        const auto last = std::find(first, less.steps.end(), step{end(*fault)});
+        const duration time = detail::longest_wait({{}, {first, last}, {}});
+        if (pauses ? time == duration{0} : last == less.steps.end()) continue;
+        if (last != less.steps.end()) less.steps.erase(last);
+        less.steps.erase(first);
+        const std::string here = fault->arguments.front() + (pauses ? " at " : " ");
+        const site_place place = pauses ? site_place::node : site_place::moment;
         std::size_t left = events_most;
         for (const std::string_view label : sites) {
-            if (!label.starts_with(here) || !is_site_of(site_place::moment, label)) continue;
+            if (!label.starts_with(here) || !is_site_of(place, label)) continue;
             if (left-- == 0) break;
-            to.push_back(less);
-            to.back().deviations.push_back({"restart", site_label(label), {}});
+            to.emplace_back(less).deviations.push_back(
+                pauses ? deviation{"pause", site_label(label), {"for", to_text(time)}}
+                       : deviation{"restart", site_label(label), {}});
         }
     }
 }
@@ -353,7 +357,7 @@ reduction_function weakenings(const application& application, std::optional<faul
         const outcome seen = run(application, failing, {.detail = trace_detail::events});
         std::vector<schedule> all = weaker(failing, messages_of(event_kind::drop, seen.trace),
                                            messages_of(event_kind::delay, seen.trace));
-        add_restarts_at_events(failing, seen.sites, all);
+        add_faults_at_events(failing, seen.sites, all);
         add_waits_for_events(failing, seen.sites, all);
         add_without_commands(failing, all);
         add_patient_ends(failing, all);

@@ -190,6 +190,11 @@ bool schedule_generator::learn(const schedule& tried, const trial_report& seen) 
     marks_ |= seen.occurred;
     for (const std::uint32_t each : seen.tally.behaviours)
         fresh = seen_.insert(each).fresh || fresh;
+    const duration waited = longest_wait(tried);
+    if (waited >= long_wait) {
+        if (fault_count(tried) == 0) learn_patience(waited, seen.tally.events);
+        if (seen.tally.events > long_wait_events_max) return fresh;  // too expensive to vary
+    }
     if (tried.deviations.empty()) recent_.keep({tried, seen.sites}, 128);
     if (fresh) fertile_.keep({tried, seen.sites}, 512);
     if (fault_count(tried) == 0) {
@@ -198,8 +203,6 @@ bool schedule_generator::learn(const schedule& tried, const trial_report& seen) 
         if (seen.tally.clients > 1 && tried.steps.size() == seen.tally.clients)
             contests_.keep({tried, seen.sites}, 32);
     }
-    if (const duration waited = longest_wait(tried); waited >= long_wait)
-        learn_patience(waited, seen.tally.events);
     return fresh;
 }
 

@@ -26,6 +26,7 @@ inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
 
 /// No command takes as long as this: only what an application does by itself happens later.
 inline constexpr duration long_wait = std::chrono::minutes(1);
+inline constexpr std::uint64_t long_wait_events_max = 10'000;
 [[nodiscard]] duration longest_wait(const schedule&);
 
 /// What a message may wait for, of the labels of a trial: what reached its node, or a timer there,

@@ -218,6 +218,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
             const std::string& label = each.site.text();
             made.faulty.emplace_back(label.substr(0, label.find(' ')));
         }
+        made.after_others = made.after_others || depends_on_other_node(each);
         made.decisions.push_back(made.actions.add(*prepared, each.site));
     }
     return made;

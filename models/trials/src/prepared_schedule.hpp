@@ -39,6 +39,7 @@ struct prepared_schedule {
     std::vector<prepared_step> steps;
     action_table actions;  ///< that the decisions name
     decision_set decisions;
+    bool after_others = false;    ///< some of them; see nemesis_environment
     std::vector<node_id> faulty;  ///< that the schedule itself makes so
 };
 

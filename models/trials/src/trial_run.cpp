@@ -7,6 +7,8 @@
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/schedules/codec.hpp>
 
+#include "generate.hpp"
+
 namespace partita::detail {
 namespace {
 
@@ -183,6 +185,9 @@ nemesis_environment trial_run::environment(const inquiry& asked, const recorded_
     outside.settles_by_quiet = recorded == nullptr || recorded->has_timers;
     if (recorded == nullptr) outside.wake = [this](node_id id) { world_.wake(id); };
     if (skips_unobservable(asked)) outside.observable = &repetition_.observable();
+    // They are too many for a random search, which restarts nodes between steps instead.
+    outside.after_others =
+        recorded == nullptr && (asked.what != wanted::tally || schedule_.after_others);
     outside.arrivals = races_;
     outside.control = &world_.control();
     outside.events = &world_.events();
@@ -373,7 +378,15 @@ void trial_run::wait(duration time) {
     begin_step();
     if (recorded_ != nullptr) return;
     nemesis_.waits().expect_steps(true);
-    world_.run_for(time);
+    const time_point limit = later(world_.now(), time);
+    if (meter_ && time >= long_wait) {
+        // A random search draws long waits because they are cheap. Under faults retries may go on
+        // for all of that time; then it drops the trial.
+        const std::uint64_t events_max = world_.events_handled() + long_wait_events_max;
+        if (world_.run_until([&] { return world_.events_handled() > events_max; }, limit))
+            throw bound_reached{"step bound"};
+    }
+    world_.run_for(limit - world_.now());
     nemesis_.waits().expect_steps(false);
 }
 

@@ -149,6 +149,8 @@ enum class site_place : std::uint8_t {
 };
 /// Whether a label names such a place: `n1 at sync db #3`.
 [[nodiscard]] bool is_site_of(site_place, std::string_view label);
+/// Whether it is placed after, or waits for, an event of another node.
+[[nodiscard]] bool depends_on_other_node(const deviation&);
 
 /// An answer at a site: `VERB SITE [KEYWORD WORD]`.
 struct site_form {

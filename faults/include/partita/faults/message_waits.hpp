@@ -2,8 +2,10 @@
 
 #include <array>
 #include <cstdint>
+#include <list>
+#include <map>
 #include <span>
-#include <variant>
+#include <utility>
 #include <vector>
 
 #include <partita/faults/event_site.hpp>
@@ -94,6 +96,7 @@ class message_waits {
         node_id node;
         site_id id;
         std::uint64_t lane = 0;
+        std::uint64_t arrival = 0;  ///< counts all messages
         waits_for condition = waits_for::lane;
         site_id until{};
         std::uint64_t events = 0;      ///< of its node since it was first asked
@@ -106,7 +109,7 @@ class message_waits {
         bool passed_timer = false;
         bool passed_quiet = false;
     };
-    [[nodiscard]] bool is_behind(const waiting_message&) const;
+    void advance(node_id, std::uint64_t lane);
     [[nodiscard]] bool waits(waiting_message&);
     [[nodiscard]] action_id choose(waiting_message&);
     void begin(waiting_message&, action_id);
@@ -123,7 +126,10 @@ class message_waits {
     chooser* chooser_ = nullptr;
     const fault_plan* plan_ = nullptr;      // null: nothing is offered
     std::vector<waiting_message> waiting_;  // in the order of arrival
-    digest_table<node_id> past_;            // where events happened, if the schedule names any
+    /// By node and lane: those behind one that waits with its lane.
+    std::map<std::pair<node_id, std::uint64_t>, std::list<waiting_message>> queues_;
+    std::uint64_t arrivals_ = 0;
+    digest_table<node_id> past_;  // where events happened, if the schedule names any
     std::vector<deviation> named_;
     std::uint64_t timeouts_ = 0;  // timers and commands of all nodes
     std::uint64_t holds_ = 0;     // waits with their lane,

@@ -42,6 +42,8 @@ struct nemesis_environment {
     /// at_timer() and after_event(). Null: the nemesis does all three itself, and a node knows only
     /// its own events.
     std::function<void(node_id)> wake{};
+    /// Whether each node has a site after the events of all others, too.
+    bool after_others = false;
     /// How many observable events there were; see fault_plan::skips_unobservable. May be null.
     const std::uint64_t* observable = nullptr;
     arrival_listener* arrivals = nullptr;  ///< null: no search asks for orders
