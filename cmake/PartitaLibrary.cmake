@@ -71,7 +71,7 @@ function(partita_set_build_options target)
     target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>)
     if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
         # By default g++ clears and copies small structures with `rep`, which is slow to start.
-        target_compile_options(${target} PRIVATE -mstringop-strategy=libcall)
+        target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-mstringop-strategy=libcall>)
     endif()
     # __FILE__ from the root of the checkout, wherever that is: messages are equal on every machine.
     # A compiler cache may hand the compiler relative paths, hence the second one.

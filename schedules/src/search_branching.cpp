@@ -83,7 +83,8 @@ void branching_search::run(const trial_report& undisturbed) {
         if (next == levels_.end()) return recorder_.complete(std::max(deviations, 1U) - 1, 0);
         const std::uint64_t sets = next->sets / (deviations == part_decisions ? part_.count : 1);
         recorder_.complete(deviations - 1, sets);
-        if (deviations == decisions_max_) recorder_.expect(recorder_.sums.trials + sets);
+        if (deviations == decisions_max_)
+            recorder_.expect(recorder_.sums.trials + recorder_.sums.deviations_next);
         recorder_.attempt([&] { run_level(deviations); });
     }
 }

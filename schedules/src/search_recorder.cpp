@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cmath>
 #include <stdexcept>
 #include <utility>
 
@@ -160,6 +161,22 @@ void recorder::tell_progress() const {
            is_next ? sums.by_decisions.back() : 0});
 }
 
+void recorder::complete(std::uint32_t deviations, std::uint64_t next) {
+    if (offered_ != 0 && deviations < sums.by_decisions.size() &&
+        sums.by_decisions[deviations] != 0)
+        yield_ = static_cast<double>(sums.by_decisions[deviations]) / static_cast<double>(offered_);
+    offered_ = next;
+    sums.deviations_completed = deviations;
+    sums.deviations_next = estimate(next);
+}
+
+/// A wait leads to a schedule for each event that it passes; reductions leave some out.
+std::uint64_t recorder::estimate(std::uint64_t offers) const {
+    constexpr double estimate_max = 1e19;
+    return static_cast<std::uint64_t>(
+        std::min(std::ceil(yield_ * static_cast<double>(offers)), estimate_max));
+}
+
 void recorder::attempt(const std::function<void()>& part) {
     try {
         part();
@@ -175,7 +192,7 @@ certificate recorder::finish() {
     sums.stopped = cut_by_stop_;
     if (sums.deviations_completed >= options_.decisions_max) {
         sums.deviations_completed = options_.decisions_max;
-        sums.deviations_next = left_out_;
+        sums.deviations_next = estimate(left_out_);
     }
     sums.bound = cut_by_stop_ ? stop_in_words() : "";
     if (cut_by_decisions_) {

@@ -87,10 +87,7 @@ class recorder {
 
     /// Every set of up to so many deviations was tried; there are `next` sets with one more, and
     /// those that only these show.
-    void complete(std::uint32_t deviations, std::uint64_t next) {
-        sums.deviations_completed = deviations;
-        sums.deviations_next = next;
-    }
+    void complete(std::uint32_t deviations, std::uint64_t next);
 
     /// There will be so many trials, unless a bound cuts them short; UINT64_MAX: nobody knows.
     void expect(std::uint64_t trials) { trials_expected_ = trials; }
@@ -106,6 +103,7 @@ class recorder {
     certificate sums;
 
    private:
+    [[nodiscard]] std::uint64_t estimate(std::uint64_t offers) const;
     void note_tried(const decision&);
     [[nodiscard]] bool is_minimal(const decision_set&);
     [[nodiscard]] std::string stop_in_words() const;
@@ -121,6 +119,8 @@ class recorder {
     bool stopped_ = false;
     const char* interrupted_by_ = nullptr;
     std::uint64_t left_out_ = 0;
+    std::uint64_t offered_ = 0;   ///< sets of the current level when it began
+    double yield_ = 1;            ///< schedules for each of these, in the last level
     std::vector<bool> is_tried_;  ///< by decision_number
     bool cut_by_stop_ = false;
     bool cut_by_decisions_ = false;

@@ -51,6 +51,37 @@ TEST_P(certificate_of, one_deviation_is_what_brute_force_finds) {
 }
 TEST_P(certificate_of, DISABLED_two_deviations_are_too) { expect_all_explored(GetParam(), 2); }
 
+TEST(certificate, of_one_late_message_separates_bugs_of_order_from_their_correct_twins) {
+    std::set<std::string_view> left{"R1", "T3", "P2", "K1"};
+    for (const bug_family& family : zoo()) {
+        for (const planted_bug& bug : family.bugs) {
+            if (left.erase(bug.id) == 0) continue;
+            schedule base = parse_schedule(bug.schedule).value();
+            base.deviations.clear();
+            local_runner trials(
+                family.application,
+                fault_plan::of(fault_kind::delay, 1).allow(fault_kind::reordering, 1));
+            const certificate planted = exhaust_dynamic(trials, base, {.stop_at_first = true});
+            EXPECT_EQ(planted.failing_by_decisions, (std::vector<std::uint64_t>{0, 1})) << bug.id;
+            base.application.parameters.erase("bug");
+            const certificate correct = exhaust_dynamic(trials, base, {.decisions_max = 1});
+            EXPECT_EQ(correct.passed, correct.trials) << bug.id;
+        }
+    }
+    EXPECT_TRUE(left.empty());
+}
+
+TEST(certificate, includes_a_restart_where_heartbeats_never_stop) {
+    const std::vector<application> all = stock_applications();
+    const application& target = *std::ranges::find(all, "primary-backup", &application::name);
+    fault_plan plan = fault_plan::of(fault_kind::crash, 1);
+    plan.skips_unobservable = true;
+    local_runner trials(target, plan);
+    const certificate result = exhaust_dynamic(trials, undisturbed(target));
+    EXPECT_EQ(result.schedules, 113U);
+    EXPECT_EQ(result.executions, 113U);
+}
+
 /// Without an overlay, `membership` sends nothing.
 std::vector<application> talkative() {
     std::vector<application> all = stock_applications();

@@ -153,6 +153,39 @@ TEST(cluster_sites, nodes_crash_between_commands_and_at_the_end_as_in_simulation
     }
 }
 
+TEST(cluster_sites, timers_are_sites_and_are_numbered_over_all_incarnations) {
+    const workplace here;
+    here.write("timers.schedule",
+               "app sleepers\n"
+               "n1 sleep\n"
+               "n1 sleep\n"
+               "n1 sleep\n"
+               "restart n1 at timer wake #1\n"
+               "restart n1 after n1 at command #3\n");
+    for (const auto& run :
+         {call(here, {"run", "timers.schedule", "--json"}),
+          call(here, {"cluster", "timers.schedule", "--json", "--record", "rec.json"})}) {
+        ASSERT_EQ(run.code, 0) << run;
+        EXPECT_EQ(run.json()["history"][0]["response"], "unknown node down") << run;
+        EXPECT_EQ(run.json()["history"][1]["response"], "ok 1") << run;
+        EXPECT_EQ(run.json()["history"][2]["response"], "unknown node down") << run;
+    }
+    const auto again = call(here, {"replay", "rec.json"});
+    EXPECT_EQ(again.code, 0) << again;
+}
+
+TEST(cluster_sites, a_message_waits_for_a_timer_or_until_quiet_as_in_simulation) {
+    const workplace here;
+    for (const std::string event : {"n1 at timer coordinator_timeout #1", "quiet"}) {
+        const auto run =
+            here.call({"cluster", "lampson-2pc", "--nodes", "2", "--json", "--record", "rec.json",
+                       "--with", "hold n2 -> n1 prepared #1 until " + event});
+        EXPECT_EQ(run.json()["violation"]["kind"], "failed but delivered") << run;
+        const auto again = here.call({"replay", "rec.json"});
+        EXPECT_NE(again.out.find("equal: "), std::string::npos) << again;
+    }
+}
+
 TEST(cluster_sites, faults_of_files_are_reported_as_without_effect) {
     const workplace here;
     here.write("files.schedule",

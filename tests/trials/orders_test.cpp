@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include <partita/applications/commit.hpp>
+#include <partita/applications/stock.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>
@@ -20,6 +21,7 @@ using namespace std::chrono_literals;
 struct layers {
     bool commuting = false;
     bool symmetry = false;
+    bool unobservable = false;
 };
 
 /// The names of nodes that the workload of `n1` does not name.
@@ -153,7 +155,10 @@ class collected_outcomes final : public runner {
         : target_(target), trials_(target, plan) {}
     void run(std::span<const trial_request> requests, const sink& done) override {
         trials_.run(requests, [&](std::size_t at, const trial_report& report) {
-            const outcome again = partita::run(target_, trials_.describe(requests[at]));
+            if (report.vain) return done(at, report);
+            const outcome again =
+                partita::run(target_, trials_.describe(requests[at]),
+                             {.detail = trace_detail::notes, .record_sites = false}, space_);
             std::multiset<std::string> lines;
             for (const traced_event& each : again.trace.events()) {
                 if (each.kind == event_kind::note) lines.insert(again.trace.message_text(each));
@@ -161,7 +166,7 @@ class collected_outcomes final : public runner {
             std::string text = again.violation ? again.violation->kind + ";" : "holds;";
             for (const operation& each : again.history) text += to_text(each.response) + ";";
             for (const std::string& each : lines) text += each + ";";
-            if (!report.vain) outcomes.insert(text);
+            outcomes.insert(text);
             done(at, report);
         });
     }
@@ -178,11 +183,13 @@ class collected_outcomes final : public runner {
    private:
     const application& target_;
     local_runner trials_;
+    workspace space_;
 };
 
 std::set<std::string> outcomes_of(const application& target, std::uint64_t nodes, fault_plan plan,
                                   const layers& reduced) {
     plan.skips_commuting = reduced.commuting;
+    plan.skips_unobservable = reduced.unobservable;
     collected_outcomes trials(target, plan);
     const certificate found = search(target, nodes, plan, reduced, &trials);
     EXPECT_EQ(found.asymmetry, "");
@@ -202,6 +209,27 @@ TEST(reductions, lose_no_outcome_of_the_commitment_protocols) {
             << each.name;
     }
 }
+class reductions_of : public testing::TestWithParam<std::string> {};
+
+TEST_P(reductions_of, lose_no_outcome) {
+    const std::vector<application> all = stock_applications();
+    const application& target = *std::ranges::find(all, GetParam(), &application::name);
+    const std::uint64_t nodes = std::min<std::uint64_t>(3, target.nodes_most);
+    for (const fault_plan& plan :
+         {fault_plan::of(fault_kind::omission, 1).allow(fault_kind::order, 1),
+          fault_plan::of(fault_kind::crash, 1)}) {
+        const bool is_symmetric = search(target, nodes, plan, {.symmetry = true}).asymmetry.empty();
+        const layers reduced{.commuting = true, .symmetry = is_symmetric, .unobservable = true};
+        EXPECT_EQ(outcomes_of(target, nodes, plan, reduced), outcomes_of(target, nodes, plan, {}))
+            << in_words(plan);
+    }
+}
+INSTANTIATE_TEST_SUITE_P(stock, reductions_of,
+                         testing::Values("lampson-2pc", "bernstein-ctp", "skeen-3pc",
+                                         "atomic-commit", "primary-backup", "gossip",
+                                         "causal-broadcast", "crdt", "raft", "kv", "leased-lock",
+                                         "sqlite", "broadcast"));
+
 TEST(reductions, keep_orders_that_an_actor_declares_to_matter) {
     const fault_plan plan = fault_plan::of(fault_kind::order);
     const auto all = outcomes_of(counting<true>(), 4, plan, {});

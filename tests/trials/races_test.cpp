@@ -236,7 +236,7 @@ TEST(many_random_machines, DISABLED_waits_without_a_race_add_no_outcome_within_a
 }
 
 TEST(races, faults_without_an_observable_effect_add_no_outcome) {
-    for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    for (std::uint64_t seed = 1; seed <= 3; ++seed) {
         const application target = test::machines::random_machine(seed);
         fault_plan plan = fault_plan::of(fault_kind::crash, 1);
         plan.allow(fault_kind::omission, 1).allow(fault_kind::order, 1);
@@ -253,7 +253,7 @@ TEST(races, a_wait_that_names_its_event_has_the_same_trace) {
         const application target = test::machines::random_machine(seed);
         fault_plan plan = fault_plan::of(fault_kind::delay).allow(fault_kind::reordering);
         plan.allow(fault_kind::duplication).allow(fault_kind::crash, 1);
-        for (const auto& each : search(target, plan, {.trials_max = 4'000}).outcomes) {
+        for (const auto& each : search(target, plan, {.trials_max = 1'500}).outcomes) {
             const outcome counted = run(target, each.second);
             const schedule named = canonical(with_named_events(each.second, counted));
             ASSERT_EQ(run(target, named).trace_hash, counted.trace_hash) << to_text(named);

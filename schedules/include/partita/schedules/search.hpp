@@ -93,7 +93,7 @@ struct certificate {
     std::uint64_t lost = 0;  ///< trials that ended their process: nothing was tried beyond them
     /// static, dynamic: every schedule with at most this many deviations was tried.
     std::uint32_t deviations_completed = 0;
-    std::uint64_t deviations_next = 0;  ///< how many with one more there are, as far as is known
+    std::uint64_t deviations_next = 0;             ///< an estimate of those with one more
     std::chrono::nanoseconds virtual_time_max{0};  ///< of one trial
     std::uint32_t overlapping_max = 0;             ///< see trial_report
     std::vector<decision> tried;  ///< each decision that a trial took, in order of the first one

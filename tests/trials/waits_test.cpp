@@ -1,0 +1,116 @@
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include <partita/partita.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/schedules/search.hpp>
+#include <partita/trials/run.hpp>
+
+/// What a message can wait for, and which orders searches reach that way.
+namespace {
+
+using namespace partita;
+using namespace std::chrono_literals;
+
+struct symbol {
+    std::string text;
+};
+PARTITA_MESSAGE(symbol, text)
+
+/// Notes each symbol, `+` and `-` when n3 comes and goes, and `^` when it restarts. After `l` it
+/// sends `L` to itself.
+struct scribe {
+    using accepts = messages<symbol, node_up, node_down>;
+    bool restarted = false;
+    void on_start(context& self) {
+        if (restarted) self.note(symbol{"^"});
+    }
+    void on_message(context& self, const symbol& message) {
+        if (message.text == "monitor") return self.monitor_nodes();
+        self.note(message);
+        if (message.text == "l") self.send(self.local("scribe"), symbol{"L"});
+    }
+    void on_message(context& self, const node_up& peer) {
+        if (peer.node == node_id("n3")) self.note(symbol{"+"});
+    }
+    void on_message(context& self, const node_down& peer) {
+        if (peer.node == node_id("n3")) self.note(symbol{"-"});
+    }
+};
+
+application scribes() {
+    const auto send = [](fiber_context& self, const command& order) {
+        self.send(actor_id::named(node_id("n1"), "scribe"), symbol{order.arguments[0]});
+        return response::ok();
+    };
+    return define_application("scribes")
+        .on_start([](node& here, const settings&) {
+            if (here.id() == node_id("n1"))
+                here.spawn<scribe>("scribe", scribe{here.incarnation() > 1});
+        })
+        .command({.usage = "send SYMBOL", .run = send});
+}
+
+schedule schedule_of(const std::string& lines) {
+    return parse_schedule("app scribes nodes=3\n" + lines).value();
+}
+
+std::string symbols_of(const schedule& trial) {
+    std::string text;
+    for (const auto& each : run(scribes(), trial).trace.notes<symbol>()) text += each.value.text;
+    return text;
+}
+
+using orders = std::set<std::string>;
+
+orders search(const std::string& lines, const fault_plan& plan) {
+    const application target = scribes();
+    local_runner trials(target, plan);
+    orders all;
+    function_runner collecting([&](const trial_request& request) {
+        const trial_report report = trials.run_one(request);
+        if (!report.vain) all.insert(symbols_of(trials.describe(request)));
+        return report;
+    });
+    (void)exhaust_dynamic(collecting, schedule_of(lines));
+    return all;
+}
+
+fault_plan any_order() { return fault_plan::of(fault_kind::order); }
+
+TEST(waits, last_beyond_a_wait_step) {
+    EXPECT_EQ(search("n2 send a\nwait 1h\nn3 send b", any_order()), (orders{"ab", "ba"}));
+}
+TEST(waits, let_a_local_message_pass) {
+    EXPECT_EQ(search("n2 send l\nn2 send b", any_order()), (orders{"lbL", "lLb"}));
+}
+TEST(waits, separate_a_copy_from_its_original) {
+    EXPECT_EQ(search("n2 send a\nn3 send b", any_order().allow(fault_kind::duplication, 1)),
+              (orders{"ab", "ba", "aab", "aba", "baa", "abb", "bab", "bba"}));
+}
+TEST(waits, let_the_news_of_a_crash_pass) {
+    const std::string steps = "n1 send monitor\nwait 1s\nn2 send a\nwait 1s\nfault crash n3\n";
+    EXPECT_EQ(search(steps, any_order()), (orders{"+a-", "+-a"}));
+    EXPECT_EQ(symbols_of(schedule_of(steps + "hold n2 -> n1 symbol #1 until n1 at peer n3 #2")),
+              "+-a");
+}
+TEST(waits, are_followed_by_sites_for_crashes) {
+    EXPECT_EQ(search("n2 send a\nn3 send b",
+                     any_order().allow(fault_kind::crash, 1).sized(fault_kind::crash, 0s)),
+              (orders{"", "a", "b", "ab", "ba"}));
+}
+TEST(sites, follow_a_restart) {
+    EXPECT_EQ(symbols_of(schedule_of(
+                  "fault crash n1\nfault restart n1\nrestart n1 after n1 at restart #1")),
+              "^^");
+}
+TEST(connections, are_up_before_the_first_message_after_a_partition) {
+    EXPECT_EQ(
+        symbols_of(schedule_of("n1 send monitor\nwait 1s\nfault partition { n1 } { n3 }\nwait 20s\n"
+                               "fault heal\nn3 send a\nwait 5ms\nfault crash n3")),
+        "+-+a-");
+}
+
+}  // namespace
