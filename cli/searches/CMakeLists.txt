@@ -1,4 +1,2 @@
-partita_add_library(
-    searches INTERNAL PRECOMPILED trials
-    PUBLIC partita::options partita::applications
-    PRIVATE PkgConfig::libzstd)
+partita_add_library(searches INTERNAL PRECOMPILED trials PUBLIC partita::options
+                                                                partita::applications)

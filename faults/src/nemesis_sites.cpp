@@ -1,7 +1,6 @@
 // The sites of a trial: where the nemesis asks its chooser, and what it offers there.
 
 #include <algorithm>
-#include <boost/container/small_vector.hpp>
 #include <string>
 #include <utility>
 
@@ -144,10 +143,10 @@ void nemesis::decide(const site& where, const passing& at, site_place here, disp
     const bool at_node = here >= site_place::node;
     const bool offers = !sum.dropped && !alternatives_.empty() && may_suffer(at, at_node);
     // All answers first: what they do may meet other sites.
-    boost::container::small_vector<const site_action*, 2> answers;
+    std::vector<const site_action*> answers;
     for (;;) {
         permitted_.clear();
-        if (offers) permit(at, here, {answers.data(), answers.size()});
+        if (offers) permit(at, here, answers);
         const action_id answer = chooser_->choose(where, permitted_);
         if (!answer) break;
         const site_action* const action = actions_.find(answer);

@@ -24,7 +24,7 @@ class delivery_layer;
 
 /// A node, put together: every `node` is one. The way of a message from actor to actor and the life
 /// of actors are here; what else a node does, its parts do.
-/// Each trial allocates one for each node: above 1,032 bytes glibc takes ten times as long for that.
+/// Each trial allocates one for each node: above 1,032 bytes glibc takes ten times as long.
 class live_node final : public running_node, public node_core {
    public:
     live_node(node_id, const node_options&, const ports&, std::unique_ptr<partita::overlay>,

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <partita/applications/stock.hpp>
+#include <partita/applications/zoo.hpp>
 
 #include "brute_force.hpp"
 

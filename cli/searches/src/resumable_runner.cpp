@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <unistd.h>
-#include <zstd.h>
 
 #include <algorithm>
 #include <array>
@@ -11,6 +10,7 @@
 
 #include <partita/report/failure.hpp>
 #include <partita/report/terminal.hpp>
+#include <partita/runtime/compression.hpp>
 #include <partita/text/hash.hpp>
 #include <partita/workers/frame.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -51,19 +51,6 @@ std::uint32_t digest_of(const trial_request& asked) {
     for (const decision& each : asked.decisions)
         digest = mix_bits(digest ^ mix_bits(each.site.value ^ mix_bits(each.action.value)));
     return static_cast<std::uint32_t>(digest);
-}
-
-std::vector<std::byte> pack(std::span<const std::byte> bytes) {
-    std::vector<std::byte> packed(ZSTD_compressBound(bytes.size()));
-    packed.resize(ZSTD_compress(packed.data(), packed.size(), bytes.data(), bytes.size(), 1));
-    return packed;
-}
-
-/// Requires: pack() made it.
-std::vector<std::byte> unpack(std::span<const std::byte> packed) {
-    std::vector<std::byte> bytes(ZSTD_getFrameContentSize(packed.data(), packed.size()));
-    bytes.resize(ZSTD_decompress(bytes.data(), bytes.size(), packed.data(), packed.size()));
-    return bytes;
 }
 
 template <typename Value>
@@ -163,7 +150,7 @@ bool resumable_runner::read_block() {
         block_.resize(header.bytes);
         const ssize_t bytes = ::pread(descriptor_, block_.data(), block_.size(), begin);
         if (bytes == static_cast<ssize_t>(header.bytes) && digest_of(block_) == header.digest) {
-            block_ = unpack(block_);
+            block_ = decompress_block(block_);
             frame_reader values(block_);
             for (auto& [site, label] : values.take<std::vector<std::pair<site_id, std::string>>>())
                 trials_.words().add(site, std::move(label));
@@ -202,7 +189,7 @@ void resumable_runner::write_block() {
     encode(whole, std::vector(labels.begin() + static_cast<std::ptrdiff_t>(labels_written_),
                               labels.end()));
     whole.append(fresh_.bytes().data(), fresh_.size());
-    const std::vector<std::byte> block = pack(whole.bytes());
+    const std::vector<std::byte> block = compress_block(whole.bytes());
     fresh_.clear();
     labels_written_ = labels.size();
     const block_header header{block.size(), digest_of(block)};

@@ -48,7 +48,7 @@ struct recorded_change {
     node_id node;
     /// Or crash, restart, pause, resume; or deliver: it was told to join that peer, or to move to
     /// the overlay that is the `reason`; or fire: the next timer or message arrived that waited on
-    /// the node; or delay: the next that a receive hook held back; or fault: the oldest wait of a message ended.
+    /// the node; or delay: the next that a receive hook held back; or fault: a wait ended.
     event_kind kind = event_kind::arrive;
     peer_change news;  ///< what arrived
 };
