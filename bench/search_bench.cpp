@@ -71,6 +71,7 @@ void search_orders(benchmark::State& state, fault_plan plan, const expected_coun
     const std::string nodes = std::to_string(state.range(0) + 1);
     const schedule base = undisturbed(target, {{"nodes", nodes}});
     plan.allow(fault_kind::order);
+    plan.skips_unobservable = true;
     for (auto each : state) {
         local_runner trials(target, plan);
         if (!agrees(state, exhaust_dynamic(trials, base), expected)) return;

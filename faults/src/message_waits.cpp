@@ -114,7 +114,7 @@ action_id message_waits::choose(waiting_message& one) {
                                   .waits = static_cast<bool>(answer)});
     }
     one.events_min = one.events + 1;
-    one.timeouts = timeouts_;
+    one.progress = progress_;
     return answer;
 }
 
@@ -137,7 +137,8 @@ void message_waits::begin(waiting_message& one, action_id answer) {
 }
 
 void message_waits::happened(const event_label& event) {
-    if (event.kind == event_kind::fire || event.kind == event_kind::invoke) ++timeouts_;
+    if (delays_allowed_ || event.kind == event_kind::fire || event.kind == event_kind::invoke)
+        ++progress_;
     site_id id;
     if (actions_.names_events()) {
         id = id_of(event);
@@ -193,9 +194,9 @@ bool message_waits::end_all() {
     return any;
 }
 
-/// Without another event of its node. That is still a new execution if others timed out.
+/// Without another event of its node. That is still a new execution if others made progress.
 void message_waits::end(waiting_message& one) {
-    if (one.condition == waits_for::chooser && one.timeouts == timeouts_) waited_in_vain({});
+    if (one.condition == waits_for::chooser && one.progress == progress_) waited_in_vain({});
     pass_timer(one, {});
     if (one.condition == waits_for::count && !one.passed_quiet) name(one, "quiet");
     one.condition = waits_for::nothing;

@@ -77,6 +77,8 @@ bool nemesis::may_affect_nodes() const {
 void nemesis::attach(node& fresh) {
     const node_id here = fresh.id();
     fresh.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
+        if (!awaited_.empty() && std::erase(awaited_, std::pair(here, message_site(message))) != 0)
+            (void)outside_.find(here)->release(message_site(message).value);
         const bool matters = asked_.nodes || !active_.empty() || !stalls_.empty() ||
                              (way == direction::send ? asked_.messages : asked_.arrivals);
         return matters ? answer(here, way, message) : disposition{};
@@ -102,6 +104,12 @@ void nemesis::note(std::string_view text) {
 }
 
 // ---- when nothing else is left to happen --------------------------------------------------------
+
+disposition nemesis::hold(const passing& at, site_id other) {
+    if (settling_) return {};
+    awaited_.emplace_back(at.here, other);
+    return disposition::wait(other.value, "held");
+}
 
 bool nemesis::release_oldest(node_id here) {
     if (!waits_.end_oldest(here)) return false;
@@ -326,6 +334,8 @@ void nemesis::resolve(bool crash) {
 
 void nemesis::settle() {
     settling_ = true;
+    for (const auto& [id, message] : std::exchange(awaited_, {}))
+        if (node* const running = outside_.find(id)) (void)running->release(message.value);
     if (!outside_.settles_by_quiet) {
         waits_.allow(false);
         waits_.end_all();

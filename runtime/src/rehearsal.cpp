@@ -29,14 +29,15 @@ std::uint64_t digest_of_content(const envelope& message) {
     for (const std::uint64_t each :
          {message.source.node.bits(), message.source.local, message.destination.node.bits(),
           message.destination.local, message.channel.hash, message.correlation,
-          std::uint64_t{message.is_reply}, digest_of(message.payload.bytes())})
+          message.partition_key, std::uint64_t{message.is_reply},
+          digest_of(message.payload.bytes())})
         digest = mix_bits(digest ^ each);
     return digest;
 }
 
 }  // namespace
 
-/// The ports of a node whose actors are copies: takes down what they do.
+/// The ports of a node whose actors are copies: records what they do.
 class rehearsal::sandbox final : private clock_port,
                                  private transport_port,
                                  private connection_port,
@@ -78,6 +79,20 @@ class rehearsal::sandbox final : private clock_port,
         std::unique_ptr<behaviour> body;
     };
     using reaction = detail::reaction;
+
+    /// A copy does not know the time: a handler that reads it is not reduced.
+    struct actor_clock final : clock_port {
+        explicit actor_clock(sandbox& owner) : ports(owner) {}
+        [[nodiscard]] time_point now() const override {
+            ports.is_isolated_ = false;
+            return {};
+        }
+        timer_id start_timer(duration delay, envelope_ptr message) override {
+            return ports.start_timer(delay, std::move(message));
+        }
+        void cancel_timer(timer_id timer) override { ports.cancel_timer(timer); }
+        sandbox& ports;
+    };
 
     state add(actor_state one) {
         const state digest =
@@ -169,12 +184,13 @@ class rehearsal::sandbox final : private clock_port,
             outside.envelopes = &envelopes_;
             node = running_node::make(id, {}, outside,
                                       std::make_unique<preset_overlay>(id, members_), stacks_);
+            node->set_clock(std::make_shared<actor_clock>(*this));
         }
         return static_cast<detail::live_node&>(*node);
     }
 
     void add_effect(const envelope& message, std::uint64_t how) {
-        effects_ += mix_bits(digest_of_content(message) + how) | 1;
+        effects_ = mix_bits(effects_ + digest_of_content(message) + how) | 1;  // in order
     }
 
     // What actors do with messages and timers.
@@ -184,7 +200,7 @@ class rehearsal::sandbox final : private clock_port,
         add_effect(*message, length);
         return {digest_of_content(*message) + length};
     }
-    void cancel_timer(timer_id timer) override { effects_ += mix_bits(timer.value) | 1; }
+    void cancel_timer(timer_id timer) override { effects_ = mix_bits(effects_ + timer.value) | 1; }
     void send(envelope_ptr message, const passage_options&) override { add_effect(*message, 1); }
     std::uint64_t next_ordinal(const envelope&) override { return 0; }
     void post(envelope_ptr message) override { add_effect(*message, 2); }

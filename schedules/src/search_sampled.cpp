@@ -86,12 +86,14 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
     std::vector<failing_trial> failed;
     std::vector<walk> walks;
     digest_table<std::vector<decision>> known;  // what sets offer that were run
+    digest_table<bool> vain;
     std::uint64_t steps = 0;
     // Few enough that most of them get to their end. What a runner does at once changes nothing.
     const auto at_once = std::clamp<std::uint64_t>(options.trials_max / 100, 1, 512);
     while (!record.stopped() && steps < options.trials_max) {
         std::erase_if(walks, [&](const walk& each) {
-            const bool ended = each.offers.empty() || each.taken.size() >= options.decisions_max;
+            const bool ended =
+                each.offers.empty() || deviations_of(each.taken) >= options.decisions_max;
             if (ended) sizes[each.number] = each.size;
             return ended;
         });
@@ -112,6 +114,7 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
                 const decision_set& set = first[static_cast<std::ptrdiff_t>(index)];
                 detail::require_met(set, report);
                 *known.find(digest_of(set)) = report.offers;
+                if (report.vain) vain.insert(digest_of(set));
                 record.count(set, report);
                 if (report.verdict == verdict::violated)
                     failed.push_back(detail::kept_trial(set, report));
@@ -119,7 +122,10 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
             };
             record.attempt([&] { batch.run(take); });
         }
-        for (walk& each : walks) each.offers = *known.find(digest_of(each.taken));
+        for (walk& each : walks) {
+            each.offers = *known.find(digest_of(each.taken));
+            if (vain.find(digest_of(each.taken)) != nullptr) each.size -= each.width;
+        }
     }
     std::stable_sort(failed.begin(), failed.end(), [](const auto& one, const auto& other) {
         return one.decisions.size() < other.decisions.size();

@@ -131,8 +131,8 @@ class powerset_walk {
 
 /// Runs every subset but the empty one. `total`: how many trials there may be.
 void run_all(runner& trials, const schedule& base, recorder& record, powerset_walk walk,
-             std::uint64_t total) {
-    detail::trial_batch batch(trials, base, wanted::verdict);
+             std::uint64_t total, wanted answer) {
+    detail::trial_batch batch(trials, base, answer);
     const auto take = [&](std::size_t index, const trial_report& report) {
         if (record.stopped()) return record.cut_by_stop();
         record.record(batch[index], report);
@@ -255,7 +255,7 @@ void weigh(certificate& found, const powerset_rule& rule) {
 void note_levels(certificate& found, const subset_counts& sizes) {
     std::size_t next = 1;
     while (next < std::min(sizes.size(), found.by_decisions.size()) &&
-           found.by_decisions[next] == sizes[next])
+           (!found.stopped || found.by_decisions[next] == sizes[next]))
         ++next;
     found.deviations_completed = static_cast<std::uint32_t>(next - 1);
     found.deviations_next = next < sizes.size() ? sizes[next] : 0;
@@ -266,8 +266,15 @@ void note_levels(certificate& found, const subset_counts& sizes) {
 certificate exhaust_static(runner& trials, const schedule& base, const exhaust_options& options,
                            const progress_function& tell, const failing_function& failing) {
     recorder record(options, tell, failing);
-    const auto undisturbed = run_undisturbed(trials, base, record);
+    auto undisturbed = run_undisturbed(trials, base, record);
     if (!undisturbed) return record.finish();
+    record.attempt([&] {
+        std::erase_if(undisturbed->offers, [&](const decision& each) {
+            return is_wait(each) && trials.run_one({&base, {&each, 1}, wanted::offers}).vain;
+        });
+    });
+    // Only a trial that is asked for offers finds out whether a wait is in vain.
+    const bool has_waits = std::ranges::any_of(undisturbed->offers, is_wait);
     const site_list list(undisturbed->offers);
     const subset_counts sizes = subsets_by_size(list.alternatives(), options.decisions_max);
     const subset_counts all_sizes =
@@ -275,7 +282,7 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
     if (list.sites() > options.decisions_max)
         record.cut_by_decisions(all_sizes[options.decisions_max + 1]);
     certificate found;
-    if (options.reduce) {
+    if (options.reduce && !has_waits) {
         powerset_rule rule(list, record.decisions(), options.decisions_max);
         detail::branching_search(trials, base, record, std::ref(rule), options.decisions_max)
             .run(*undisturbed);
@@ -288,7 +295,8 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
         found = record.finish();
         weigh(found, rule);
     } else {
-        run_all(trials, base, record, powerset_walk(list, options.decisions_max), total_of(sizes));
+        run_all(trials, base, record, powerset_walk(list, options.decisions_max), total_of(sizes),
+                has_waits ? wanted::offers : wanted::verdict);
         found = record.finish();
     }
     found.schedules = total_of(sizes);

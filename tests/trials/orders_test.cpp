@@ -42,7 +42,9 @@ certificate search(const application& target, std::uint64_t nodes, fault_plan pl
 }
 
 fault_plan orders_and_losses() {
-    return fault_plan::of(fault_kind::order).allow(fault_kind::omission);
+    fault_plan plan = fault_plan::of(fault_kind::order).allow(fault_kind::omission);
+    plan.skips_unobservable = true;
+    return plan;
 }
 
 std::uint64_t executions_of_2pc(std::uint64_t remote, const layers& reduced) {
@@ -70,6 +72,17 @@ TEST(orders, are_searched_once_for_alike_nodes) {
     EXPECT_EQ(executions_of_2pc(3, both), 165U);
     EXPECT_EQ(executions_of_2pc(4, both), 495U);
     EXPECT_EQ(executions_of_2pc(5, both), 1'287U);
+}
+
+TEST(orders, of_a_static_search_pass_no_timer) {
+    const application target = commit::lampson_2pc();
+    local_runner trials(target, fault_plan::of(fault_kind::order));
+    for (const bool reduce : {false, true}) {
+        const certificate result =
+            exhaust_static(trials, undisturbed(target, {{"nodes", "3"}}), {.reduce = reduce});
+        EXPECT_EQ(result.schedules, 4U);
+        EXPECT_EQ(result.passed, 4U);
+    }
 }
 
 // ---- what the reductions must not lose ---------------------------------------------------------

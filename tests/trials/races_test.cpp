@@ -177,21 +177,21 @@ void expect_each_execution_once(const fault_plan& plan, std::uint64_t programs) 
         if (!expected.is_complete()) continue;
         const search_result result = search(relays(seed), plan);
         ASSERT_EQ(result.outcomes.size(), expected.executions()) << "program " << seed;
+        executions += expected.executions();
         ASSERT_EQ(result.counts.trials, expected.executions()) << "program " << seed;
         std::uint64_t in_parts = 0;
         for (std::uint32_t part = 0; part < 2; ++part)
             in_parts += search(relays(seed), plan, {.part = {part, 2}}).counts.trials;
         ASSERT_EQ(in_parts, expected.executions()) << "program " << seed;
-        executions += expected.executions();
     }
     EXPECT_GT(executions, 10 * programs);
 }
 
 std::vector<fault_plan> unbounded_plans() {
-    return {fault_plan::of(fault_kind::order), fault_plan::of(fault_kind::delay),
-            fault_plan::of(fault_kind::reordering),
-            fault_plan::of(fault_kind::order).allow(fault_kind::reordering),
-            fault_plan::of(fault_kind::order).allow(fault_kind::omission)};
+    fault_plan losses = fault_plan::of(fault_kind::order).allow(fault_kind::omission);
+    losses.skips_unobservable = true;
+    return {fault_plan::of(fault_kind::order), fault_plan::of(fault_kind::reordering),
+            fault_plan::of(fault_kind::order).allow(fault_kind::reordering), losses};
 }
 
 void compare_with_enumeration(std::uint64_t programs) {

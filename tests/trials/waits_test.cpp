@@ -7,6 +7,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>
+#include <published_programs.hpp>
 
 /// What a message can wait for, and which orders searches reach that way.
 namespace {
@@ -20,10 +21,11 @@ struct symbol {
 PARTITA_MESSAGE(symbol, text)
 
 /// Notes each symbol, `+` and `-` when n3 comes and goes, and `^` when it restarts. After `l` it
-/// sends `L` to itself.
+/// sends `L` to itself, and ten minutes after `t`, `T`.
 struct scribe {
     using accepts = messages<symbol, node_up, node_down>;
     bool restarted = false;
+    [[nodiscard]] bool state() const { return restarted; }  // a getter, which declares nothing
     void on_start(context& self) {
         if (restarted) self.note(symbol{"^"});
     }
@@ -31,12 +33,34 @@ struct scribe {
         if (message.text == "monitor") return self.monitor_nodes();
         self.note(message);
         if (message.text == "l") self.send(self.local("scribe"), symbol{"L"});
+        if (message.text == "t") self.send_after(10min, symbol{"T"});
     }
     void on_message(context& self, const node_up& peer) {
         if (peer.node == node_id("n3")) self.note(symbol{"+"});
     }
     void on_message(context& self, const node_down& peer) {
         if (peer.node == node_id("n3")) self.note(symbol{"-"});
+    }
+};
+
+/// Notes two symbols at once, in the order of their arrival.
+struct batcher {
+    using accepts = messages<symbol>;
+    std::string first;
+    [[nodiscard]] auto state() const { return std::tie(first); }
+    void on_message(context& self, const symbol& message) {
+        if (first.empty()) return void(first = message.text);
+        self.note(symbol{std::exchange(first, {})});
+        self.note(message);
+    }
+};
+
+/// Notes each symbol once time has passed.
+struct latecomer {
+    using accepts = messages<symbol>;
+    [[nodiscard]] auto state() const { return std::tie(); }
+    void on_message(context& self, const symbol& message) {
+        if (self.now() > time_point{}) self.note(message);
     }
 };
 
@@ -101,6 +125,34 @@ TEST(waits, are_followed_by_sites_for_crashes) {
                      any_order().allow(fault_kind::crash, 1).sized(fault_kind::crash, 0s)),
               (orders{"", "a", "b", "ab", "ba"}));
 }
+TEST(waits, outlast_the_settle_phase_while_nothing_happens) {
+    EXPECT_EQ(search("n2 send t\nn2 send a", fault_plan::of(fault_kind::delay)),
+              (orders{"ta", "tTa"}));
+    EXPECT_EQ(symbols_of(schedule_of("n2 send a\ndelay n2 -> n1 symbol #1 by 6m")), "a");
+}
+TEST(waits, last_until_other_nodes_are_done) {
+    const application target = test::routes();
+    local_runner trials(target, fault_plan::of(fault_kind::delay, 1));
+    const schedule base = parse_schedule("app routes\nn1 send n2\nn1 send n3").value();
+    EXPECT_EQ(exhaust_dynamic(trials, base).executions, 2U);
+}
+
+template <typename Actor>
+std::uint64_t orders_that_do_not_commute() {
+    application target = scribes();
+    target.start = [](node& here, const settings&) { here.spawn<Actor>("scribe"); };
+    fault_plan plan = any_order();
+    plan.skips_commuting = true;
+    local_runner trials(target, plan);
+    return exhaust_dynamic(trials, schedule_of("n2 send a\nn3 send b")).executions;
+}
+TEST(receives, do_not_commute_if_their_effects_differ_in_order) {
+    EXPECT_EQ(orders_that_do_not_commute<batcher>(), 2U);
+}
+TEST(receives, do_not_commute_if_a_handler_reads_the_time) {
+    EXPECT_EQ(orders_that_do_not_commute<latecomer>(), 2U);
+}
+
 TEST(sites, follow_a_restart) {
     EXPECT_EQ(symbols_of(schedule_of(
                   "fault crash n1\nfault restart n1\nrestart n1 after n1 at restart #1")),

@@ -116,8 +116,9 @@ void check(const exhaust_arguments& given, const fault_plan& plan) {
             "--reduce: expected faults of messages only: what befalls a node decides "
             "which of its events still come");
     }
-    if (given.reduce && plan.allows(fault_kind::order))
-        throw failure("--reduce: expected no --kinds order; --space dynamic tries each order once");
+    if (given.symmetry && given.part) throw failure("--symmetry: expected no --part");
+    if (given.all_faults && (is_static || given.space == "worklist"))
+        throw failure("--all-faults: expected --space dynamic or sampled");
     if (given.space == "worklist") {
         if (kinds != std::vector{fault_kind::omission}) {
             throw failure("--space worklist: expected omissions only, no other --kinds");
@@ -258,9 +259,15 @@ search_result search(const exhaust_arguments& given, const subject& what, const 
         keep.add(each, describe);
         storing += bar.seconds() - begun;
     };
+    double reading = 0;  // the file of --resume, which is no part of the budget
+    std::uint64_t read = 0;
     const auto show = [&](const progress& at) {
         bar.show(at);
-        if (given.budget && bar.seconds() >= std::chrono::duration<double>(*given.budget).count())
+        if (resumable && resumable->is_reading()) {
+            reading = bar.seconds();
+            read = at.trials;
+        } else if (given.budget &&
+                   bar.seconds() - reading >= std::chrono::duration<double>(*given.budget).count())
             throw interrupted("out of time");
     };
     try {
@@ -281,7 +288,6 @@ search_result search(const exhaust_arguments& given, const subject& what, const 
     if (trials.leak()) done.leak = trials.leak();
     certificate& found = done.found;
     if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
-    const std::uint64_t read = resumable ? resumable->reports_read() : 0;
     done.trials_per_second =
         static_cast<double>(found.trials - std::min(read, found.trials)) / done.seconds;
     if (plan.allows(fault_kind::crash))
@@ -386,7 +392,7 @@ std::string not_tried(const fault_plan& plan, const certificate& found) {
     if (!passes_timers && plan.reverses(fault_kind::order))
         gaps.emplace_back("messages after a later timer of their node");
     if (passes_timers || plan.reverses(fault_kind::order))
-        gaps.emplace_back("timers and commands at other times");
+        gaps.emplace_back("waits for one event of another node, other orders of timers");
     if (found.stopped && found.uncontested != 0)
         gaps.emplace_back("orders at nodes that have had one sender so far");
     return joined(gaps);
@@ -412,6 +418,7 @@ certificate_frame frame_of(const exhaust_arguments& given, const subject& what,
     if (given.space == "static")
         frame.faults.push_back("only where the undisturbed run offers them");
     frame.not_tried = not_tried(plan, done.found);
+    frame.settle_max = what.of.bounds.settle_max;
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
                   in_words(trials);
     const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};

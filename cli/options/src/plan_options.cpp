@@ -54,8 +54,10 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
         const auto most = each.most.empty() ? std::optional(fault_plan::unbounded)
                                             : parse_number<std::uint32_t>(each.most, 0, 1'000'000);
         if (!most) refuse("expected a number from 0 to 1000000 behind '='");
-        if (each.name == "all" && each.sizes.empty()) {
-            for (const fault_kind one : all_fault_kinds()) (void)plan.allow(one, *most);
+        if ((each.name == "all" || each.name == "usual") && each.sizes.empty()) {
+            for (const fault_kind one :
+                 each.name == "all" ? all_fault_kinds() : usual_fault_kinds())
+                (void)plan.allow(one, *most);
             continue;
         }
         const auto kind = parse_fault_kind(each.name);
@@ -96,7 +98,8 @@ void limit(fault_plan& plan, fault_kind kind, const std::optional<std::uint64_t>
 
 void declare(declaration& to, plan_options& into) {
     constexpr number_range count{0, 1'000'000};
-    to.word({"--kinds", "LIST", "Faults allowed, such as omission=2,delay:500ms, or all,crash=1"},
+    to.word({"--kinds", "LIST",
+             "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
             into.kinds);
     to.number(
         {"--omissions", "K", "At most K omissions in one schedule; one that lasts counts once"},
@@ -211,6 +214,7 @@ std::string json_of(const fault_plan& plan, const trial_frame& frame) {
                                                     : one.number("most", plan.most_of(kind));
         std::vector<std::string> sizes;
         for (const duration each : plan.sizes_of(kind)) sizes.push_back(partita::in_words(each));
+        if (plan.reverses(kind)) sizes = {"until an event"};
         if (!sizes.empty()) one.raw("sizes", json_texts(sizes));
         kinds.raw(to_text(kind), one.done());
     }

@@ -50,7 +50,8 @@ bool goes_by_deviations(const certificate_frame& in) {
 std::string explored(const certificate& found, const certificate_frame& in) {
     if (in.space == "sampled") return found.stopped ? found.bound : "all: there is one schedule";
     if (in.space == "worklist") return found.stopped ? found.bound : "the whole work list";
-    if (found.complete && found.by_decisions.size() == 1)
+    if (found.complete && found.by_decisions.size() == 1 &&
+        found.commuting + found.unobservable == 0)
         return "NOTHING TO EXPLORE: no such fault could happen anywhere";
     const bool is_all = found.complete && !in.limited;
     std::string text = found.stopped ? "not all explored, but "
@@ -96,6 +97,7 @@ std::string left_out(const certificate& found) {
     add(found.symmetric, "schedule", " that alike nodes make equal to another");
     add(found.commuting, "order", " that made no difference");
     add(found.unobservable, "fault", " without an observable effect");
+    add(found.uncontested, "wait", " at nodes with one sender");
     add(found.vain, "trial", " in which a wait led to no new order");
     return text;
 }
@@ -155,7 +157,8 @@ std::string in_words(const certificate& found, const certificate_frame& in) {
     text += field("coverage", explored(found, in));
     text += field("next", next_bound(found, in));
     text += left_out(found);
-    text += field("trials", "up to " + longest_trial(found));
+    text +=
+        field("trials", "up to " + longest_trial(found) + "; settle_max " + to_text(in.settle_max));
     text += field("no crash", in.never_crashed.empty() ? "" : "at " + joined(in.never_crashed));
     return text + table_by_decisions(found, in);
 }
@@ -167,6 +170,7 @@ void add_counts(json_object& to, const certificate& found, const certificate_fra
     to.number("pruned", found.pruned).number("inconclusive", found.inconclusive);
     to.number("symmetric", found.symmetric).number("commuting", found.commuting);
     to.number("unobservable", found.unobservable).number("vain", found.vain);
+    to.number("uncontested", found.uncontested).text("not_tried", in.not_tried);
     to.number("trials", found.trials)
         .flag("complete", found.complete && !in.limited)
         .text("bound", bound_of(found, in));

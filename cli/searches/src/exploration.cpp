@@ -102,6 +102,9 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
         gaps.push_back("more than " + to_text(std::chrono::ceil<std::chrono::seconds>(most.time)) +
                        " of virtual time in one trial");
     }
+    if (done.abandoned != 0)
+        gaps.push_back("the end of " + counted(done.abandoned, "trial") +
+                       " with a long wait that reached a bound");
     if (const std::string gap = overlap_gap(application, done); !gap.empty()) gaps.push_back(gap);
     for (std::size_t at = 0; at < done.commands.size(); ++at) {
         if (done.commands[at] == std::array<std::uint64_t, 3>{})

@@ -138,7 +138,6 @@ bool resumable_runner::read(const trial_request& asked) {
     }
     frame_reader(std::span(block_).subspan(taken_ + sizeof record, record.bytes)).take(report_);
     taken_ += sizeof record + record.bytes;
-    ++reports_read_;
     return true;
 }
 
@@ -160,7 +159,7 @@ bool resumable_runner::read_block() {
             return true;
         }
     }
-    // What is behind was not written whole.
+    // What follows was not written whole.
     block_ = {};
     is_read_ = true;
     if (::ftruncate(descriptor_, position_) != 0)

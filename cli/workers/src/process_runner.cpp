@@ -55,6 +55,7 @@ struct process_runner::pool {
     isolation_options options_;
     local_runner local_;  ///< runs nothing here: workers inherit it, and it keeps the labels
     std::optional<nondeterminism> leak_;
+    std::uint64_t casualties_ = 0;
     std::vector<sampled_trial> sample_;
     std::time_t begun_ = 0;
 
@@ -396,6 +397,7 @@ void process_runner::pool::blame(std::size_t index, const worker_end& end, std::
     *found = {whole.first, index - whole.first};
     unreported.push_back({index + 1, whole.first + whole.count - index - 1});
     std::erase_if(unreported, [](const range& each) { return each.count == 0; });
+    ++casualties_;
     idle_deaths_ = 0;
     payload report;
     encode(report, lost_report(requests_[index], violation_of(end, options_.watchdog), trace_hash));
@@ -433,6 +435,8 @@ void process_runner::compare_with_twin() {
     pool_->leak_ =
         cli::compare_with_twin(pool_->application_, pool_->sample_, pool_->begun_, pool_->options_);
 }
+
+std::uint64_t process_runner::casualties() const { return pool_->casualties_; }
 
 vocabulary& process_runner::words() { return pool_->local_.words(); }
 

@@ -80,6 +80,7 @@ class random_search {
             outcome_.behaviours = generator_.behaviours();
             outcome_.overlap_violation = generator_.overlap_violation();
             if (tell_) tell_({outcome_.trials, options_.trials_max, 0, 0});
+            outcome_.abandoned += is_void ? 1 : 0;
             if (is_void || generator_.is_void(seen)) return;
             count_most(seen.tally);
             if (seen.verdict == verdict::inconclusive) {

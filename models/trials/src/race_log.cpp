@@ -7,15 +7,16 @@ namespace partita::detail {
 void race_log::reset(const options& trial) {
     options_ = trial;
     overtakes_ = trial.plan->reverses(fault_kind::reordering);
-    passes_timers_ = overtakes_ || trial.plan->reverses(fault_kind::delay);
+    // A delay also changes the order of events at different nodes, which properties can see.
+    options_.is_opaque = trial.is_opaque || trial.plan->reverses(fault_kind::delay);
     is_vain_ = false;
     entries_.clear();
     undecided_ = 0;
     sources_.assign(trial.nodes.size(), 0);
     // To other nodes a lane that waits is the same as one whose messages are all lost.
     const bool losses_cover_waits =
-        trial.plan->most_of(fault_kind::omission) == fault_plan::unbounded && !passes_timers_ &&
-        !trial.is_opaque && trial.nodes.size() <= 64;
+        trial.plan->most_of(fault_kind::omission) == fault_plan::unbounded && !overtakes_ &&
+        !options_.is_opaque && trial.plan->skips_unobservable && trial.nodes.size() <= 64;
     contested_ = losses_cover_waits ? 0 : UINT64_MAX;
 }
 
@@ -180,7 +181,7 @@ race_log::finding race_log::examine(std::uint32_t index) {
     const auto race_at = [this](std::uint32_t at) {
         return at < undecided_ ? finding::closed : finding::races;
     };
-    if (message.is_opaque || (passes_timers_ && message.timers.any) ||
+    if (message.is_opaque || (overtakes_ && message.timers.any) ||
         message.timers.runtime != time_point::max())
         return race_at(index);
     deadline_ = message.timers.actors;

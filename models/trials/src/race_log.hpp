@@ -90,7 +90,6 @@ class race_log final : public observer, public arrival_listener {
     [[nodiscard]] bool interferes(const entry& message, std::uint32_t later);
 
     options options_;
-    bool passes_timers_ = false;
     bool overtakes_ = false;
     bool is_vain_ = false;
     std::vector<entry> entries_;

@@ -484,21 +484,37 @@ void trial_run::settle() {
                world_.now() - repetition_.since() >= bounds.repeats_max &&
                world_.only_timers_wait() && !nemesis_.when_quiet();
     };
-    // Who comes back late, after a crash at the end, has as much time as the others had.
-    time_point from;
-    do {
-        // A node that crashes as a message is released does so after the time that it is then.
-        from = std::max(world_.now(), nemesis_.last_fault());
-        at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max / 2)));
+    // Idle time costs nothing: a late message gets its chance even after a timer of an hour.
+    constexpr int jumps_max = 16;
+    int jumps = 0;
+    const auto jumps_beyond = [&](time_point limit) {
+        return limit - world_.now() >= bounds.settle_max / 8 && has_late_messages() &&
+               jumps++ < jumps_max && world_.step();
+    };
+    for (;;) {
+        // A node that restarts late has as much time as the others had.
+        const time_point from = std::max(world_.now(), nemesis_.last_fault());
+        const time_point half = limit_of(later(from, bounds.settle_max / 2));
+        at_rest_ = world_.run_until(only_repeats, half);
         if (at_rest_ || world_.end()) return;
-        // Where heartbeats go on, it is never quiet: nothing waits for that any longer.
         if (recorded_ == nullptr) {
+            if (world_.is_idle()) return;
+            if (jumps_beyond(half)) continue;
+            // Where heartbeats go on, it is never quiet: nothing waits for that any longer.
             nemesis_.waits().allow(false);
             nemesis_.waits().end_all();
             (void)nemesis_.restart_oldest();
         }
         at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max)));
-    } while (!at_rest_ && !world_.end() && nemesis_.last_fault() > from);
+        if (at_rest_ || world_.end() || nemesis_.last_fault() <= from) return;
+    }
+}
+
+bool trial_run::has_late_messages() {
+    return !nemesis_.waits().empty() ||
+           (!world_.only_timers_wait() && std::ranges::any_of(schedule_.nodes, [this](node_id id) {
+               return !world_.under_way_to(id).empty();
+           }));
 }
 
 }  // namespace partita::detail

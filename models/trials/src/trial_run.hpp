@@ -68,6 +68,7 @@ class trial_run final : private venue {
     /// Until when a wait that begins now may last: with a recording, until the next step began.
     [[nodiscard]] time_point limit_of(time_point usual) const;
     void wait_for_members();
+    [[nodiscard]] bool has_late_messages();
     [[nodiscard]] bool holds_together();
     [[nodiscard]] bool is_gone(const client&);
     void respond(client&, response);

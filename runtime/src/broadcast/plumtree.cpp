@@ -112,6 +112,8 @@ bool plumtree::take(node_id from, const push& handed, time_point now) {
     }
     // Of a node that stood still: maybe it was here, and is known no longer.
     if (handed.age >= 2 * options_.kept_for) return false;
+    const auto expired = expired_.find({handed.id.root, handed.id.number >> 32});
+    if (expired != expired_.end() && handed.id.number <= expired->second) return false;
     const tree_id tree = tree_of(handed.id);
     make_eager(from, tree);
     const message fresh{from, handed.round, handed.content, now - handed.age};
@@ -184,7 +186,10 @@ void plumtree::forget_old(time_point now) {
     // Others may keep it for a while yet, and tell: also one that stood still for some minutes, to
     // which what waited for it is new.
     while (!forgotten_.empty() && forgotten_.begin()->first <= now) {
-        known_.erase(forgotten_.begin()->second);
+        const broadcast_id& id = forgotten_.begin()->second;
+        std::uint64_t& highest = expired_[{id.root, id.number >> 32}];
+        highest = std::max(highest, id.number);
+        known_.erase(id);
         forgotten_.erase(forgotten_.begin());
     }
 }

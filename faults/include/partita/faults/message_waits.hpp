@@ -57,7 +57,10 @@ class message_waits {
         : outside_(outside), actions_(actions) {}
     void ask(chooser& choices) { chooser_ = &choices; }
     /// Offers the waits that this plan allows. It must outlive this.
-    void offer(const fault_plan& plan) { plan_ = &plan; }
+    void offer(const fault_plan& plan) {
+        plan_ = &plan;
+        delays_allowed_ = plan.reverses(fault_kind::delay);
+    }
 
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
     /// False: the message waits, and was moved here. `lane` differs between the lanes to a node.
@@ -101,7 +104,7 @@ class message_waits {
         site_id until{};
         std::uint64_t events = 0;      ///< of its node since it was first asked
         std::uint64_t events_min = 0;  ///< that end the wait
-        std::uint64_t timeouts = 0;    ///< timeouts_ when it was last asked
+        std::uint64_t progress = 0;    ///< progress_ when it was last asked
         event_label last_event{};
         bool alone = false;           ///< later messages of its lane overtake it
         bool needs_overtake = false;  ///< unless one does, it repeats a wait of the whole lane
@@ -131,10 +134,11 @@ class message_waits {
     std::uint64_t arrivals_ = 0;
     digest_table<node_id> past_;  // where events happened, if the schedule names any
     std::vector<deviation> named_;
-    std::uint64_t timeouts_ = 0;  // timers and commands of all nodes
+    std::uint64_t progress_ = 0;  // timers and commands of all nodes; with delays, all events
     std::uint64_t holds_ = 0;     // waits with their lane,
     std::uint64_t delays_ = 0;    // those of them that passed a timer,
     std::uint64_t reorders_ = 0;  // and waits without their lane
+    bool delays_allowed_ = false;
     bool may_begin_ = true;
     bool expects_steps_ = false;
 };

@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -120,6 +121,9 @@ class nemesis final : private event_gate {
     void inject_after(duration, fault_step);
     /// The fault that began last ends after that time.
     void end_after(duration, const fault_step& begun);
+    /// For a receive hook: keeps a message back until its node receives that other one, or the
+    /// settle phase begins. Schedules use waits().
+    [[nodiscard]] disposition hold(const passing&, site_id other);
     /// It comes back after that time, unless it did so before.
     void restart_after(node_id, duration);
     /// That node is faulty from the beginning, or will be, whatever is chosen.
@@ -208,10 +212,11 @@ class nemesis final : private event_gate {
     bool acting_ = false;          // doing what was chosen at a site, which was counted already
     std::vector<node_id> struck_;  // scratch of struck_by()
     message_waits waits_;
-    std::optional<event_label> event_;         // that is being handled, for after_event()
-    std::vector<node_id> sent_to_;             // while it is
-    event_counts ordinals_;                    // sorted
-    digest_table<std::uint64_t> last_offers_;  // by node and crash: the moment
+    std::vector<std::pair<node_id, site_id>> awaited_;  // by hold()
+    std::optional<event_label> event_;                  // that is being handled, for after_event()
+    std::vector<node_id> sent_to_;                      // while it is
+    event_counts ordinals_;                             // sorted
+    digest_table<std::uint64_t> last_offers_;           // by node and crash: the moment
     std::uint32_t unobservable_ = 0;
     std::vector<std::pair<node_id, time_point>> stalls_;  // nodes paused at a site, until when
     random_source random_;

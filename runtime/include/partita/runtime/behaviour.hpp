@@ -86,9 +86,13 @@ template <typename Handler, typename Accepted>
     return hears<Handler, other> && !hears<Handler, nobody>;
 }
 
+template <typename... Members>
+void expect_tie(const std::tuple<const Members&...>&);
+
+/// Only a state() that returns std::tie() of members declares one: others are ordinary getters.
 template <typename Handler>
 concept declares_state = std::is_copy_constructible_v<Handler> && requires(const Handler& it) {
-    it.state();
+    detail::expect_tie(it.state());
 };
 
 /// A class with `accepts` and on_message overloads, as a behaviour.

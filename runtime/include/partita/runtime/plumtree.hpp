@@ -204,6 +204,9 @@ class plumtree {
     std::map<node_id, std::size_t> announced_by_;  // of what is missing, by who said it first
     std::set<dated_id> kept_;       // for those that missed them, by when they were broadcast
     std::set<dated_id> forgotten_;  // known, and not kept; by how long they have to be known
+    /// The highest number that is no longer known, by root and upper half of the number (which
+    /// differs between incarnations). A message that was under way for longer is not new.
+    std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> expired_;
     time_point compare_at_;
     node_id compared_;  // the neighbour with which it was done last
     std::vector<answer> answers_;

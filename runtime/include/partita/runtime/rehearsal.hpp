@@ -15,7 +15,7 @@ class running_node;
 /// Runs handlers of actors on copies of these, to learn whether messages could have come in another
 /// order without a difference. Nothing that a copy does has an effect. Only for handler actors that
 /// declare their state, and only what they do with their state, messages and timers: what touches
-/// storage, randomness or other actors counts as different.
+/// storage, the time, randomness or other actors counts as different.
 class rehearsal {
    public:
     /// The members of the overlay, which all nodes know.

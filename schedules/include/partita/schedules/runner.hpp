@@ -13,9 +13,10 @@ namespace partita {
 /// Thrown by a runner that may run no more trials, and by a progress_function that ends its search.
 /// Searches and shrinks return what they have by then, with the reason.
 struct interrupted : std::exception {
-    explicit interrupted(const char* why = "interrupted") : reason(why) {}
+    interrupted() = default;
+    explicit interrupted(const char* why) : reason(why) {}
     [[nodiscard]] const char* what() const noexcept override { return reason; }
-    const char* reason;  ///< a literal
+    const char* reason = "interrupted";  ///< a literal
 };
 
 /// Runs trials of one application: all that searches, shrinks and replays know of what is below

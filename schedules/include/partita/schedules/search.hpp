@@ -89,7 +89,7 @@ struct certificate {
     std::uint64_t commuting = 0;     ///< waits that make no difference to the actor
     std::uint64_t unobservable = 0;  ///< faults without an observable effect
     std::uint64_t uncontested = 0;   ///< waits; see trial_report::contested
-    std::string asymmetry;           ///< the nodes are not alike: nothing was tried
+    std::string asymmetry;           ///< the nodes are not alike: the search stopped
     std::uint64_t lost = 0;  ///< trials that ended their process: nothing was tried beyond them
     /// static, dynamic: every schedule with at most this many deviations was tried.
     std::uint32_t deviations_completed = 0;

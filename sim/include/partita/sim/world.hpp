@@ -71,7 +71,7 @@ struct world_options {
     disk_watcher disk;
     /// Asked before a timer of an actor fires. May be empty.
     std::function<void(node_id, const envelope& timer)> timer_due;
-    /// Told when an event and all that followed from it at once is done. May be empty.
+    /// Called when an event and all that followed from it at once is done. May be empty.
     std::function<void()> event_done;
     /// Called before a node learns that a peer came up or went down. May be empty.
     std::function<void(node_id, node_id peer)> peer_changed;

@@ -22,6 +22,7 @@ struct certificate_frame {
     bool is_part = false;          ///< of a search
     double trials_per_second = 0;  ///< 0: not known
     std::vector<std::string> never_crashed;  ///< kinds of events: `receive commit`
+    std::chrono::nanoseconds settle_max{0};
 };
 
 /// `name  text`, with the text in lines of at most 80 columns that begin below each other.

@@ -32,8 +32,8 @@ class resumable_runner final : public runner {
     }
     [[nodiscard]] std::size_t batch_size() const override { return trials_.batch_size(); }
 
-    /// How many reports came from the file.
-    [[nodiscard]] std::uint64_t reports_read() const { return reports_read_; }
+    /// Whether reports still come from the file.
+    [[nodiscard]] bool is_reading() const { return !is_read_; }
 
    private:
     /// The next report of the file; false at its end.
@@ -47,7 +47,6 @@ class resumable_runner final : public runner {
     int descriptor_ = -1;        ///< -1: nothing is written any more
     std::int64_t position_ = 0;  ///< behind the last block read or written
     bool is_read_ = false;       ///< to the end
-    std::uint64_t reports_read_ = 0;
     std::vector<std::byte> block_;
     std::size_t taken_ = 0;  ///< of `block_`, when it was read
     payload fresh_;          ///< not written yet

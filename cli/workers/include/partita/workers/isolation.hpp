@@ -53,6 +53,8 @@ class process_runner final : public runner {
     /// Runs a sample of the trials so far again in a twin process; see twin.hpp. What comes out
     /// otherwise is a leak().
     void compare_with_twin();
+    /// How many trials ended their worker.
+    [[nodiscard]] std::uint64_t casualties() const;
     /// The words of all sites that trials were asked about; fresh() has the labels of all.
     [[nodiscard]] vocabulary& words();
 

@@ -46,6 +46,7 @@ struct explore_outcome {
     /// What two commands that overlapped violated without a fault, in an application that does not
     /// say that they may (application_builder::clients_most). It is no finding.
     std::optional<violation> overlap_violation{};
+    std::uint64_t abandoned = 0;  ///< trials that reached a bound after a long wait was drawn
 };
 
 /// Guided random search: draws whole schedules, the workload by the application's model and the
