@@ -1,4 +1,5 @@
 #include <benchmark/benchmark.h>
+#include <simgrid/version.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -45,7 +46,11 @@ void participate(s4u::Mailbox* own) {
 int run_two_phase_commit(int count, char** words) {
     s4u::Engine engine(&count, words);
     const int participants = std::atoi(words[2]);
+#if SIMGRID_VERSION_MAJOR >= 4
+    auto* const zone = engine.get_netzone_root()->add_netzone_empty("zone");
+#else
     auto* const zone = s4u::create_empty_zone("zone");
+#endif
     std::vector<s4u::Host*> hosts;
     for (int host = 0; host <= participants; ++host)
         hosts.push_back(zone->create_host("h" + std::to_string(host), 1e9));

@@ -51,6 +51,13 @@ envelope_ptr message_waits::take_next(node_id node) {
         }
         if (each.needs_overtake) waited_in_vain(node);
         if (each.condition == waits_for::count) name(each, to_text(each.last_event));
+        // A long wait is a fault that lasts, and properties may ask when the last one ended.
+        if (each.condition != waits_for::lane &&
+            outside_.now() - each.since >= std::chrono::seconds(5)) {
+            const std::string text = "release " + to_text(label_of(*each.message));
+            outside_.events->record(
+                {event_kind::fault, outside_.now(), node, {}, nullptr, {}, text});
+        }
         overtake(each);
         envelope_ptr message = std::move(each.message);
         waiting_.erase(waiting_.begin() + static_cast<std::ptrdiff_t>(index));
@@ -133,6 +140,7 @@ void message_waits::begin(waiting_message& one, action_id answer) {
         const bool is_past = node != nullptr && (*node == one.node || outside_.wake);
         one.condition = is_past ? waits_for::nothing : waits_for::event;
     }
+    one.since = outside_.now();
     ++(one.alone ? reorders_ : holds_);
 }
 

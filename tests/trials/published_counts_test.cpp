@@ -80,6 +80,7 @@ TEST(published_counts, independent_receivers) {
 }
 
 TEST(published_counts, arrivals_are_events_even_if_the_receiver_reorders_them) {
+    EXPECT_EQ(executions(routes(), "3", reports(2)), 2U);
     EXPECT_EQ(executions(routes(), "4", reports(3)), 6U);
 }
 

@@ -102,6 +102,7 @@ class message_waits {
         std::uint64_t arrival = 0;  ///< counts all messages
         waits_for condition = waits_for::lane;
         site_id until{};
+        time_point since{};
         std::uint64_t events = 0;      ///< of its node since it was first asked
         std::uint64_t events_min = 0;  ///< that end the wait
         std::uint64_t progress = 0;    ///< progress_ when it was last asked

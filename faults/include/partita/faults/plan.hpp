@@ -34,7 +34,7 @@ struct fault_plan {
     /// receives them; see behaviour::copy().
     bool skips_commuting = false;
     /// Whether a dynamic search leaves out faults without an observable effect: those of a message
-    /// for a node that is down, a crash that equals the one at the previous site, and a wait at a node with one sender (see trial_report::contested).
+    /// for a node that is down, a crash equal to the previous one, a wait where one node sends.
     bool skips_unobservable = false;
 
     [[nodiscard]] std::uint32_t most_of(fault_kind kind) const {

@@ -170,7 +170,7 @@ client_history with_last_reads(const evidence& seen, object_type type) {
     std::uint64_t adds_end = 0;
     for (const operation& each : seen.history) {
         position = std::max({position, each.invoked_position, each.responded_position});
-        if (counted_as(type, each) == "add") adds_end = position;
+        if (counted_as(type, each) == "add") adds_end = std::max(adds_end, each.responded_position);
     }
     history told;
     for (operation each : seen.history) {
