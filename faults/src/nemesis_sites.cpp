@@ -273,6 +273,7 @@ void nemesis::before_local(const envelope& message) {
 }
 
 void nemesis::at_peer(node_id here, node_id peer) {
+    last_offers_.clear();  // observable, though in no trace: who is connected learns of a crash
     if (asked_.nodes || asked_.arrivals)
         happened(numbered({.kind = event_kind::arrive, .node = here, .other = peer}));
 }

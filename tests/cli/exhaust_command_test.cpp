@@ -156,7 +156,11 @@ TEST(exhaust_command, says_all_that_bounded_it_and_whether_that_left_schedules_o
         << one;
     const auto all = here.call(
         words("exhaust lampson-2pc --nodes 3 --kinds crash:good --tolerance 3 --json --no-save"));
-    EXPECT_EQ(all.json()["schedules"], 276) << all;
+    EXPECT_EQ(all.json()["schedules"], 152) << all;
+    const auto unreduced =
+        here.call(words("exhaust lampson-2pc --nodes 3 --kinds crash:good "
+                        "--tolerance 3 --all-faults --json --no-save"));
+    EXPECT_EQ(unreduced.json()["schedules"], 276) << unreduced;
     EXPECT_EQ(all.json()["complete"], true) << all;
     EXPECT_EQ(all.json()["bounds"]["tolerance"], 3) << all;
     EXPECT_EQ(all.json()["bounds"]["kinds"]["crash"]["sizes"], (json{"permanent"})) << all;
@@ -227,14 +231,14 @@ TEST(exhaust_command, crashes_are_a_kind_of_their_own) {
     EXPECT_GT(both.json()["executions"], found["executions"]);
 }
 
-TEST(exhaust_command, says_that_it_tries_one_fault_at_each_message) {
+TEST(exhaust_command, says_that_a_static_search_tries_one_fault_at_each_message) {
     const workplace here;
     const auto bound_of = [&](const std::string& kinds) {
         return here.call(words("exhaust crdt --json --no-save --kinds " + kinds)).json()["bound"];
     };
     const std::string told = "one at each message or event";
-    EXPECT_TRUE(contains(bound_of("delay=1,duplication=1"), told));
-    EXPECT_FALSE(contains(bound_of("omission=1,crash=1"), told));
+    EXPECT_TRUE(contains(bound_of("delay,duplication --space static"), told));
+    EXPECT_FALSE(contains(bound_of("delay=1,duplication=1"), told));
 }
 
 TEST(exhaust_command, a_budget_ends_it_with_the_largest_completed_bound) {

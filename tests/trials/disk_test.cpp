@@ -267,7 +267,7 @@ TEST(disk, a_random_search_finds_the_torn_note_and_shrinks_it) {
     local_runner trials(of);
     const auto least = shrink(steadied(*seen.found, trials), trials, {.weaken = weakenings(of)});
     EXPECT_EQ(to_text(least.smallest),
-              "partita schedule 1\napp notebook\nn1 hasty x\nn1 read\nrestart n1 at sync db #1\n"
+              "partita schedule 1\napp notebook\nn1 lazy x\nn1 read\nrestart n1 at command #2\n"
               "keep n1 at write db #2\n");
 }
 

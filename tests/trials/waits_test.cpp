@@ -158,11 +158,11 @@ TEST(sites, follow_a_restart) {
                   "fault crash n1\nfault restart n1\nrestart n1 after n1 at restart #1")),
               "^^");
 }
-TEST(connections, are_up_before_the_first_message_after_a_partition) {
+TEST(connections, come_up_with_the_first_message_after_a_partition) {
     EXPECT_EQ(
         symbols_of(schedule_of("n1 send monitor\nwait 1s\nfault partition { n1 } { n3 }\nwait 20s\n"
                                "fault heal\nn3 send a\nwait 5ms\nfault crash n3")),
-        "+-+a-");
+        "+-a+-");
 }
 
 }  // namespace

@@ -118,7 +118,8 @@ schedule schedule_generator::between_events() {
     schedule made = from.schedule;
     // Crashes and late messages, which any node meets, come more often than others.
     arsenal with;
-    for (const fault_kind each : {fault_kind::crash, fault_kind::order, fault_kind::reordering})
+    for (const fault_kind each :
+         {fault_kind::crash, fault_kind::writeback, fault_kind::order, fault_kind::reordering})
         if (plan_.allows(each)) with.push_back(each);
     for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
         add_deviation(with.empty() || random_.chance(1, 4) ? draw_arsenal() : with, from, made);
