@@ -32,7 +32,7 @@ const std::map<std::string, application>& applications() {
 }
 
 std::vector<std::string> files() {
-    const std::filesystem::path root = std::string(test::source_dir) + "/tests/scenarios";
+    const std::filesystem::path root = std::filesystem::path(test::source_dir) / "tests/scenarios";
     std::vector<std::string> all;
     for (const auto& each : std::filesystem::recursive_directory_iterator(root)) {
         if (each.path().extension() == ".scenario")
