@@ -345,7 +345,11 @@ void add_waits_for_events(const schedule& failing, const label_list& sites,
         std::size_t left = events_most;
         for (const std::string_view event : detail::events_after(late.site.text(), sites)) {
             if (left-- == 0) break;
-            wait_for(event);
+            // A message cannot wait for one that waits behind it.
+            const auto lane = [](std::string_view label) {
+                return label.substr(0, label.rfind(' ', label.rfind(' ') - 1));
+            };
+            if (overtaken || lane(event) != lane(late.site.text())) wait_for(event);
         }
         wait_for("quiet");
     }

@@ -133,9 +133,14 @@ schedule_generator::schedule_generator(const application& application,
 }
 
 schedule schedule_generator::draw() {
+    // Where even an undisturbed command waits for a timeout, as for an election, faults that last
+    // find more than single ones: they come first, and more often.
+    constexpr std::int64_t timeout_ms_min = 100;
+    const bool lasting_only =
+        pace_.at(0) >= timeout_ms_min && (recent_.all.size() <= 1 || random_.chance(3, 4));
     // Who cannot be reached does harm to whatever elects.
     const bool cuts = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
-    const arsenal with = cuts ? arsenal{fault_kind::partition} : draw_arsenal();
+    const arsenal with = cuts ? arsenal{fault_kind::partition} : draw_arsenal(lasting_only);
     focus_.clear();
     tempo_ = 0;
     strikes_late_ = random_.chance(1, 4);
@@ -146,10 +151,8 @@ schedule schedule_generator::draw() {
     clients_ = draw_clients();
     // Until some have held, what overlaps only because no bound was declared has no faults.
     const bool is_test = clients_most_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
-    const bool is_calm = !commands_.empty() && (random_.chance(1, 8) || is_test);
-    schedule made = is_calm                                      ? calm()
-                    : !calm_.all.empty() && random_.chance(1, 3) ? between_events()
-                                                                 : drawn_with_faults(with);
+    schedule made =
+        lasting_only && !is_test ? drawn_with_faults(with) : drawn_in_any_way(with, is_test);
     made = allowed_of(application_, plan_, {commands_max_, clients_}, std::move(made));
     const bool works = std::any_of(made.steps.begin(), made.steps.end(), [](const step& each) {
         return std::holds_alternative<command>(each);
@@ -162,8 +165,14 @@ schedule schedule_generator::draw() {
     return made;
 }
 
-schedule schedule_generator::drawn_with_faults(const arsenal& with) {
+schedule schedule_generator::drawn_in_any_way(const arsenal& with, bool must_be_calm) {
+    if (!commands_.empty() && (random_.chance(1, 8) || must_be_calm)) return calm();
+    if (!calm_.all.empty() && random_.chance(1, 3)) return between_events();
     if (clients_ > 1 && !contests_.all.empty() && random_.chance(1, 8)) return bad_network();
+    return drawn_with_faults(with);
+}
+
+schedule schedule_generator::drawn_with_faults(const arsenal& with) {
     const bool varies = !recent_.all.empty() && random_.chance(1, 2);
     const bool plays = !varies && !commands_.empty() && random_.chance(3, 4);
     const fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
@@ -228,12 +237,12 @@ void schedule_generator::learn_patience(duration waited, std::uint32_t events) {
     }
 }
 
-schedule_generator::arsenal schedule_generator::draw_arsenal() {
+schedule_generator::arsenal schedule_generator::draw_arsenal(bool lasting_only) {
     const bool some_only = random_.chance(2, 3);
     arsenal some;
     arsenal allowed;
     for (const fault_kind kind : all_fault_kinds()) {
-        if (!plan_.allows(kind)) continue;
+        if (!plan_.allows(kind) || (lasting_only && kind == fault_kind::order)) continue;
         allowed.push_back(kind);
         if (!some_only || random_.chance(1, 3)) some.push_back(kind);
     }

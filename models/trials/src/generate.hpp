@@ -88,6 +88,7 @@ class schedule_generator {
     void learn_patience(duration waited, std::uint32_t events);
     [[nodiscard]] std::size_t draw_clients();
     [[nodiscard]] schedule drawn_with_faults(const arsenal&);
+    [[nodiscard]] schedule drawn_in_any_way(const arsenal&, bool must_be_calm);
     [[nodiscard]] schedule calm();
     [[nodiscard]] schedule between_events();
     [[nodiscard]] schedule contest();
@@ -99,7 +100,7 @@ class schedule_generator {
     [[nodiscard]] std::vector<step> draw_act(const arsenal&);
     [[nodiscard]] schedule variation(const arsenal&);
     void vary(const arsenal&, const tried_schedule& from, schedule&);
-    [[nodiscard]] arsenal draw_arsenal();
+    [[nodiscard]] arsenal draw_arsenal(bool lasting_only = false);
     [[nodiscard]] std::optional<step> draw_command();
     [[nodiscard]] step draw_command_at(node_id);
     [[nodiscard]] std::int64_t tempo();

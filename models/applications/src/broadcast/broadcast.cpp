@@ -243,12 +243,23 @@ struct round_trip {
     }
 };
 
+/// Whether a copy of that broadcast arrives after the event, or an earlier message is lost then.
+bool is_under_way(const trace& trace, const broadcast_id& id, event_id event) {
+    return std::ranges::any_of(trace.events(), [&](const traced_event& each) {
+        if (each.id.value < event.value) return false;
+        if (each.kind == event_kind::drop) return each.cause.value < event.value;
+        const auto again = common::note_in<came_again>(trace, each);
+        return again && again->id == id;
+    });
+}
+
 std::optional<finding> one_message_a_node(const evidence& seen) {
     round_trip last;
     bool is_tree = false;  // since the one before
     for (const traced_event& each : seen.trace.events()) {
         if (const auto made = common::note_in<value_made>(seen.trace, each)) {
-            is_tree = last.makes_a_tree(seen.nodes.size());
+            is_tree =
+                last.makes_a_tree(seen.nodes.size()) && !is_under_way(seen.trace, last.id, each.id);
             last = {made->id, each.at};
             continue;
         }
