@@ -10,6 +10,7 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/weaken.hpp>
 #include <partita/text/digest_table.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/run.hpp>
