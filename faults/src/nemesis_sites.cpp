@@ -94,7 +94,7 @@ std::span<const node_id> nemesis::struck_by(const site_action& action, const pas
     return struck_;
 }
 
-/// Whether that may be done there: what befalls nodes, at what they do to their disks as well.
+/// Whether that may be done there: a fault of a node also at its disk operations.
 static bool is_met_at(site_place here, site_place wanted) {
     const bool at_disk = here == site_place::disk || here == site_place::writing;
     return wanted == here || (at_disk && wanted >= site_place::node && wanted < here) ||
