@@ -5,6 +5,7 @@
 
 #include <partita/runtime/overlay.hpp>
 
+#include "reserved_port.hpp"
 #include "socket_cluster.hpp"
 
 // Nodes that listen everywhere do not know by which address others reach them.
@@ -14,12 +15,6 @@ namespace {
 using namespace partita;
 using namespace partita::testing;
 using namespace std::chrono_literals;
-
-/// `:port`, where nobody listens.
-std::string free_port(log_lines& log) {
-    const std::string address = opened(node_called("free", log))->self().address;
-    return address.substr(address.rfind(':'));
-}
 
 class nodes_that_listen_everywhere : public ::testing::Test {
    protected:
@@ -38,7 +33,8 @@ class nodes_that_listen_everywhere : public ::testing::Test {
     }
 
     log_lines log;
-    const std::string port = free_port(log);
+    const reserved_port reservation;
+    const std::string port = reservation.address("");
 };
 
 TEST_F(nodes_that_listen_everywhere, are_reached_where_they_come_from) {
@@ -89,11 +85,11 @@ TEST_F(nodes_that_listen_everywhere, say_the_address_that_leads_to_whom_they_joi
 TEST(nodes_that_join_each_other_at_once, are_neighbours_though_each_is_known_already) {
     log_lines log;
     for (int left = 20; left > 0; --left) {
-        const std::array places{free_port(log), free_port(log)};
+        const std::array<reserved_port, 2> ports;
         const auto node_at = [&](std::size_t own) {
             auto options = node_called("n" + std::to_string(own + 1), log);
-            options.listen = "127.0.0.1" + places[own];
-            options.overlay_with = [contact = contact_at("localhost" + places[1 - own])](
+            options.listen = ports[own].address();
+            options.overlay_with = [contact = contact_at(ports[1 - own].address("localhost"))](
                                        const peer_spec& self, std::uint64_t incarnation) {
                 overlay_options with = parse_overlay("hyparview").value();
                 with.contacts = {contact};

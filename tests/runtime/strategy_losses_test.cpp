@@ -9,10 +9,8 @@
 #include <functional>
 #include <mutex>
 
-#include <netinet/in.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
+#include "reserved_port.hpp"
 #include "socket_cluster.hpp"
 
 namespace {
@@ -20,32 +18,6 @@ namespace {
 using namespace partita;
 using namespace partita::testing;
 using namespace std::chrono_literals;
-
-/// A port where nobody listens, for as long as this lasts.
-class closed_port {
-   public:
-    closed_port() : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
-        sockaddr_in place{};
-        place.sin_family = AF_INET;
-        place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        socklen_t size = sizeof place;
-        auto* const any = reinterpret_cast<sockaddr*>(&place);
-        if (::bind(socket_, any, size) != 0 || ::getsockname(socket_, any, &size) != 0)
-            throw std::runtime_error("no port");
-        address_ = "127.0.0.1:" + std::to_string(ntohs(place.sin_port));
-    }
-    closed_port(const closed_port&) = delete;
-    closed_port& operator=(const closed_port&) = delete;
-    ~closed_port() { free(); }
-    void free() {
-        if (socket_ >= 0) ::close(std::exchange(socket_, -1));
-    }
-    [[nodiscard]] const std::string& address() const { return address_; }
-
-   private:
-    int socket_;
-    std::string address_;
-};
 
 struct numbered {
     int number = 0;
@@ -151,7 +123,7 @@ class strategy_losses : public ::testing::Test {
 };
 
 TEST_F(strategy_losses, are_told_each_time_that_a_node_is_asked_for) {
-    const closed_port nobody;
+    const reserved_port nobody;
     for (const asks_by how : {asks_by::connection, asks_by::warmth, asks_by::word}) {
         account told;
         const auto n1 = node_with("n1", told, {node_id("ghost"), nobody.address()}, how, 5);
@@ -166,7 +138,7 @@ TEST_F(strategy_losses, are_told_each_time_that_a_node_is_asked_for) {
 
 TEST_F(strategy_losses, are_told_soon_though_the_node_is_dialled_seldom) {
     pause = 1h;
-    const closed_port nobody;
+    const reserved_port nobody;
     account told;
     const auto n1 =
         node_with("n1", told, {node_id("ghost"), nobody.address()}, asks_by::connection, 3);
@@ -182,12 +154,11 @@ TEST_F(strategy_losses, are_told_of_a_node_that_nobody_knows_the_address_of) {
 }
 
 TEST_F(strategy_losses, are_those_words_that_are_not_heard_later) {
-    closed_port later;
+    reserved_port later;
     account told;
     const peer_address n2_there{node_id("n2"), later.address()};
     const auto n1 = node_with("n1", told, n2_there, asks_by::word, 1'000'000);
     ASSERT_TRUE(eventually([&] { return told.lost >= 3; })) << log.text();
-    later.free();
     account there;
     const auto n2 = node_with("n2", there, {}, asks_by::word, 0, later.address());
     ASSERT_TRUE(eventually([&] { return there.heard != 0; })) << log.text();
@@ -210,9 +181,8 @@ TEST_F(strategy_losses, are_told_once_of_a_connection_that_ends) {
 
 TEST_F(strategy_losses, are_none_while_the_other_side_asks_for_the_connection) {
     account there;
-    closed_port place;
+    reserved_port place;
     const std::string address = place.address();
-    place.free();
     account told;
     const auto n1 = wavering_node("n1", told, {node_id("n2"), address});
     const auto n2 = node_with("n2", there, {node_id("n1"), n1->self().address}, asks_by::connection,
@@ -227,9 +197,8 @@ TEST_F(strategy_losses, are_none_while_the_other_side_asks_for_the_connection) {
 TEST_F(strategy_losses, are_none_where_neither_side_asks_and_the_connection_ends) {
     account there;
     account told;
-    closed_port place;
+    reserved_port place;
     const std::string address = place.address();
-    place.free();
     const auto n1 = wavering_node("n1", told, {node_id("n2"), address});
     const auto n2 = wavering_node("n2", there, {node_id("n1"), n1->self().address}, address);
     ASSERT_TRUE(eventually([&] { return there.found != 0 && told.found != 0; })) << log.text();
