@@ -125,6 +125,10 @@ struct quantity {
 };
 
 std::optional<quantity> quantity_of(std::string_view word) {
+    if (word.find('.') != std::string_view::npos) {
+        const auto time = parse_duration(word);
+        return time ? quantity_of(partita::to_text(*time)) : std::nullopt;
+    }
     quantity found;
     found.negative = word.starts_with('-');
     const auto digits = word.substr(found.negative ? 1 : 0);

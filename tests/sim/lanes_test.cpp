@@ -575,7 +575,7 @@ TEST(link_model, texts_are_as_people_write_them) {
 
 TEST(link_model, bad_texts_are_refused_with_one_line) {
     for (const std::string text :
-         {"", "1", "MB", "0MB", "-1MB", "1.5MB", "1MiB", "1mb", "1 MB", " 1MB", "1MB ", "1TB",
+         {"", "1", "MB", "0MB", "-1MB", "1,5MB", "1MiB", "1mb", "1 MB", " 1MB", "1MB ", "1TB",
           "infinite", "18446744073709551615B", "18446744074GB", "99999999999999999999B"}) {
         const auto bandwidth = parse_bandwidth(text + "/s");
         const auto window = parse_byte_count("window", text);

@@ -102,7 +102,7 @@ TEST(latency, bad_texts_are_refused_with_one_line) {
                              "1",
                              "ms",
                              "-1ms",
-                             "1.5ms",
+                             "1,5ms",
                              "1ms ",
                              " 1ms",
                              "1msx",

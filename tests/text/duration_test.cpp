@@ -39,9 +39,16 @@ TEST(duration, is_read_in_every_unit) {
     EXPECT_EQ(parse_duration("9223372036854775807ns").value(), std::chrono::nanoseconds::max());
 }
 
+TEST(duration, may_have_a_fraction) {
+    EXPECT_EQ(parse_duration("1.5s").value(), std::chrono::milliseconds(1500));
+    EXPECT_EQ(parse_duration("0.50ms").value(), std::chrono::microseconds(500));
+    EXPECT_EQ(parse_duration("0.125h").value(), std::chrono::seconds(450));
+    EXPECT_FALSE(parse_duration("9223372036.9s"));
+}
+
 TEST(duration, says_what_it_expected) {
-    for (const auto* text :
-         {"", "2", "s", "1.5s", "-2s", "+2s", "2 s", "2sec", "2S", " 2s", "2s "}) {
+    for (const auto* text : {"", "2", "s", "1,5s", "1.s", "1.2.3s", "0.5ns", "-2s", "+2s", "2 s",
+                             "2sec", "2S", " 2s", "2s "}) {
         const auto expected =
             "expected a duration such as 1500ms (units ns, us, ms, s, m, h), found \"" +
             std::string(text) + '"';
@@ -62,7 +69,7 @@ TEST(quantity, is_taken_off_the_front_of_a_text) {
     std::string_view text = "1500ms..2s";
     EXPECT_EQ(partita::take_quantity(text, partita::duration_units, UINT64_MAX), 1'500'000'000U);
     EXPECT_EQ(text, "..2s");
-    for (const std::string_view other : {"", "ms", "12", "1.5s", "-1s", "3sec", "2000ns"}) {
+    for (const std::string_view other : {"", "ms", "12", "1.5ns", "-1s", "3sec", "2000ns"}) {
         std::string_view rest = other;
         EXPECT_FALSE(partita::take_quantity(rest, partita::duration_units, 1'999)) << other;
         EXPECT_EQ(rest, other);

@@ -18,10 +18,27 @@ std::pair<std::string_view, std::string_view> number_and_unit(std::string_view t
     const auto is_letter = [](char letter) {
         return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
     };
-    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789"));
+    const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789."));
     text.remove_prefix(digits.size());
     const auto letters = std::find_if_not(text.begin(), text.end(), is_letter) - text.begin();
     return {digits, text.substr(0, static_cast<std::size_t>(letters))};
+}
+
+/// `1.5` units of that size. Nothing unless the result is an integer of at most `most`.
+std::optional<std::uint64_t> scaled(std::string_view digits, std::uint64_t size,
+                                    std::uint64_t most) {
+    const std::size_t point = std::min(digits.find('.'), digits.size());
+    const auto whole = parse_number<std::uint64_t>(digits.substr(0, point), 0, most / size);
+    if (!whole || digits.ends_with('.')) return std::nullopt;
+    std::uint64_t fraction = 0;
+    for (std::size_t index = digits.size() - 1; index > point; --index) {
+        if (!is_digit(digits[index])) return std::nullopt;
+        fraction += static_cast<std::uint64_t>(digits[index] - '0') * size;
+        if (fraction % 10 != 0) return std::nullopt;
+        fraction /= 10;
+    }
+    if (fraction > most - *whole * size) return std::nullopt;
+    return *whole * size + fraction;
 }
 
 }  // namespace
@@ -39,11 +56,10 @@ std::optional<std::uint64_t> take_quantity(std::string_view& text,
     const auto [digits, name] = number_and_unit(text);
     const auto unit = unit_named(name, units);
     if (!unit) return std::nullopt;
-    const std::uint64_t size = units[*unit].size;
-    const auto number = parse_number<std::uint64_t>(digits, 0, most / size);
+    const auto number = scaled(digits, units[*unit].size, most);
     if (!number) return std::nullopt;
     text.remove_prefix(digits.size() + name.size());
-    return *number * size;
+    return number;
 }
 
 std::string quantity_text(std::uint64_t quantity, std::span<const quantity_unit> units) {
@@ -66,7 +82,8 @@ result<std::chrono::nanoseconds> parse_duration(std::string_view text) {
         return std::chrono::nanoseconds(static_cast<std::chrono::nanoseconds::rep>(*count));
     }
     const auto [digits, name] = number_and_unit(text);
-    const bool is_too_long = !digits.empty() && digits.size() + name.size() == text.size() &&
+    const bool is_too_long = !digits.empty() && digits.find('.') == digits.npos &&
+                             digits.size() + name.size() == text.size() &&
                              unit_named(name, duration_units);
     return fail(error_code::bad_input,
                 (is_too_long ? "expected a duration of at most 2^63 - 1 nanoseconds, found "

@@ -31,8 +31,8 @@ inline constexpr std::array<quantity_unit, 6> duration_units{{{"ns", 1},
 [[nodiscard]] std::optional<std::size_t> unit_named(std::string_view name,
                                                     std::span<const quantity_unit> units);
 
-/// Takes a quantity such as `1500ms`, an integer and one of the units, off the front of a text; in
-/// the smallest unit. Nothing, and the text as it was, when there is none or it is above `most`.
+/// Takes a quantity such as `1500ms` or `1.5s` off the front of a text, and returns it in the
+/// smallest unit. Nothing, with the text unchanged, unless that is an integer of at most `most`.
 [[nodiscard]] std::optional<std::uint64_t> take_quantity(std::string_view& text,
                                                          std::span<const quantity_unit> units,
                                                          std::uint64_t most);
@@ -40,7 +40,7 @@ inline constexpr std::array<quantity_unit, 6> duration_units{{{"ns", 1},
 [[nodiscard]] std::string quantity_text(std::uint64_t quantity,
                                         std::span<const quantity_unit> units);
 
-/// `1500ms`, `2s`, `250us`, `7ns`, `3m`, `1h`: an integer and a unit. The printed form uses the
+/// `1500ms`, `1.5s`, `250us`, `7ns`, `3m`, `1h`: a number and a unit. The printed form uses the
 /// largest unit that loses nothing, and `0s` for none. Range: 0 to 2^63 - 1 nanoseconds.
 [[nodiscard]] std::string to_text(std::chrono::nanoseconds);
 [[nodiscard]] result<std::chrono::nanoseconds> parse_duration(std::string_view);
