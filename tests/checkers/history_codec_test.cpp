@@ -270,29 +270,26 @@ TEST(history_codec, an_event_says_who_what_and_how_it_ended) {
         EXPECT_EQ(json_refusal(json_begin + json), "h:2: " + why);
         EXPECT_EQ(edn_refusal(edn_begin + edn), "h:2: " + why);
     };
-    check("{}", "{}", "expected a process");
     check(R"({"type":"ok","f":"read"})", "{:type :ok :f :read}", "expected a process");
     check(R"({"process":1,"f":"read"})", "{:process 1 :f :read}",
-          "expected a type: invoke, ok, fail or info");
+          "expected a type (invoke, ok, fail, info), or start and end");
     check(R"({"process":1,"type":"invoke"})", "{:process 1 :type :invoke}",
           "expected a function f");
-    check(R"({"process":1,"type":"Invoke","f":"read"})", "{:process 1 :type :Invoke :f :read}",
-          R"(type: expected invoke, ok, fail or info, found "Invoke")");
+    check(R"({"process":1,"type":"begun","f":"read"})", "{:process 1 :type :begun :f :read}",
+          R"(type: expected invoke, ok, fail or info, found "begun")");
     check(R"({"process":1,"type":"a\nb","f":"read"})", "{:process 1 :type \"a\nb\" :f :read}",
           R"(type: expected invoke, ok, fail or info, found "a\nb")");
     check(R"({"process":1,"type":5,"f":"read"})", "{:process 1 :type 5 :f :read}",
-          "type: expected a text, found 5");
+          "type: expected invoke, ok, fail or info, found 5");
     check(R"({"process":1,"type":"invoke","f":["read"]})", "{:process 1 :type :invoke :f [:read]}",
           R"(f: expected a text, found ["read"])");
     check(R"({"process":null,"type":"invoke","f":"read"})", "{:process nil :type :invoke :f :read}",
-          "process: expected a whole number or a name, found null");
+          "expected a process");
     check(R"({"process":[1],"type":"invoke","f":"read"})", "{:process [1] :type :invoke :f :read}",
           "process: expected a whole number or a name, found [1]");
-    check(R"({"process":1.5,"type":"invoke","f":"read"})", "{:process 1.5 :type :invoke :f :read}",
-          "process: expected a whole number of 64 bits, found 1.5");
     check(R"({"process":1,"type":"ok","type":"ok","f":"read"})",
           "{:process 1 :type :ok :type :ok :f :read}", "type: twice");
-    check(R"({"process":1,"value":1,"value":2})", "{:process 1 :value 1 :value 2}", "value: twice");
+    check(R"({"type":"ok","value":1,"value":2})", "{:type :ok :value 1 :value 2}", "value: twice");
 }
 
 TEST(history_codec, events_of_one_process_take_turns) {
@@ -300,8 +297,6 @@ TEST(history_codec, events_of_one_process_take_turns) {
         EXPECT_EQ(json_refusal(json_begin + json), "h:2: " + why);
         EXPECT_EQ(edn_refusal(edn_begin + edn), "h:2: " + why);
     };
-    check(R"({"process":1,"type":"ok","f":"read"})", "{:process 1 :type :ok :f :read}",
-          "a response of process 1, which has no open invocation");
     check(R"({"process":0,"type":"invoke","f":"read"})", "{:process 0 :type :invoke :f :read}",
           "process 0 waits for the response to its invocation of line 1");
     check(R"({"process":0,"type":"ok","f":"write"})", "{:process 0 :type :ok :f :write}",
@@ -317,26 +312,25 @@ TEST(history_codec, events_of_one_process_take_turns) {
               R"(h:3: a response for key "y", but process 3 invoked it for key "x" on line 1)");
 }
 
-TEST(history_codec, a_value_is_whole_and_of_64_bits) {
-    const std::string why = "h:2: value: expected a whole number of 64 bits, found ";
-    for (const char* found : {"1.5", "1.0", "1e3", "-0.0", "9223372036854775808",
-                              "-9223372036854775809", "123456789012345678901234567890"}) {
-        EXPECT_EQ(json_value(found), why + found);
-        EXPECT_EQ(json_value("[[0," + std::string(found) + "]]"), why + found);
-        EXPECT_EQ(edn_value(found), why + found);
-        EXPECT_EQ(edn_value("[#{0 " + std::string(found) + "}]"), why + found);
+TEST(history_codec, equal_numbers_and_equal_maps_are_equal_values) {
+    for (const auto& [text, expected] : std::vector<std::pair<std::string, history_value>>{
+             {"1.0", value(1)},
+             {"1e3", value(1000)},
+             {"-0.0", value(0)},
+             {"1.50", value("1.5")},
+             {"-15e-3", value("-0.015")},
+             {"9007199254740993.0", value(9007199254740993)},
+             {"9223372036854775808", value("9223372036854775808")}}) {
+        EXPECT_EQ(json_argument(text), expected);
+        EXPECT_EQ(edn_argument(text), expected);
     }
+    EXPECT_EQ(edn_argument("[0x10 2.0M]"), numbers({16, 2}));
     EXPECT_EQ(json_value("1e400"), "h:2: a number that is out of range");
-    for (const char* found : {"1e400", "1/2", "1.5M", "##NaN", "##Inf", "##-Inf", "0x10"}) {
-        EXPECT_EQ(edn_value(found), why + found);
-    }
     for (const char* found : {"NaN", "Infinity", "-Infinity", "01", "+1", "0x10", "nil", "'a'"}) {
         EXPECT_TRUE(json_value(found).starts_with("h:2: not JSON, from byte ")) << found;
     }
-    EXPECT_EQ(json_value(R"({"a":1})"), "h:2: value: expected a value, found an object");
-    EXPECT_EQ(json_value(R"([1,{"a":{}}])"), "h:2: value: expected a value, found an object");
-    EXPECT_EQ(edn_value("{:a 1}"), "h:2: value: expected a value, found a map");
-    EXPECT_EQ(edn_value("[1\n {:a {}}]"), "h:3: value: expected a value, found a map");
+    EXPECT_EQ(to_text(json_argument(R"({"b":1,"a":2})")), R"([["a",2],["b",1]])");
+    EXPECT_EQ(edn_argument("{:a 2 :b 1}"), json_argument(R"({"b":1,"a":2})"));
 }
 
 TEST(history_codec, keyed_values_that_are_no_pairs_are_refused) {
@@ -350,12 +344,10 @@ TEST(history_codec, keyed_values_that_are_no_pairs_are_refused) {
 TEST(history_codec, what_is_not_json_is_refused_with_its_line) {
     EXPECT_EQ(json_refusal(json_begin + "\n{\"process\":1,"),
               "h:3: not JSON, from byte 14 of the line on");
-    EXPECT_EQ(json_refusal(json_begin + json_begin.substr(0, 40) + json_begin),
-              "h:2: not JSON, from byte 41 of the line on");
-    EXPECT_EQ(json_refusal("[" + json_begin + "]"), "h:1: expected an object, found a list");
+    EXPECT_EQ(json_refusal("{\"process\":1,\n" + json_begin),
+              "h:2: not JSON, from byte 1 of the line on, in the event of line 1");
+    EXPECT_EQ(json_refusal("[" + json_begin), "h:1: a list of events that nothing closes");
     EXPECT_EQ(json_refusal("5"), "h:1: expected an object, found 5");
-    EXPECT_EQ(json_refusal("1.5"), "h:1: expected an object, found a number");
-    EXPECT_EQ(json_refusal("\"a\""), "h:1: expected an object, found \"a\"");
     using namespace std::string_literals;
     for (const std::string& value :
          {"\"\xff\""s, "\"\xc0\x80\""s, "\"\xed\xa0\x80\""s, "\"a"s, "\0"s, "\"\0\""s,
@@ -375,15 +367,16 @@ TEST(history_codec, what_is_not_edn_is_refused_with_its_line) {
     EXPECT_EQ(refused("{:process 1 :value\n}"), "h:3: expected a value, found }");
     EXPECT_EQ(refused("{:process 1 :a {:b}}"), "h:2: expected a value, found }");
     EXPECT_EQ(refused("{:process 1 :value\n\"a}\n\n"), "h:3: a text that no \" ends");
-    EXPECT_EQ(refused("{:process 1} }"), "h:2: expected a type: invoke, ok, fail or info");
-    EXPECT_EQ(refused(R"({"process":0,"type":"invoke","f":"read"})"), "h:2: expected a process");
+    EXPECT_EQ(refused("{:process 1} }"),
+              "h:2: expected a type (invoke, ok, fail, info), or start and end");
+    EXPECT_EQ(refused(R"({"process":0,"type":"invoke","f":"read"})"),
+              "h:2: expected EDN, found JSON");
     EXPECT_EQ(refused("}"), "h:2: expected a map such as {:process 0, :type :invoke, ...}");
-    EXPECT_EQ(refused("\n#jepsen.history.Op"), "h:3: a tag with nothing behind it");
-    EXPECT_EQ(refused("{#"), "h:2: a tag with nothing behind it");
+    EXPECT_EQ(refused("\n#jepsen.history.Op"), "h:3: a tag without a value");
+    EXPECT_EQ(refused("{#"), "h:2: a tag without a value");
     EXPECT_EQ(refused("#_"), "h:2: a form that nothing closes");
     EXPECT_EQ(edn_refusal("\n[" + edn_begin), "h:2: a list of events that nothing closes");
-    EXPECT_EQ(edn_refusal("[]\n" + edn_begin),
-              "h:2: something behind the end of the list of events");
+    EXPECT_EQ(edn_refusal("[]\n" + edn_begin), "h:2: text after the end of the list of events");
     const std::string no_text = "h:2: a text that is not UTF-8";
     for (const char* bytes :
          {"\xff", "\xc0\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\xe2\x82", "\\ud800"}) {
@@ -395,7 +388,7 @@ TEST(history_codec, what_is_not_edn_is_refused_with_its_line) {
     EXPECT_EQ(edn_value("\"\\u12x4\""), "h:2: \\u: expected four hexadecimal digits");
     EXPECT_EQ(edn_value("\"\\u12"), "h:2: \\u: expected four hexadecimal digits");
     EXPECT_EQ(edn_value("\"\\x\""),
-              "h:2: \\ in a text: expected one of n, t, r, b, f, u, \" and \\ behind it");
+              "h:2: \\ in a text: expected one of n, t, r, b, f, u, \" and \\ after it");
 }
 
 TEST(history_codec, no_more_is_read_than_the_bounds_say) {
@@ -413,9 +406,9 @@ TEST(history_codec, no_more_is_read_than_the_bounds_say) {
                   "h:2: values in values, deeper than 3");
     }
     EXPECT_EQ(json_refusal("\n{" + std::string(100, ' ') + "}", options),
-              "h:2: a line of 102 bytes, expected at most 100");
+              "h:2: an event of more than 100 bytes");
     EXPECT_EQ(json_refusal(std::string(150, ' ') + "\n", options), "read 0 operations");
-    const std::string too_large = "h:1: a form of more than 100 bytes";
+    const std::string too_large = "h:1: an event of more than 100 bytes";
     EXPECT_EQ(edn_refusal(edn + std::string(101, 'a') + "}", options), too_large);
     EXPECT_EQ(edn_refusal(edn + "\"" + std::string(110, 'a') + "\"}", options), too_large);
     EXPECT_EQ(edn_refusal(edn + "[1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 1 "

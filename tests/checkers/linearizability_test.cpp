@@ -114,7 +114,8 @@ TEST(linearizability, names_a_value_that_came_and_went) {
     told.does(3, "read", value("x"), {}, value(2)).does(3, "read", value("x"), {}, value(1));
     EXPECT_EQ(linearizable("register", told.told()).explanation,
               "process 3 read x = 1 (lines 6 and 7), but at that point x can only be 2."
-              " That follows from process 1 write x 1 (lines 1 and 2) and process 3 read x = 2"
+              " That follows from process 1 write x 1 (lines 1 and 2), process 1 write x 2 (line "
+              "3) and process 3 read x = 2"
               " (lines 4 and 5).");
 }
 
@@ -124,7 +125,8 @@ TEST(linearizability, names_a_swap_that_should_have_been_refused) {
     told.call(2, "cas", value("x"), pair_of(1, 3)).ok(2, value(true)).ok(1);
     EXPECT_EQ(linearizable("cas-register", told.told()).explanation,
               "process 1 cas x [1,2] (lines 3 and 6), but at that point x can only be 3."
-              " That follows from process 2 cas x [1,3] = true (lines 4 and 5).");
+              " That follows from process 1 write x 1 (lines 1 and 2) and process 2 cas x [1,3] = "
+              "true (lines 4 and 5).");
 }
 
 TEST(linearizability, names_what_was_lost_from_a_queue) {
@@ -135,7 +137,8 @@ TEST(linearizability, names_what_was_lost_from_a_queue) {
     EXPECT_EQ(
         found.explanation,
         "process 2 dequeue = 2 (lines 5 and 6), but at that point the queue can only be [1,2]."
-        " That follows from process 1 enqueue 1 (lines 1 and 2).");
+        " That follows from process 1 enqueue 1 (lines 1 and 2) and process 1 enqueue 2 (lines 3 "
+        "and 4).");
 }
 
 TEST(linearizability, names_a_lock_held_twice) {
@@ -154,7 +157,8 @@ TEST(linearizability, names_a_lost_append) {
     told.does(1, "get", value("x"), {}, value("b"));
     EXPECT_EQ(linearizable("kv", told.told()).explanation,
               "process 1 get x = \"b\" (lines 5 and 6), but at that point x can only be \"ab\"."
-              " That follows from process 1 append x \"a\" (lines 1 and 2).");
+              " That follows from process 1 append x \"a\" (lines 1 and 2) and process 2 append x "
+              "\"b\" (lines 3 and 4).");
 }
 
 TEST(linearizability, names_a_wrong_sum) {
@@ -164,16 +168,17 @@ TEST(linearizability, names_a_wrong_sum) {
     EXPECT_EQ(
         linearizable("counter", told.told()).explanation,
         "process 1 read = 3 (lines 4 and 5), but at that point the counter can only be 2 or 5."
-        " That follows from process 1 add 2 (lines 1 and 2).");
+        " That follows from process 1 add 2 (lines 1 and 2) and process 2 add 3 (line 3).");
 }
 
 TEST(linearizability, names_an_element_that_is_missing) {
     story told;
     told.does(1, "add", {}, value(2)).does(1, "add", {}, value(3));
     told.does(1, "read", {}, {}, {history_values{value(3)}});
-    EXPECT_EQ(linearizable("set", told.told()).explanation,
-              "process 1 read = [3] (lines 5 and 6), but at that point the set can only be [2,3]."
-              " That follows from process 1 add 2 (lines 1 and 2).");
+    EXPECT_EQ(
+        linearizable("set", told.told()).explanation,
+        "process 1 read = [3] (lines 5 and 6), but at that point the set can only be [2,3]."
+        " That follows from process 1 add 2 (lines 1 and 2) and process 1 add 3 (lines 3 and 4).");
     story asked;
     asked.does(1, "add", {}, value(2)).does(1, "contains", {}, value(2), value(false));
     EXPECT_EQ(linearizable("set", asked.told()).explanation,
@@ -238,8 +243,8 @@ TEST(linearizability, refuses_what_the_model_cannot_read) {
               "line 1: append of 1; expected a text");
     EXPECT_EQ(error_of("set", story().does(1, "contains", {}, value(1)).told()),
               "line 1: contains answered null; expected true or false");
-    EXPECT_EQ(error_of("lock", story().does(1, "acquire", {}, {}, value(1)).told()),
-              "line 1: acquire answered 1; expected true, false or nothing");
+    EXPECT_EQ(error_of("fenced-lock", story().does(1, "acquire", {}, {}, value(true)).told()),
+              "line 1: acquire answered true; expected a fence: a whole number");
     EXPECT_EQ(error_of("queue", story().does(1, "enqueue").told()),
               "line 1: enqueue of null; expected a value");
     client_history unwritten = story().does(1, "push").told();
@@ -362,7 +367,8 @@ TEST(model_by_example, is_the_users_own_class) {
     told.does(2, "pop", {}, {}, value(2));
     EXPECT_EQ(check_linearizable(model, told.told()).explanation,
               "process 2 pop = 2 (lines 7 and 8), but at that point the answer can only be 1."
-              " That follows from process 2 pop = 2 (lines 5 and 6).");
+              " That follows from process 1 push 1 (lines 1 and 2), process 1 push 2 (lines 3 and "
+              "4) and process 2 pop = 2 (lines 5 and 6).");
 }
 
 TEST(history_checkers, begin_with_linearizability_and_then_sequential_consistency) {

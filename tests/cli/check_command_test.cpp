@@ -124,7 +124,7 @@ TEST(check_command, a_history_of_jepsen_is_known_by_its_looks) {
     EXPECT_EQ(refusal(check(here, "--model cas-register --format json", history)),
               "h:1: not JSON, from byte 1 of the line on");
     EXPECT_EQ(refusal(check(here, "--model register --format edn", stale_read)),
-              "h:1: expected a process");
+              "h:1: expected EDN, found JSON");
 }
 
 TEST(check_command, keyed_values_are_of_many_objects) {
@@ -171,7 +171,7 @@ TEST(check_command, unknown_names_are_told_with_those_that_are_known) {
                     .starts_with("--model regster: unknown model, expected one of register, "));
     EXPECT_EQ(refused("--model queue --consistency causal"),
               "--consistency causal: not of model queue, expected one of linearizable, sequential");
-    EXPECT_EQ(refused("--model queue --format xml"), "--format xml: expected json or edn");
+    EXPECT_EQ(refused("--model queue --format xml"), "--format xml: expected json, edn or log");
     EXPECT_EQ(refusal(here.call({"check", "--model", "queue"})), "FILE: expected a history");
 }
 
@@ -192,10 +192,10 @@ TEST(check_command, an_operation_that_is_not_of_the_model_is_told_with_its_line)
 
 TEST(check_command, a_file_without_operations_is_no_history_that_holds) {
     const workplace here;
-    const std::string message = "h: no operation: expected events whose process is a whole number";
+    const std::string message = "h: no operation: expected events with process, type, f and value";
     EXPECT_EQ(refusal(check(here, "--model register", "")), message);
     EXPECT_EQ(refusal(check(here, "--model register",
-                            R"({"process":"client 1","type":"invoke","f":"read"})")),
+                            R"({"process":"nemesis","type":"invoke","f":"read"})")),
               message);
 }
 
@@ -230,9 +230,9 @@ TEST(check_command, a_huge_line_takes_no_more_memory_than_the_file) {
         return refusal(here.call({"check", "--model", "register", "--format", format, "h"}));
     };
     EXPECT_EQ(refused("{\"process\":0,\"value\":\"", "json"),
-              "h:1: a line of 100000000 bytes, expected at most 1048576");
-    EXPECT_EQ(refused("{:process 0 :value \"", "edn"), "h:1: a form of more than 1048576 bytes");
-    EXPECT_EQ(refused("{:process 0 :value a", "edn"), "h:1: a form of more than 1048576 bytes");
+              "h:1: not JSON, from byte 23 of the line on");
+    EXPECT_EQ(refused("{:process 0 :value \"", "edn"), "h:1: an event of more than 67108864 bytes");
+    EXPECT_EQ(refused("{:process 0 :value a", "edn"), "h:1: an event of more than 67108864 bytes");
     rusage used{};
     ASSERT_EQ(::getrusage(RUSAGE_CHILDREN, &used), 0);
     EXPECT_LT(used.ru_maxrss, kilobytes_max);
@@ -320,7 +320,7 @@ TEST(check_command, a_register_may_begin_with_another_value) {
     EXPECT_EQ(begins(done(0, "read", "", "7"), "7").code, 0);
     const auto wrong = begins(done(0, "read", "", "null"), "7");
     EXPECT_EQ(wrong.code, 1) << wrong;
-    EXPECT_TRUE(contains(wrong.out, "(null stands for the initial value, 7)")) << wrong;
+    EXPECT_TRUE(contains(wrong.out, "assumed: process initial write 7")) << wrong;
     EXPECT_EQ(here.call({"check", "--model", "queue", "--initial", "", "h"}).code, 2);
 }
 

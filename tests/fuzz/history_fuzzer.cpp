@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
-#include <map>
 #include <string>
 #include <string_view>
 
@@ -33,18 +32,14 @@ history_options options_of(unsigned how) {
     return options;
 }
 
-/// Invocations in order, and of one process one after the other.
+/// Invocations in order.
 void check_history(const client_history& of) {
-    std::map<std::int64_t, std::uint64_t> busy_until;
     std::uint64_t before = 0;
     for (const client_operation& each : of) {
-        require(each.invoked > before && each.responded > each.invoked && each.line > 0);
+        require(each.invoked >= before && each.responded > each.invoked && each.line > 0);
         require(each.outcome != response_kind::unknown ||
                 each.responded == client_operation::never);
         before = each.invoked;
-        auto& busy = busy_until[each.process];
-        require(busy < each.invoked);
-        busy = each.responded == client_operation::never ? each.invoked : each.responded;
         require(!to_text(each).empty());
     }
 }
@@ -64,8 +59,9 @@ void judge(const client_history& of, const history_checker& by) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* bytes, std::size_t size) {
     if (size == 0) return 0;
     const std::string_view text(reinterpret_cast<const char*>(bytes) + 1, size - 1);
-    (void)form_of(text);
-    const auto read = parse_history(text, "s", options_of(bytes[0]));
+    history_options options = options_of(bytes[0]);
+    if (form_of(text) == history_form::log) options.form = history_form::log;
+    const auto read = parse_history(text, "s", options);
     if (!read) {
         require(read.error().message.starts_with("s:") && is_line(read.error().message));
         return 0;

@@ -18,7 +18,11 @@ struct micro {
     std::string key;
     std::int64_t element = 0;
     std::vector<std::int64_t> list;
+    bool is_register = false;  ///< a read returns only the last element
 };
+inline history_value last_of(const std::vector<std::int64_t>& elements) {
+    return elements.empty() ? nothing : value(elements.back());
+}
 inline micro append(std::string key, std::int64_t element) {
     return {true, std::move(key), element, {}};
 }
@@ -28,7 +32,10 @@ inline micro reads(std::string key, std::vector<std::int64_t> list) {
 
 inline history_value to_value(const micro& operation, bool answered) {
     const history_value key{operation.key};
-    if (operation.append) return list({value("append"), key, value(operation.element)});
+    if (operation.append)
+        return list({value(operation.is_register ? "w" : "append"), key, value(operation.element)});
+    if (operation.is_register)
+        return list({value("r"), key, answered ? last_of(operation.list) : nothing});
     return list({value("r"), key, answered ? numbers(operation.list) : nothing});
 }
 inline history_value to_value(const std::vector<micro>& micros, bool answered) {
@@ -78,7 +85,8 @@ inline bool play(const transaction_record& record, store& on) {
         std::vector<std::int64_t>& list = on[each.key];
         if (each.append) {
             list.push_back(each.element);
-        } else if (record.outcome == response_kind::ok && list != each.list) {
+        } else if (record.outcome == response_kind::ok &&
+                   (each.is_register ? last_of(list) != last_of(each.list) : list != each.list)) {
             return false;
         }
     }

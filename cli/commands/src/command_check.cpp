@@ -4,15 +4,19 @@
 
 #include <partita/checkers/check.hpp>
 #include <partita/checkers/history_codec.hpp>
+#include <partita/checkers/initial_state.hpp>
 
 #include <partita/options/files.hpp>
 #include <partita/report/failure.hpp>
 #include <partita/report/outcome_text.hpp>
 #include <partita/report/terminal.hpp>
+#include <partita/text/decimal.hpp>
+#include <partita/text/duration.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include "commands.hpp"
+#include "memory_limit.hpp"
 
 namespace partita::cli {
 namespace {
@@ -26,7 +30,10 @@ struct check_arguments {
     bool keyed = false;
     bool list = false;
     bool json = false;
-    check_bounds bounds;
+    bool verbose = false;
+    bool line_order = false;
+    std::optional<std::uint64_t> steps_max;
+    std::string memory_max = "4GiB";
 };
 
 /// Everything there is, a line each, without repetition.
@@ -73,40 +80,29 @@ history_form form_for(const check_arguments& given, std::string_view text) {
     if (!given.format) return form_of(text);
     if (*given.format == "edn") return history_form::edn;
     if (*given.format == "json") return history_form::json_lines;
-    throw failure("--format " + *given.format + ": expected json or edn");
+    if (*given.format == "log") return history_form::log;
+    throw failure("--format " + *given.format + ": expected json, edn or log");
 }
 
-history_value value_in(const std::string& word) {
-    if (word == "true" || word == "false") return {word == "true"};
-    const auto number = parse_number<std::int64_t>(word);
-    return number ? history_value{*number} : history_value{word};
+/// Nothing for `unknown`. A word in double quotes is a text.
+std::optional<history_value> initial_value(const std::string& word) {
+    if (word == "unknown") return std::nullopt;
+    if (word == "true" || word == "false") return history_value{word == "true"};
+    if (word.size() >= 2 && word.front() == '"' && word.back() == '"')
+        return history_value{word.substr(1, word.size() - 2)};
+    const std::string text = canonical_decimal(word).value_or(word);
+    const auto number = parse_number<std::int64_t>(text);
+    return number ? history_value{*number} : history_value{text};
 }
 
-/// The models begin with nothing. Values mean no more than which are equal, so a history that began
-/// with another value is one of theirs with the two exchanged.
-client_history begun_with(const history_value& first, client_history operations,
-                          const std::string& model) {
-    if (model != "register" && model != "cas-register" && model != "kv")
-        throw failure("--initial: expected --model register, cas-register or kv");
-    const auto exchange = [&](history_value& value) {
-        if (value == first) {
-            value = {};
-        } else if (value.nothing()) {
-            value = first;
-        }
-    };
-    for (client_operation& each : operations) {
-        const bool reads = each.function == "read" || each.function == "get";
-        if (reads && each.outcome == response_kind::ok) exchange(each.result);
-        if (each.function == "write" || each.function == "put") exchange(each.argument);
-        auto* const pair = std::get_if<history_values>(&each.argument.is);
-        if (each.function == "cas" && pair != nullptr) {
-            for (history_value& value : *pair) exchange(value);
-        }
-        if (each.function == "append")
-            throw failure("--initial: a history with append has nothing for it");
-    }
-    return operations;
+std::size_t memory_bytes(const std::string& text) {
+    constexpr std::array<quantity_unit, 4> units{
+        {{"MB", 1'000'000}, {"MiB", 1 << 20}, {"GB", 1'000'000'000}, {"GiB", 1 << 30}}};
+    std::string_view rest = text;
+    const auto bytes = take_quantity(rest, units, std::uint64_t{1} << 50);
+    if (!bytes || *bytes == 0 || !rest.empty())
+        throw failure("--memory-max " + text + ": expected a size such as 512MiB or 8GiB");
+    return *bytes;
 }
 
 /// The line of the event at a position.
@@ -119,25 +115,39 @@ std::size_t line_at(const client_history& operations, std::uint64_t position) {
 }
 
 std::string quoted(const client_operation& operation) {
+    if (is_initial(operation)) return "assumed: " + to_text(operation);
     std::string text = std::to_string(operation.line);
-    text = operation.response_line == 0
+    text = operation.response_line == 0 || operation.response_line == operation.line
                ? "line " + text
                : "lines " + text + " and " + std::to_string(operation.response_line);
     return text + ": " + to_text(operation);
 }
 
-std::string check_in_words(const client_history& operations, const check_outcome& found) {
+std::size_t count_in_file(const client_history& operations) {
+    return operations.size() -
+           static_cast<std::size_t>(std::ranges::count_if(operations, is_initial));
+}
+
+std::string check_in_words(const history_file& file, const check_outcome& found) {
+    constexpr std::size_t evidence_max = 20;
+    const client_history& operations = file.operations;
     std::string text = "verdict: " + std::string(to_text(found.verdict)) + "\n";
     if (found.verdict == verdict::holds) {
-        return text + std::to_string(operations.size()) + " operations, " +
+        return text + std::to_string(count_in_file(operations)) + " operations, " +
                std::to_string(found.steps) + " steps\n";
     }
     text += "kind: " + found.kind + "\nbecause: " + found.explanation + "\n";
     if (found.prefix_end != client_operation::never) {
         text += "shortest illegal prefix: up to line " +
-                std::to_string(line_at(operations, found.prefix_end)) + "\n";
+                std::to_string(line_at(operations, found.prefix_end));
+        text += file.order == "line" ? "\n"
+                                     : ", with events sorted by " + std::string(file.order) + "\n";
     }
     for (std::size_t at = 0; at < found.evidence.size(); ++at) {
+        if (at == 1 && found.evidence.size() > evidence_max + 1) {
+            at = found.evidence.size() - evidence_max;
+            text += "beside:       " + counted(at - 1, "more operation") + " (see --json)\n";
+        }
         text += (at == 0 ? "does not fit: " : "beside:       ") +
                 quoted(operations[found.evidence[at]]) + "\n";
     }
@@ -152,8 +162,9 @@ std::string json_of_operation(const client_operation& operation) {
         .done();
 }
 
-std::string json_text(const client_history& operations, const check_outcome& found,
+std::string json_text(const history_file& file, const check_outcome& found,
                       const history_checker& by) {
+    const client_history& operations = file.operations;
     const auto each_of = [&](const std::vector<std::size_t>& indices) {
         std::vector<std::string> all;
         for (const std::size_t index : indices) all.push_back(json_of_operation(operations[index]));
@@ -163,37 +174,111 @@ std::string json_text(const client_history& operations, const check_outcome& fou
     made.text("model", by.model).text("consistency", by.consistency);
     made.text("verdict", to_text(found.verdict)).text("kind", found.kind);
     made.text("explanation", found.explanation).raw("evidence", each_of(found.evidence));
-    made.raw("witness", each_of(found.witness)).number("operations", operations.size());
+    made.raw("witness", each_of(found.witness)).number("operations", count_in_file(operations));
     const bool has_prefix = found.prefix_end != client_operation::never;
     made.number("prefix_line", has_prefix ? line_at(operations, found.prefix_end) : 0);
+    made.text("order", file.order).raw("notes", json_texts(file.notes));
     return made.number("steps", found.steps).done() + "\n";
 }
 
-int run(const check_arguments& given) {
-    if (given.list) {
-        print(list_of(history_checkers(), given.json));
+history_file load_history(const check_arguments& arguments) {
+    const std::string& name = *arguments.file;
+    history_options options{.keyed_values = arguments.keyed,
+                            .bounds = {.event_bytes_max = std::size_t{64} << 20},
+                            .line_order = arguments.line_order};
+    const decoded_text input = read_text_file(name, options.bounds.bytes_max);
+    options.form = form_for(arguments, input.text);
+    history_file file = need(read_history(input.text, name, options));
+    if (arguments.verbose) {
+        constexpr std::array forms{"JSON", "EDN", "Jepsen log"};
+        complain(name + ": " + forms.at(static_cast<std::size_t>(options.form)) + ", " +
+                 std::string(input.encoding) + ", " + counted(file.operations.size(), "operation") +
+                 " ordered by " + std::string(file.order) + ", " +
+                 counted(file.skipped, "other record") + " skipped");
+    }
+    // An empty history holds for every model, so the file is more likely the wrong one.
+    if (file.operations.empty())
+        throw failure(name + ": no operation: expected events with process, type, f and value");
+    if (std::ranges::count(file.operations, response_kind::ok, &client_operation::outcome) == 0)
+        file.notes.emplace_back(
+            "no operation has the outcome ok, so there is nothing to contradict");
+    return file;
+}
+
+bool looks_keyed(const client_history& operations) {
+    return std::ranges::all_of(operations, [](const client_operation& it) {
+        const history_values* const pair = it.argument.list();
+        return pair != nullptr && pair->size() == 2 && pair->front().list() == nullptr &&
+               it.key.nothing();
+    });
+}
+
+/// Points out options that may suit the history better.
+void add_hints(const check_arguments& arguments, const history_checker& checker,
+               const check_outcome& outcome, history_file& file) {
+    constexpr std::size_t retried_operations_max = 100'000;
+    const auto has_value = [](const client_operation& it) {
+        return it.outcome == response_kind::ok &&
+               (!it.argument.nothing() ||
+                (!it.result.nothing() && !std::holds_alternative<bool>(it.result.is)));
+    };
+    if ((checker.model == "lock" || checker.model == "mutex") &&
+        std::ranges::any_of(file.operations, has_value))
+        file.notes.emplace_back(
+            "values are ignored: `key` names a lock, and --model fenced-lock checks fences");
+    if (outcome.kind == "step bound") file.notes.emplace_back("--steps-max raises the bound");
+    if (outcome.kind == "memory bound")
+        file.notes.emplace_back("a search may use half of --memory-max");
+    if (outcome.verdict != verdict::violated || arguments.initial) return;
+    if (file.operations.size() <= retried_operations_max) {
+        client_history copy = file.operations;
+        const auto retry = check_from(std::nullopt, checker, copy, {.steps_max = 1'000'000});
+        if (!retry || (retry->verdict == verdict::violated && !is_initial(copy.front()))) return;
+    }
+    file.notes.emplace_back(
+        "if the history does not begin with an empty system, use --initial unknown");
+}
+
+int run(const check_arguments& arguments) {
+    if (arguments.list) {
+        print(list_of(history_checkers(), arguments.json));
         return exit_code::holds;
     }
-    const history_checker& by = checker_for(given);
-    if (!given.file) throw failure("FILE: expected a history");
-    const std::string text = read_file(*given.file, history_bounds{}.bytes_max);
-    history_options options;
-    options.form = form_for(given, text);
-    options.keyed_values = given.keyed;
-    const client_history of = need(parse_history(text, *given.file, options));
-    // It would hold of anything: rather a wrong file than a right one.
-    if (of.empty()) {
-        throw failure(*given.file +
-                      ": no operation: expected events whose process is a whole number");
-    }
-    const std::optional<history_value> first =
-        given.initial ? std::optional(value_in(*given.initial)) : std::nullopt;
-    auto found = by.check(first ? begun_with(*first, of, by.model) : of, given.bounds);
-    if (!found) throw failure(*given.file + ": " + found.error().message);
-    if (first && found->verdict == verdict::violated)
-        found->explanation += " (null stands for the initial value, " + to_text(*first) + ")";
-    print(given.json ? json_text(of, *found, by) : check_in_words(of, *found));
-    return exit_code_of(found->verdict);
+    const history_checker& checker = checker_for(arguments);
+    if (!arguments.file) throw failure("FILE: expected a history");
+    history_file file;
+    const auto report = [&](const check_outcome& outcome) {
+        if (arguments.json) return json_text(file, outcome, checker);
+        std::string text = check_in_words(file, outcome);
+        for (const std::string& each : file.notes) text += "note: " + each + "\n";
+        return text;
+    };
+    const auto begin_phase = [&](const std::string& activity) {
+        check_outcome outcome;
+        outcome.verdict = verdict::inconclusive;
+        outcome.kind = "memory bound";
+        outcome.explanation = activity + " needs more memory than --memory-max " +
+                              arguments.memory_max + " or the system allows";
+        memory_limit::set_report(report(outcome));
+    };
+    const std::size_t bytes_max = memory_bytes(arguments.memory_max);
+    begin_phase("reading " + *arguments.file);
+    const memory_limit limit(bytes_max);
+    file = load_history(arguments);
+    client_history& operations = file.operations;
+    begin_phase("checking " + counted(operations.size(), "operation") + " as " + checker.model);
+    const check_bounds bounds{
+        arguments.steps_max.value_or(check_bounds{}.steps_max + 200 * operations.size()),
+        bytes_max / 2};
+    const auto outcome = arguments.initial ? check_from(initial_value(*arguments.initial), checker,
+                                                        operations, bounds)
+                                           : checker.check(operations, bounds);
+    if (!outcome)
+        throw failure(*arguments.file + ": " + outcome.error().message +
+                      (looks_keyed(operations) ? "; for values [key, value], use --keyed" : ""));
+    add_hints(arguments, checker, *outcome, file);
+    print(report(*outcome));
+    return exit_code_of(outcome->verdict);
 }
 
 }  // namespace
@@ -202,16 +287,21 @@ void add_check(declaration& to, session& in) {
     const auto given = std::make_shared<check_arguments>();
     declaration command = to.sub("check", "Check a history of any system against a model",
                                  in.program + " check --model cas-register history.jsonl");
-    command.word({"FILE", "", "JSON lines, or Jepsen's EDN; - for standard input"}, given->file);
+    command.word({"FILE", "", "JSON, EDN or a Jepsen log; - for standard input"}, given->file);
     command.word({"--model", "MODEL", "What the operations mean (see --list)"}, given->model);
     command.word({"--consistency", "LEVEL", "What must hold of them (the model's usual)"},
                  given->consistency);
-    command.word({"--initial", "VALUE", "What registers hold at first (nothing): 0, or ''"},
-                 given->initial);
-    command.word({"--format", "FORM", "json or edn (what the file looks like)"}, given->format);
+    command.word(
+        {"--initial", "VALUE", "The initial state (empty): a value such as 0 or '', or unknown"},
+        given->initial);
+    command.word({"--format", "FORM", "json, edn or log (detected)"}, given->format);
     command.toggle("--keyed", "Values are [key, value], as of jepsen.independent", given->keyed);
-    command.number({"--steps-max", "N", "Give up after so many steps (20000000)"}, {1, UINT64_MAX},
-                   given->bounds.steps_max);
+    command.number(
+        {"--steps-max", "N", "Stop after this many steps (20000000, and 200 per operation)"},
+        {1, UINT64_MAX}, given->steps_max);
+    command.word({"--memory-max", "SIZE", "Stop at this much memory (4GiB)"}, given->memory_max);
+    command.toggle("--line-order", "Ignore the time and index of events", given->line_order);
+    command.toggle("--verbose", "Print the detected format, encoding and order", given->verbose);
     command.toggle("--list", "Print all models and levels", given->list);
     command.toggle("--json", "Print JSON", given->json);
     command.chosen([&in, given] { in.chosen = [given] { return run(*given); }; });

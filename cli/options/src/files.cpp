@@ -62,14 +62,16 @@ class temporary_file {
     int handle_;
 };
 
-std::string read_all(std::istream& in, const fs::path& file, std::size_t bytes_max) {
+std::string read_all(std::istream& in, const fs::path& file, std::size_t bytes_max,
+                     std::uintmax_t size = 0) {
     std::string bytes;
+    if (size <= bytes_max) bytes.reserve(size);
     char block[65'536];
-    while (bytes.size() <= bytes_max && in.read(block, sizeof block).gcount() > 0) {
+    while (std::max(size, bytes.size()) <= bytes_max && in.read(block, sizeof block).gcount() > 0) {
         bytes.append(block, static_cast<std::size_t>(in.gcount()));
     }
     if (in.bad()) refuse(file, "cannot be read", errno);
-    if (bytes.size() > bytes_max) {
+    if (std::max(size, bytes.size()) > bytes_max) {
         throw failure(file.string() + ": expected at most " + std::to_string(bytes_max) + " bytes");
     }
     return bytes;
@@ -93,7 +95,14 @@ std::string read_file(const fs::path& file, std::size_t bytes_max) {
         throw failure(file.string() + ": a directory, expected a file");
     std::ifstream in(file, std::ios::binary);
     if (!in) refuse(file, "cannot be read", errno);
-    return read_all(in, file, bytes_max);
+    const std::uintmax_t size = fs::file_size(file, status);
+    return read_all(in, file, bytes_max, status ? 0 : size);
+}
+
+decoded_text read_text_file(const fs::path& file, std::size_t bytes_max) {
+    auto text = decode_text(read_file(file, bytes_max));
+    if (!text) throw failure(file.string() + ": " + text.error().message);
+    return std::move(*text);
 }
 
 void write_file(const fs::path& file, std::string_view bytes) {

@@ -8,6 +8,7 @@
 #include <partita/checkers/counting.hpp>
 #include <partita/checkers/sessions.hpp>
 #include <partita/checkers/transactions.hpp>
+#include <partita/checkers/workloads.hpp>
 
 #include "stock_models.hpp"
 
@@ -58,6 +59,7 @@ void add_causality(checker_list& all) {
 
 void add_isolation(checker_list& all) {
     using level = isolation_level;
+    checker_list registers;
     for (const auto wanted :
          {level::strict_serializable, level::serializable, level::snapshot_isolation,
           level::read_committed, level::read_uncommitted, level::strong_session_serializable,
@@ -66,7 +68,30 @@ void add_isolation(checker_list& all) {
                        "txn [[\"append\", key, element], [\"r\", key, null]] -> the same, each "
                        "null the list read; each element of a key once",
                        fixed(check_isolation, wanted)});
+        registers.push_back({"rw-register", std::string(to_text(wanted)),
+                             "txn [[\"w\", key, value], [\"r\", key, null]] -> the same, each "
+                             "null the value read; each value of a key once",
+                             fixed(check_register_isolation, wanted)});
     }
+    all.insert(all.end(), registers.begin(), registers.end());
+}
+
+void add_workloads(checker_list& all) {
+    const char* const bank = "transfer, read -> map or list of balances";
+    all.push_back({"bank", "non-negative", bank, fixed(check_bank, overdrafts::forbidden)});
+    all.push_back({"bank", "total", bank, fixed(check_bank, overdrafts::allowed)});
+    all.push_back({"long-fork", "no-long-fork",
+                   "transactions as in rw-register; each key is written once and read in one group",
+                   check_long_fork});
+    const auto add_queue = [&](const char* model, const queue_rules& rules) {
+        all.push_back({model, rules.allows_duplicates ? "at-least-once" : "exactly-once",
+                       "enqueue value, dequeue -> any value or nothing, drain -> list; by key",
+                       fixed(check_unordered_queue, rules)});
+    };
+    add_queue("unordered-queue", {});
+    add_queue("unordered-queue", {.allows_duplicates = true});
+    add_queue("total-queue", {.allows_duplicates = true, .ends_empty = true});
+    add_queue("total-queue", {.ends_empty = true});
 }
 
 void add_counting(checker_list& all) {
@@ -93,7 +118,8 @@ void add_counting(checker_list& all) {
 const std::vector<history_checker>& history_checkers() {
     static const checker_list all = [] {
         checker_list made;
-        for (auto* const add : {add_linearizability, add_causality, add_isolation, add_counting}) {
+        for (auto* const add :
+             {add_linearizability, add_causality, add_isolation, add_counting, add_workloads}) {
             add(made);
         }
         return made;

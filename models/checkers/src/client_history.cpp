@@ -62,6 +62,7 @@ std::string to_text(const history_value& value) {
 }
 
 std::string client_of(const client_operation& operation) {
+    if (!operation.client.empty()) return "process " + name_text(operation.client);
     if (operation.command.empty()) return "process " + std::to_string(operation.process);
     return "the client of " + operation.command.substr(0, operation.command.find(' '));
 }

@@ -11,14 +11,6 @@
 namespace partita::detail {
 namespace {
 
-/// What was acknowledged was not looked at afterwards.
-check_outcome never_read(const step_meter& meter) {
-    check_outcome found = gave_up(meter);
-    found.kind = "never read";
-    found.explanation = "no read came after what was acknowledged, so nothing is known of it";
-    return found;
-}
-
 // ---- sets ----
 
 constexpr std::size_t nobody = SIZE_MAX;

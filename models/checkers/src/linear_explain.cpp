@@ -1,6 +1,9 @@
 #include "linear_explain.hpp"
 
 #include <algorithm>
+#include <span>
+
+#include <partita/text/quote.hpp>
 
 #include "report.hpp"
 
@@ -9,6 +12,8 @@ namespace {
 
 constexpr std::size_t states_tried_max = 24;
 constexpr std::size_t alternatives_max = 4;
+/// With more, proving the alternatives would use the steps that finding short evidence needs.
+constexpr std::size_t claims_with_alternatives_max = 200;
 constexpr std::size_t others_quoted_max = 6;
 
 }  // namespace
@@ -18,14 +23,24 @@ order_explainer::order_explainer(const search_context& context, search_claims cl
     : context_(context), claims_(std::move(claims)), reached_(reached), steps_max_(steps_max) {}
 
 check_outcome order_explainer::explain() {
-    const search_claims whole = claims_;
-    relax_others();
-    claims_ = whole;
-    find_alternatives();
-    find_unmade();
-
     check_outcome outcome;
     outcome.verdict = verdict::violated;
+    if (!is_shortest_) {
+        outcome.explanation =
+            "the operations up to " + quote(misfit_) +
+            " have no order; the search for the first wrong response reached its bound.";
+        return outcome;
+    }
+    const search_claims whole = claims_;
+    if (misfit_ == SIZE_MAX) relax_others();  // chooses it
+    claims_ = whole;
+    find_unmade();
+    if (unmade_.empty() && claims_.size() <= claims_with_alternatives_max) find_alternatives();
+    if (unmade_.empty()) relax_others();
+    claims_ = whole;
+    add_causes();
+    if (failure_ != SIZE_MAX) others_.push_back(failure_);
+
     outcome.evidence.push_back(misfit_);
     outcome.evidence.insert(outcome.evidence.end(), others_.begin(), others_.end());
     outcome.prefix_end = end_;
@@ -38,10 +53,13 @@ linear_search order_explainer::search_for(const search_claims& claims) const {
 }
 
 search_end order_explainer::decide(const search_claims& claims, std::uint64_t steps_max) {
+    if (steps_ >= steps_max_) return search_end::going;
     linear_search search = search_for(claims);
     const std::uint64_t left = steps_max_ - std::min(steps_max_, steps_);
-    const search_end end = search.run(std::min(steps_max, left), context_.bytes_max);
-    steps_ += search.steps() + claims.size() / 16;
+    const search_end end =
+        search.run(std::min(steps_max + 4 * claims.size(), left), context_.bytes_max);
+    steps_ += search.steps() + claims.size() / 2;
+    if (end == search_end::found) last_order_ = search.order();
     return end;
 }
 
@@ -56,6 +74,7 @@ search_claim order_explainer::unknown(search_claim claim) {
     }
     claim.number = number->second;
     claim.required = false;
+    claim.failed = false;
     claim.responded = client_operation::never;
     return claim;
 }
@@ -65,7 +84,8 @@ search_claims order_explainer::cut(std::uint64_t end) {
     search_claims prefix;
     for (const search_claim& each : claims_) {
         if (each.invoked > end) continue;
-        prefix.push_back(each.required && each.responded > end ? unknown(each) : each);
+        prefix.push_back((each.required || each.failed) && each.responded > end ? unknown(each)
+                                                                                : each);
     }
     return prefix;
 }
@@ -77,30 +97,78 @@ bool order_explainer::breaks_before(std::uint64_t end) {
     return true;
 }
 
-/// A prefix of a history that has an order has one, so the shortest that has none is found by
-/// halving. Where a search takes too long, a prefix that surely has none is kept.
 std::uint64_t order_explainer::shorten() {
+    end_ = cut_to_first_illegal();
+    // If a failure ends the prefix, an earlier response has observed the failed operation.
+    for (const search_claim& each : claims_) {
+        if (each.failed && each.responded == end_) failure_ = each.index;
+    }
+    std::erase_if(claims_, [](const search_claim& it) { return it.failed; });
+    const std::uint64_t misfit_end = failure_ == SIZE_MAX ? end_ : cut_to_first_illegal();
+    for (const search_claim& each : claims_) {
+        if (each.required && each.responded == misfit_end) misfit_ = each.index;
+    }
+    return end_;
+}
+
+/// A prefix of a history that has an order has one, so the shortest that has none is found by
+/// halving. Finding an order is quick and refuting all is slow, so only the result is refuted.
+std::uint64_t order_explainer::cut_to_first_illegal() {
     std::vector<std::uint64_t> ends;
     for (const search_claim& each : claims_) {
-        if (each.required && each.responded >= reached_) ends.push_back(each.responded);
+        if ((each.required || each.failed) && each.responded >= reached_)
+            ends.push_back(each.responded);
     }
     std::sort(ends.begin(), ends.end());
     ends.erase(std::unique(ends.begin(), ends.end()), ends.end());
-    std::size_t low = 0;
-    std::size_t high = ends.size() - 1;
-    for (std::size_t middle = 0; low < high; middle = (low + high) / 2) {
-        if (decide(cut(ends[middle]), steps_max_ / 8) == search_end::impossible) {
-            high = middle;
-        } else {
-            low = middle + 1;
+    auto last = ends.end() - 1;  // known to have no order
+    for (auto first = ends.begin(); first < last && is_shortest_; ++first) {
+        first = std::partition_point(first, last, [&](const std::uint64_t& end) {
+            const search_end outcome = decide(cut(end), 20'000 + 4 * claims_.size());
+            if (outcome == search_end::impossible) last = ends.begin() + (&end - ends.data());
+            return outcome == search_end::found;
+        });
+        if (first == last) break;
+        const search_end outcome = decide(cut(*first), steps_max_ / 2);
+        if (outcome == search_end::impossible) last = first;
+        is_shortest_ = outcome != search_end::going && outcome != search_end::no_memory;
+    }
+    claims_ = cut(*last);
+    return *last;
+}
+
+/// Whether the claims show that the misfit has no order, and can meet no other states than the
+/// alternatives.
+bool order_explainer::is_proved_by(search_claims claims, std::uint64_t steps_max) {
+    if (decide(claims, steps_max) != search_end::impossible) return false;
+    if (alternative_states_.empty()) return true;
+    search_claim& misfit = *std::ranges::find(claims, misfit_, &search_claim::index);
+    misfit.number = unknown(misfit).number;
+    misfit.never_at = &alternative_states_;
+    return decide(claims, steps_max) == search_end::impossible;
+}
+
+/// Adds operations until each alternative can be reached with those that are quoted.
+void order_explainer::add_causes() {
+    for (std::size_t next = 0; next < alternative_states_.size();) {
+        const search_claims all = answered_in(alternative_states_[next++], claims_);
+        const auto is_quoted = [&](std::size_t index) {
+            return index == misfit_ || std::ranges::binary_search(others_, index);
+        };
+        search_claims quoted;
+        search_claims optional;
+        for (const search_claim& each : all) {
+            if (is_quoted(each.index)) quoted.push_back(each);
+            optional.push_back(is_quoted(each.index) ? each : unknown(each));
         }
+        if (decide(quoted, 20'000) != search_end::impossible ||
+            decide(optional, 20'000) != search_end::found)
+            continue;
+        std::erase_if(last_order_, is_quoted);
+        others_.insert(others_.end(), last_order_.begin(), last_order_.end());
+        std::ranges::sort(others_);
+        if (!last_order_.empty()) next = 0;
     }
-    end_ = ends[high];
-    claims_ = cut(end_);
-    for (const search_claim& each : claims_) {
-        if (each.required && each.responded == end_) misfit_ = each.index;
-    }
-    return end_;
 }
 
 search_claims order_explainer::relaxed(const std::vector<std::size_t>& indices) {
@@ -124,13 +192,21 @@ void order_explainer::relax_others() {
         if (each.required && each.index != misfit_) others_.push_back(each.index);
     }
     std::sort(others_.begin(), others_.end());
+    // In a long history the latest operations usually suffice.
+    for (std::ptrdiff_t latest = 32; latest <= 2'048 && 2 * latest < std::ssize(others_);
+         latest *= 2) {
+        search_claims fewer = relaxed({others_.begin(), others_.end() - latest});
+        if (!is_proved_by(fewer, 200'000)) continue;
+        claims_ = std::move(fewer);
+        others_.erase(others_.begin(), others_.end() - latest);
+    }
     for (std::size_t size = std::max<std::size_t>(1, others_.size() / 2);; size /= 2) {
-        for (std::size_t kept = 0; kept < others_.size();) {
+        for (std::size_t kept = 0; kept < others_.size() && steps_ < steps_max_;) {
             const std::size_t count = std::min(size, others_.size() - kept);
             const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(kept);
             const auto end = begin + static_cast<std::ptrdiff_t>(count);
             search_claims fewer = relaxed({begin, end});
-            if (decide(fewer, 20'000) == search_end::impossible) {
+            if (is_proved_by(fewer, 20'000)) {
                 claims_ = std::move(fewer);
                 others_.erase(begin, end);
             } else {
@@ -161,19 +237,18 @@ std::vector<std::uint32_t> order_explainer::states_tried() {
     return tried;
 }
 
-/// Whether there is an order if the misfit answers otherwise, in that state.
-bool order_explainer::fits(std::uint32_t state, const history_value& answer) {
+/// The claims with the misfit in that state, answering as the model does there.
+search_claims order_explainer::answered_in(std::uint32_t state, search_claims claims) {
+    search_claim& misfit = *std::ranges::find(claims, misfit_, &search_claim::index);
+    numbered_object& object = *context_.objects[misfit.object];
     client_operation other = context_.history[misfit_];
-    other.result = answer;
-    search_claims claims = claims_;
-    for (search_claim& each : claims) {
-        if (each.index != misfit_) continue;
-        each.number = context_.objects[each.object]->add(other);
-        each.only_at = state;
-    }
-    return decide(claims, 100'000) == search_end::found;
+    other.result = object.answer(state, misfit.number).value_or(other.result);
+    misfit.number = object.add(other);
+    misfit.only_at = state;
+    return claims;
 }
 
+/// Finds all of them or none: "can only be" must be true.
 void order_explainer::find_alternatives() {
     const auto misfit = std::find_if(claims_.begin(), claims_.end(),
                                      [&](const auto& each) { return each.index == misfit_; });
@@ -181,12 +256,16 @@ void order_explainer::find_alternatives() {
     for (const std::uint32_t state : states_tried()) {
         if (alternatives_.size() > alternatives_max) break;
         const auto answer = object.answer(state, misfit->number);
-        if (!answer || !fits(state, *answer)) continue;
+        if (!answer || decide(answered_in(state, claims_), 100'000) != search_end::found) continue;
         std::string text = object.describe(state);
         states_described_ = !text.empty();
         if (text.empty()) text = to_text(*answer);
         alternatives_.emplace(*answer, text);
+        alternative_states_.push_back(state);
     }
+    if (alternatives_.size() <= alternatives_max && is_proved_by(claims_, 200'000)) return;
+    alternatives_.clear();
+    alternative_states_.clear();
 }
 
 /// The state that the misfit needs, where no operation could have led to it.
@@ -210,13 +289,15 @@ std::string order_explainer::quote(std::size_t index) const {
     client_operation asked = told;
     asked.outcome = response_kind::fail;  // its text is short and always the same
     std::string text = to_text(asked);
-    text.resize(text.size() - std::string_view(" : fail").size());
+    text = shortened(text.substr(0, text.size() - std::string_view(" : fail").size()));
     const bool only_looks =  // nothing is an answer to these
         told.function == "read" || told.function == "get" || told.function == "dequeue";
     if (told.outcome == response_kind::ok && (!told.result.nothing() || only_looks)) {
         text += " = " + shortened(to_text(told.result));
     }
-    if (told.response_line == 0) return text + " (" + place(context_.history, index) + ")";
+    if (told.outcome == response_kind::fail) text += ", which failed";
+    if (told.response_line == 0 || told.response_line == told.line)
+        return text + " (" + place(context_.history, index) + ")";
     return text + " (lines " + std::to_string(told.line) + " and " +
            std::to_string(told.response_line) + ")";
 }
@@ -242,17 +323,15 @@ std::string order_explainer::contrast() const {
 std::string order_explainer::alternatives_in_words() const {
     std::vector<std::string> parts;
     for (const auto& [answer, text] : alternatives_) parts.push_back(text);
-    if (parts.size() > alternatives_max) parts.back() = "something else again";
     return enumerated(parts, "or");
 }
 
 std::string order_explainer::others_in_words() const {
     if (others_.empty()) return {};
     std::vector<std::string> parts;
-    for (const std::size_t each : others_) {
-        if (parts.size() == others_quoted_max) break;
+    for (const std::size_t each :
+         std::span(others_).last(std::min(others_.size(), others_quoted_max)))
         parts.push_back(quote(each));
-    }
     if (others_.size() > parts.size()) {
         parts.push_back(std::to_string(others_.size() - parts.size()) + " more");
     }
@@ -269,7 +348,7 @@ std::string enumerated(const std::vector<std::string>& parts, const std::string&
 }
 
 std::string name_of_key(const history_value& key) {
-    return key.text() != nullptr ? *key.text() : to_text(key);
+    return key.text() != nullptr ? escaped(*key.text()) : to_text(key);
 }
 
 }  // namespace partita::detail

@@ -30,12 +30,15 @@ class order_explainer {
     [[nodiscard]] linear_search search_for(const search_claims&) const;
     search_end decide(const search_claims&, std::uint64_t steps_max);
     [[nodiscard]] search_claims cut(std::uint64_t end);
+    std::uint64_t cut_to_first_illegal();
+    [[nodiscard]] bool is_proved_by(search_claims, std::uint64_t steps_max);
     void relax_others();
+    void add_causes();
     [[nodiscard]] search_claims relaxed(const std::vector<std::size_t>& indices);
     search_claim unknown(search_claim);
 
     [[nodiscard]] std::vector<std::uint32_t> states_tried();
-    [[nodiscard]] bool fits(std::uint32_t state, const history_value& answer);
+    [[nodiscard]] search_claims answered_in(std::uint32_t state, search_claims);
     void find_alternatives();
     void find_unmade();
 
@@ -55,6 +58,10 @@ class order_explainer {
     std::size_t misfit_ = SIZE_MAX;    // its index in the history
     std::vector<std::size_t> others_;  // indices that are needed besides
     std::set<std::pair<history_value, std::string>> alternatives_;  // answers, and in words
+    std::vector<std::uint32_t> alternative_states_;
+    std::vector<std::size_t> last_order_;  // that decide() found
+    std::size_t failure_ = SIZE_MAX;       // the operation whose failure ends the prefix
+    bool is_shortest_ = true;              // false: a bound ended the search for the prefix
     bool states_described_ = true;
     std::string unmade_;  // the state that it needs, where nothing makes it
 };

@@ -16,16 +16,18 @@ class problem_maker {
     search_problem make(const search_claims& claims) {
         for (const search_claim& each : claims) add(each);
         sort_operations();
-        number_groups();
         if (reductions_.observations) observe();
+        std::erase_if(problem_.operations, [](const search_operation& it) { return it.unseen; });
+        number_groups();
         return std::move(problem_);
     }
 
    private:
     void add(const search_claim& claim) {
+        if (claim.failed) return;
         search_operation operation;
         operation.claim = claim;
-        any_blocked_ = any_blocked_ || claim.blocked;
+        any_blocked_ = any_blocked_ || claim.blocked || claim.never_at != nullptr;
         operation.states = context_.objects[claim.object].get();
         operation.read_only = operation.states->read_only(claim.number);
         if (operation.read_only && !claim.required) return;  // it changes nothing
@@ -351,7 +353,7 @@ void linear_search::sort_candidates(std::size_t first) {
 void linear_search::add_unknown() {
     for (std::size_t group = 0; group < used_.size(); ++group) {
         const std::uint32_t next = problem_.groups[group] + used_[group];
-        if (next == problem_.groups[group + 1] || problem_.operations[next].unseen) continue;
+        if (next == problem_.groups[group + 1]) continue;
         const search_claim& claim = problem_.operations[next].claim;
         if (claim.invoked <= bound(claim.lane)) candidates_.push_back(next);
     }
@@ -385,6 +387,8 @@ bool linear_search::take(std::uint32_t operation) {
     }
     if (chosen.before != none && chosen.before != now) return false;
     if (chosen.claim.only_at != none && chosen.claim.only_at != now) return false;
+    if (chosen.claim.never_at != nullptr && std::ranges::count(*chosen.claim.never_at, now) != 0)
+        return false;
     const std::size_t bytes = chosen.states->bytes();
     const std::uint32_t next = chosen.states->step(now, chosen.claim.number);
     object_bytes_ += chosen.states->bytes() - bytes;

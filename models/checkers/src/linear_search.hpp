@@ -34,6 +34,9 @@ struct search_claim {
     std::uint32_t only_at = none;  ///< takes effect only in this state, if there is one
     /// Takes effect nowhere; the search notes the states in which it was tried.
     bool blocked = false;
+    /// Left out of the search. In a prefix that ends before its response, its outcome is unknown.
+    bool failed = false;
+    const std::vector<std::uint32_t>* never_at = nullptr;  ///< states where it takes no effect
 };
 using search_claims = std::vector<search_claim>;
 

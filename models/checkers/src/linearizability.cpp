@@ -55,10 +55,22 @@ class order_check {
     void divide() {
         if (!alone()) parts_.emplace_back();
         for (std::size_t index = 0; index < context_.history.size(); ++index) {
-            if (context_.history[index].outcome == response_kind::fail) continue;
+            const bool failed = context_.history[index].outcome == response_kind::fail;
+            if (failed && (context_.order == kept_order::process || !context_.options.explain))
+                continue;
             const search_claim claim = claim_of(index);
+            if (context_.order == kept_order::process) end_previous(claim);
             parts_[alone() ? claim.object : 0].claims.push_back(claim);
         }
+    }
+
+    /// With a coarse clock, the positions of two operations of one process may overlap.
+    void end_previous(const search_claim& next) {
+        search_claims& claims = parts_.front().claims;
+        last_of_lane_.resize(lanes_.size(), SIZE_MAX);
+        const std::size_t last = std::exchange(last_of_lane_[next.lane], claims.size());
+        if (last != SIZE_MAX && claims[last].required && claims[last].invoked < next.invoked)
+            claims[last].responded = std::min(claims[last].responded, next.invoked - 1);
     }
 
     search_claim claim_of(std::size_t index) {
@@ -72,7 +84,8 @@ class order_check {
         }
         claim.invoked = told.invoked;
         claim.required = told.outcome == response_kind::ok;
-        if (claim.required) claim.responded = told.responded;
+        claim.failed = told.outcome == response_kind::fail;
+        if (claim.required || claim.failed) claim.responded = told.responded;
         return claim;
     }
 
@@ -92,7 +105,8 @@ class order_check {
         if (part.prepared) return;
         part.prepared = true;
         for (search_claim& each : part.claims) {
-            each.number = objects_[each.object]->add(context_.history[each.index]);
+            if (!each.failed)
+                each.number = objects_[each.object]->add(context_.history[each.index]);
         }
     }
 
@@ -190,8 +204,9 @@ class order_check {
     }
     std::unique_ptr<order_explainer> explainer_of(const search_part& part, std::uint64_t reached) {
         const std::uint64_t left = bounds_.steps_max - std::min(bounds_.steps_max, steps_);
-        return std::make_unique<order_explainer>(context_, part.claims, reached,
-                                                 std::min(left, explanation_steps_max));
+        return std::make_unique<order_explainer>(
+            context_, part.claims, reached,
+            std::min(left, explanation_steps_max + 2 * steps_ + 64 * part.claims.size()));
     }
 
     /// Orders of parts as one. An operation may be placed at the latest invocation of those that
@@ -250,6 +265,7 @@ class order_check {
     std::vector<search_part> parts_;
     value_numbers numbers_;  // of objects, by part
     std::map<std::int64_t, std::uint32_t> lanes_;
+    std::vector<std::size_t> last_of_lane_;
     std::uint64_t steps_ = 0;
     std::size_t bytes_ = 0;      // of searches that go on
     std::uint64_t reached_ = 0;  // of the last search

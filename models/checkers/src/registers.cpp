@@ -48,7 +48,7 @@ class register_reader {
         }
         accesses_.push_back({keys_(operation.key), write});
         if (write) return take_write(index);
-        if (operation.argument.nothing()) return {};
+        if (is_plain_read(operation)) return {};
         return unreadable(history_, index, "a read takes no argument");
     }
 

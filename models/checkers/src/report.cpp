@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <partita/checkers/initial_state.hpp>
+#include <partita/text/quote.hpp>
+
 namespace partita::detail {
 
 bool step_meter::reserve(std::uint64_t bytes) {
@@ -27,6 +30,13 @@ check_outcome gave_up(const step_meter& meter) {
     return found;
 }
 
+check_outcome never_read(const step_meter& meter) {
+    check_outcome found = gave_up(meter);
+    found.kind = "never read";
+    found.explanation = "no read came after what was acknowledged, so nothing is known of it";
+    return found;
+}
+
 check_outcome violated(std::string kind, std::string explanation, std::vector<std::size_t> evidence,
                        const step_meter& meter) {
     check_outcome found;
@@ -40,13 +50,22 @@ check_outcome violated(std::string kind, std::string explanation, std::vector<st
 
 std::string place(const client_history& history, std::size_t operation) {
     const std::size_t line = history[operation].line;
+    if (is_initial(history[operation])) return "assumed";
     if (line == 0) return "operation " + std::to_string(operation);
     return (history[operation].command.empty() ? "line " : "step ") + std::to_string(line);
 }
 
 tl::unexpected<error> unreadable(const client_history& history, std::size_t operation,
                                  const std::string& what) {
-    return fail(error_code::bad_input, place(history, operation) + ": " + what);
+    return fail(error_code::bad_input,
+                place(history, operation) + ": " + without_controls(what, 600));
+}
+
+bool is_plain_read(const client_operation& read) {
+    const history_values* const list = read.argument.list();
+    if (list != nullptr && list->size() == 2 && list->back().nothing()) return false;
+    return read.argument.nothing() || read.outcome != response_kind::ok ||
+           read.argument == read.result;
 }
 
 std::string quotation::operator()(std::size_t operation) {

@@ -22,6 +22,10 @@ class step_meter {
     /// False where `bytes` more than the check may use are asked for; what it asked for is not
     /// given back.
     bool reserve(std::uint64_t bytes);
+    /// A new meter with half of the remaining steps. Requires: not spent.
+    [[nodiscard]] step_meter half() const {
+        return step_meter({(bounds_.steps_max - steps_) / 2, bounds_.memory_bytes_max});
+    }
     [[nodiscard]] bool spent() const { return no_memory_ || steps_ > bounds_.steps_max; }
     [[nodiscard]] bool no_memory() const { return no_memory_; }
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
@@ -35,6 +39,8 @@ class step_meter {
 
 [[nodiscard]] check_outcome holds(const step_meter&);
 [[nodiscard]] check_outcome gave_up(const step_meter&);
+/// Inconclusive: no read followed what was acknowledged.
+[[nodiscard]] check_outcome never_read(const step_meter&);
 [[nodiscard]] check_outcome violated(std::string kind, std::string explanation,
                                      std::vector<std::size_t> evidence, const step_meter&);
 
@@ -44,6 +50,10 @@ class step_meter {
 /// The error of an operation that a check cannot read.
 [[nodiscard]] tl::unexpected<error> unreadable(const client_history&, std::size_t operation,
                                                const std::string& what);
+
+/// Whether a read has no argument. Knossos copies the result into the invocation; `[key, nil]` is
+/// a keyed value instead.
+[[nodiscard]] bool is_plain_read(const client_operation&);
 
 /// Quotes operations in a text: in full where one is first named, by its place from then on.
 class quotation {

@@ -1,7 +1,11 @@
 #include "stock_models.hpp"
 
 #include <array>
+#include <memory>
 #include <set>
+
+#include "fifo_queue.hpp"
+#include "multi_register.hpp"
 
 namespace partita::detail {
 namespace {
@@ -99,7 +103,7 @@ class set_model {
 
     explicit set_model(const client_history& history) {
         for (const client_operation& each : history) {
-            if (each.function == "read") read_whole_.insert(each.key);
+            if (each.function == "read") read_whole_->insert(each.key);
         }
     }
 
@@ -135,7 +139,7 @@ class set_model {
         return coded;
     }
     [[nodiscard]] history_value partition(const client_operation& each) const {
-        if (read_whole_.contains(each.key)) return {history_values{each.key}};
+        if (read_whole_->contains(each.key)) return {history_values{each.key}};
         return {history_values{each.key, each.argument}};
     }
 
@@ -177,7 +181,9 @@ class set_model {
     }
 
     value_numbers numbers_;
-    std::set<history_value> read_whole_;  // keys
+    /// Keys. Shared, because the model is copied for each of them.
+    std::shared_ptr<std::set<history_value>> read_whole_ =
+        std::make_shared<std::set<history_value>>();
 };
 
 /// Counters by key, from 0: `add n` and `read`. Beyond 64 bits a counter wraps.
@@ -226,69 +232,98 @@ class counter_model {
     [[nodiscard]] std::string describe(const state& now) const { return std::to_string(now); }
 };
 
-/// Locks by key: `acquire` and `release`. An acquire is refused while anybody holds the lock, its
-/// own process too; a release is refused unless its process holds it.
+enum class lock_kind : std::uint8_t {
+    mutex,  ///< any process may release it, as in Knossos
+    owned,  ///< only the process that holds it
+    fenced  ///< owned, and each acquire returns a greater fence than all before it
+};
+
+/// Locks by key: `acquire` and `release`. An acquire is refused while the lock is held, also by its
+/// own process.
+template <lock_kind kind>
 class lock_model {
    public:
     struct state {
-        bool held = false;
-        std::int64_t holder = 0;
+        std::uint32_t holder = 0;  // 0: free
+        std::int64_t fence = INT64_MIN;
         friend bool operator==(const state&, const state&) = default;
     };
     struct operation {
-        bool acquire = false;
         bool known = false;
         bool refused = false;
-        std::int64_t process = 0;
-
-        /// The state in which it is not refused, and that which it leaves.
-        [[nodiscard]] state wanted() const { return acquire ? state{} : state{true, process}; }
-        [[nodiscard]] state made() const { return acquire ? state{true, process} : state{}; }
+        std::uint32_t holder_before = 0;
+        std::uint32_t holder_after = 0;
+        std::optional<std::int64_t> fence;
     };
     static constexpr const char* noun = "the lock";
-    static constexpr bool looks_at_process = true;
+    static constexpr bool looks_at_process = kind != lock_kind::mutex;
 
-    explicit lock_model(const client_history&) {}
+    explicit lock_model(const client_history&) { holders_(history_value{}); }
 
     static std::string wrong(const client_operation& each) {
         if (each.function != "acquire" && each.function != "release") {
             return unknown_function(each, "acquire or release");
         }
-        return each.argument.nothing() ? wrong_flag(each) : wrong_argument(each, "no argument");
+        return needs_fence(each) && !fence_of(each) ? wrong_result(each, "a fence: a whole number")
+                                                    : "";
     }
 
-    operation prepare(const client_operation& each) const {
-        const bool known = each.outcome == response_kind::ok;
-        return {each.function == "acquire", known, known && says_no(each.result), each.process};
+    operation prepare(const client_operation& each) {
+        operation coded;
+        coded.known = each.outcome == response_kind::ok;
+        coded.refused = coded.known && says_no(each.result);
+        const std::string name =
+            each.client.empty() ? "process " + std::to_string(each.process) : client_of(each);
+        (each.function == "acquire" ? coded.holder_after : coded.holder_before) =
+            holders_({looks_at_process ? "held by " + name : "held"});
+        if (needs_fence(each)) coded.fence = *fence_of(each);
+        return coded;
     }
     static history_value partition(const client_operation& each) { return each.key; }
 
     [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
-        const bool done = now == next.wanted();
-        if (next.known && next.refused == done) return std::nullopt;
-        return done ? next.made() : now;
+        const bool done = now.holder == next.holder_before;
+        if ((next.known && next.refused == done) || (next.fence && *next.fence <= now.fence))
+            return std::nullopt;
+        return done ? state{next.holder_after, next.fence.value_or(now.fence)} : now;
     }
     [[nodiscard]] bool read_only(const operation& each) const { return each.refused; }
     [[nodiscard]] std::vector<observation<state>> observe(const std::vector<operation>& all) const {
         std::vector<observation<state>> seen(all.size());
-        for (std::size_t i = 0; i < all.size(); ++i) {
+        for (std::size_t i = 0; i < all.size() && kind != lock_kind::fenced; ++i) {
             if (all[i].refused) continue;
-            seen[i].after = all[i].made();
-            if (all[i].known) seen[i].before = all[i].wanted();
+            seen[i].after = state{all[i].holder_after};
+            if (all[i].known) seen[i].before = state{all[i].holder_before};
         }
         return seen;
     }
     [[nodiscard]] std::optional<history_value> answer(const state& now,
                                                       const operation& next) const {
-        return history_value{now == next.wanted()};
+        const bool done = now.holder == next.holder_before;
+        if (done && kind == lock_kind::fenced && next.holder_after != 0)
+            return history_value{std::int64_t{INT64_MAX}};
+        return history_value{done};
     }
     [[nodiscard]] std::string describe(const state& now) const {
-        return now.held ? "held by process " + std::to_string(now.holder) : "free";
+        const std::string text = now.holder == 0 ? "free" : *holders_[now.holder].text();
+        return now.fence == INT64_MIN ? text : text + " after fence " + std::to_string(now.fence);
     }
     [[nodiscard]] std::uint64_t hash(const state& now) const {
-        return now.held ? static_cast<std::uint64_t>(now.holder) * 2 + 1 : 0;
+        return hash_of_state(now.fence) + now.holder;
     }
+
+   private:
+    static bool needs_fence(const client_operation& each) {
+        return kind == lock_kind::fenced && each.function == "acquire" &&
+               each.outcome == response_kind::ok && !says_no(each.result);
+    }
+    static const std::int64_t* fence_of(const client_operation& each) {
+        const history_value& value = each.result.nothing() ? each.argument : each.result;
+        return (is_map(value) ? member(value, {"fence", "token"}) : value).number();
+    }
+
+    value_numbers holders_;
 };
 
 template <typename Model, auto wrong = Model::wrong>
@@ -298,6 +333,12 @@ result<check_outcome> check_model(kept_order order, const client_history& histor
         const std::string what = wrong(history[index]);
         if (!what.empty()) return unreadable(history, index, what);
     }
+    // The search is exponential for queues, but it can say what the queue could have held.
+    constexpr std::size_t searched_operations_max = 24;
+    if (std::is_same_v<Model, line_model<false>> && order == kept_order::real_time &&
+        history.size() > searched_operations_max) {
+        if (auto outcome = check_fifo_queue(history, bounds)) return *std::move(outcome);
+    }
     return check_order(family_of(Model(history)), order, history, bounds, options);
 }
 
@@ -306,7 +347,7 @@ std::string wrong_for_register(const client_operation& each) {
     return register_model::wrong(each, swaps);
 }
 
-constexpr std::array<stock_model, 8> models{{
+constexpr std::array<stock_model, 12> models{{
     {"register", "read -> value or nothing, write value; by key",
      check_model<register_model, wrong_for_register<false>>},
     {"cas-register",
@@ -328,7 +369,13 @@ constexpr std::array<stock_model, 8> models{{
     {"lock",
      "acquire and release -> true, false (refused) or nothing (true), by process, not re-entrant; "
      "by key",
-     check_model<lock_model>},
+     check_model<lock_model<lock_kind::owned>>},
+    {"mutex", "as lock, but any process may release it", check_model<lock_model<lock_kind::mutex>>},
+    {"fenced-lock", "as lock; acquire -> a number, or a map with `fence`, that grows",
+     check_model<lock_model<lock_kind::fenced>>},
+    {"multi-register", "transactions as in rw-register, with values that may repeat",
+     check_model<multi_register_model>},
+    {"etcd", "the operations.json files of etcd's robustness tests", check_etcd},
 }};
 
 }  // namespace

@@ -25,23 +25,28 @@ struct stock_model {
                                    const search_options&);
 };
 [[nodiscard]] std::span<const stock_model> stock_models();
+[[nodiscard]] result<check_outcome> check_etcd(kept_order, const client_history&,
+                                               const check_bounds&, const search_options&);
 
 // Two of them are here, for the benchmarks, which search them in another way. `wrong` of each says
 // what an operation should look like, and is empty where it does; results are looked at where the
 // outcome is ok.
 
 inline std::string unknown_function(const client_operation& each, const std::string& expected) {
+    if (each.function == "etcd") return "a request of etcd needs the model etcd";
+    if (each.function == "drain") return "drain needs the model unordered-queue or total-queue";
     return "unknown function " + each.function + "; expected " + expected;
 }
 inline std::string wrong_argument(const client_operation& each, const std::string& expected) {
-    return each.function + " of " + to_text(each.argument) + "; expected " + expected;
+    return each.function + " of " + shortened(to_text(each.argument)) + "; expected " + expected;
 }
 inline std::string wrong_result(const client_operation& each, const std::string& expected) {
-    return each.function + " answered " + to_text(each.result) + "; expected " + expected;
+    return each.function + " answered " + shortened(to_text(each.result)) + "; expected " +
+           expected;
 }
 /// A read has no argument.
 inline std::string wrong_read(const client_operation& each) {
-    return each.argument.nothing() ? "" : wrong_argument(each, "no argument");
+    return is_plain_read(each) ? "" : wrong_argument(each, "no argument");
 }
 /// Whether it was done: a truth value, or nothing for true.
 inline std::string wrong_flag(const client_operation& each) {

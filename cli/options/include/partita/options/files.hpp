@@ -6,6 +6,7 @@
 #include <vector>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/text/encoding.hpp>
 
 namespace partita::cli {
 
@@ -16,6 +17,9 @@ namespace partita::cli {
 /// schedule may have. Throws failure.
 [[nodiscard]] std::string read_file(const std::filesystem::path&,
                                     std::size_t bytes_max = parse_bounds{}.bytes_max);
+/// The same, converted to UTF-8.
+[[nodiscard]] decoded_text read_text_file(const std::filesystem::path&,
+                                          std::size_t bytes_max = parse_bounds{}.bytes_max);
 
 /// Writes the whole file or leaves what was there: to a temporary file beside it, which then takes
 /// its name. Throws failure.

@@ -15,7 +15,7 @@ struct history_value;
 using history_values = std::vector<history_value>;
 
 /// What an operation was given or gave back: nothing, a truth value, a whole number, a text, or a
-/// list of these. Other numbers are no values: a history that has one is refused where it is read.
+/// list of these. history_codec.hpp describes how maps and other numbers are represented.
 struct history_value {
     std::variant<std::monostate, bool, std::int64_t, std::string, history_values> is;
 
@@ -51,6 +51,7 @@ struct client_operation {
     std::size_t response_line = 0;  ///< 0: none
     /// `n2 read x`: how a schedule writes it, whose step `line` is then. Empty: no schedule has it.
     std::string command{};
+    std::string client{};  ///< the name in the file, if it is not the number `process`
 
     friend bool operator==(const client_operation&, const client_operation&) = default;
 };

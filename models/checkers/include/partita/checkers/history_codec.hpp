@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include <partita/checkers/client_history.hpp>
 #include <partita/text/result.hpp>
@@ -11,13 +13,14 @@ namespace partita {
 /// What a history from outside must not exceed. Past a bound is an error, never an allocation.
 struct history_bounds {
     std::size_t bytes_max = std::size_t{1} << 30;
-    std::size_t event_bytes_max = std::size_t{1} << 20;  ///< of one line, or one EDN form
+    std::size_t event_bytes_max = std::size_t{1} << 20;  ///< of one event
     std::size_t depth_max = 32;                          ///< of values in values
 };
 
 enum class history_form {
-    json_lines,  ///< one event a line
+    json_lines,  ///< JSON: one object after the other, or an array of them
     edn,         ///< Jepsen's history.edn: one map after the other, or a vector of them
+    log,         ///< Jepsen's history.txt or log: `3 :invoke :write 4`
 };
 
 struct history_options {
@@ -25,26 +28,28 @@ struct history_options {
     /// Values are `[key, value]`, as jepsen.independent writes them.
     bool keyed_values = false;
     history_bounds bounds{};
+    /// Ignore the `time` and `index` of events.
+    bool line_order = false;
 };
 
-/// Reads a history. An event of either form is a map with
-///   - `process`: a whole number; events of others, named by a text such as `:nemesis`, are left
-///     out, whatever they say;
-///   - `type`: `invoke`, or `ok` (it happened), `fail` (it did not), `info` (nobody knows);
-///   - `f`: the function, a text;
-///   - `key`, if there is more than one object;
-///   - `value`: null, true, false, a whole number, a text or a list of these; of an invocation the
-///     argument, of a response what it gave back;
-///   - `result`: what it gave back, where `value` repeats the argument (`cas`).
-/// Other entries (`time`, `index`, `error`) are not looked at. EDN keywords are texts, sets lists
-/// in order. The places of events are their numbers in the file: each is before the next. Errors
-/// are one line, `SOURCE:LINE: what is wrong`: not JSON or EDN, a value of another kind, a
-/// response without an invocation, an invocation of a process that waits for a response, a
-/// response of another function or for another key, an entry twice.
+struct history_file {
+    client_history operations;
+    std::string_view order = "line";  ///< what ordered the events: `line`, `index` or `time`
+    std::size_t skipped = 0;          ///< records that are no events of clients
+    /// Assumptions that the file made necessary and that affect the verdict, a sentence each.
+    std::vector<std::string> notes;
+};
+
+/// Reads a history in UTF-8 (see decode_text); docs/histories.md describes the forms. A keyword
+/// becomes a text, a set a sorted list, a map a sorted list of `[key, value]`, and a number that is
+/// no 64-bit integer the text of canonical_decimal. Errors are `SOURCE:LINE: what is wrong`.
+[[nodiscard]] result<history_file> read_history(std::string_view text, std::string_view source,
+                                                const history_options& = {});
+/// The operations of read_history.
 [[nodiscard]] result<client_history> parse_history(std::string_view text, std::string_view source,
                                                    const history_options& = {});
 
-/// What the contents look like: EDN when the first thing in it is `{:`, `[{:`, `#` or a `;`.
+/// Detects the form from the beginning of the text.
 [[nodiscard]] history_form form_of(std::string_view text);
 
 }  // namespace partita

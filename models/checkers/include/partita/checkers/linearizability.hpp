@@ -84,8 +84,8 @@ template <sequential_model Model>
                                options);
 }
 
-/// A stock model by its name: `register`, `cas-register`, `kv`, `queue`, `stack`, `set`, `counter`
-/// or `lock`. An operation that it has no name for, or with a value of another shape, is an error.
+/// A stock model by its name: one that `partita check --list` shows as linearizable. An operation
+/// that it has no name for, or with a value of another shape, is an error.
 [[nodiscard]] result<check_outcome> check_stock_model(std::string_view name, kept_order,
                                                       const client_history&,
                                                       const check_bounds& = {},

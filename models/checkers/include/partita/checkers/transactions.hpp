@@ -49,14 +49,18 @@ struct transaction_anomalies {
 /// as its result. Each element of a key is appended once; one appended twice is an error.
 ///
 /// What is found is certain. A transaction of unknown outcome was committed if anyone saw an append
-/// of it, and else is left out. Committed appends that no read saw come after all that were seen;
-/// of pairs of such an append and a reader who missed it, 10,000 a key are looked at.
-/// About linear in the length of the history.
+/// of it, and else is left out. Where reads leave the order of appends open, snapshot isolation and
+/// the stronger levels search for an order that fits, within the bounds.
 [[nodiscard]] result<transaction_anomalies> find_anomalies(const client_history&, isolation_level,
                                                            const check_bounds& = {});
 
 /// `violated` by the worst of the anomalies; the explanation names the kinds of the others.
 [[nodiscard]] result<check_outcome> check_isolation(const client_history&, isolation_level,
                                                     const check_bounds& = {});
+
+/// The same for transactions on registers (Elle's rw-register): `["w", key, value]` and
+/// `["r", key, value]`. Registers begin as null. Each value of a key is written once.
+[[nodiscard]] result<check_outcome> check_register_isolation(const client_history&, isolation_level,
+                                                             const check_bounds& = {});
 
 }  // namespace partita

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
+
+#include "reading/records.hpp"
 
 namespace partita::detail {
 namespace {
@@ -11,9 +14,10 @@ const history_values empty_list;
 /// Reads the operations: who appended and read what.
 class transaction_reader {
    public:
-    transaction_reader(const client_history& history, step_meter& meter)
+    transaction_reader(const client_history& history, stored_type type, step_meter& meter)
         : history_(history), meter_(meter) {
         view_.history = &history;
+        view_.type = type;
     }
 
     result<transaction_view> run() {
@@ -27,13 +31,6 @@ class transaction_reader {
     }
 
    private:
-    /// The parts of `["append", "x", 1]`.
-    struct micro_operation {
-        bool append = false;
-        const history_value* key = nullptr;
-        const history_value* value = nullptr;
-    };
-
     void begin_transaction() {
         view_.first_append.push_back(static_cast<std::uint32_t>(view_.appends.size()));
         view_.first_read.push_back(static_cast<std::uint32_t>(view_.reads.size()));
@@ -41,13 +38,13 @@ class transaction_reader {
 
     result<void> take(std::size_t index) {
         const client_operation& operation = history_[index];
-        if (operation.function != "txn") {
+        const history_values* given = micro_operations_of(operation);
+        if (!given && operation.function != "txn") {
             return unreadable(history_, index, "no function `" + operation.function + "`; txn");
         }
-        const history_values* asked = operation.argument.list();
+        const history_values* asked =
+            operation.argument.nothing() ? given : operation.argument.list();
         if (!asked) return unreadable(history_, index, "a txn takes a list of micro-operations");
-        const bool answered = operation.outcome == response_kind::ok;
-        const history_values* given = answered ? operation.result.list() : asked;
         if (!given || given->size() != asked->size()) {
             return unreadable(history_, index,
                               "the result is not the list of its micro-operations");
@@ -62,31 +59,32 @@ class transaction_reader {
 
     result<void> take_micro(std::size_t index, std::uint32_t micro, const history_value& asked,
                             const history_value& given) {
-        micro_operation question;
-        micro_operation answer;
+        using enum micro_operation::functions;
+        const bool has_lists = view_.type == stored_type::lists;
+        const auto question = parse_micro_operation(asked);
+        const auto answer = parse_micro_operation(given);
         meter_.spend();
-        if (!parse(asked, question) || !parse(given, answer)) {
+        if (!question || !answer) {
             return unreadable(history_, index,
-                              "`" + to_text(given) +
-                                  "` is neither [\"append\", key, element] nor [\"r\", key, list]");
+                              "`" + shortened(to_text(answer ? asked : given)) + "` is neither " +
+                                  (has_lists ? R"(["append", key, element] nor ["r", key, list])"
+                                             : R"(["w", key, value] nor ["r", key, value])"));
         }
-        if (question.append != answer.append || *question.key != *answer.key ||
-            (question.append && *question.value != *answer.value)) {
+        if (question->function == (has_lists ? write : append)) {
+            return unreadable(history_, index,
+                              "`" + shortened(to_text(asked)) + "` needs the model " +
+                                  (has_lists ? "rw-register" : "list-append"));
+        }
+        if (question->function == write && question->value->nothing())
+            return unreadable(history_, index, "a write of the initial value");
+        if (question->function != answer->function || *question->key != *answer->key ||
+            (!question->reads() && *question->value != *answer->value)) {
             return unreadable(history_, index,
                               "the result `" + to_text(given) +
                                   "` answers another question than `" + to_text(asked) + "`");
         }
-        return question.append ? take_append(index, micro, question)
-                               : take_read(index, micro, answer);
-    }
-
-    static bool parse(const history_value& value, micro_operation& parsed) {
-        const history_values* parts = value.list();
-        if (!parts || parts->size() != 3) return false;
-        const std::string* function = (*parts)[0].text();
-        if (!function || (*function != "append" && *function != "r")) return false;
-        parsed = {*function == "append", &(*parts)[1], &(*parts)[2]};
-        return true;
+        return question->reads() ? take_read(index, micro, *answer)
+                                 : take_append(index, micro, *question);
     }
 
     result<void> take_append(std::size_t index, std::uint32_t micro,
@@ -94,6 +92,13 @@ class transaction_reader {
         const std::uint32_t key = view_.keys(*append.key);
         const auto number = static_cast<std::uint32_t>(view_.appends.size());
         const auto [first, fresh] = view_.append_of.try_emplace({key, *append.value}, number);
+        if (!fresh && view_.type == stored_type::registers) {
+            return unreadable(history_, index,
+                              "writes " + view_.text_of(view_.appends[first->second]) +
+                                  " again, after " +
+                                  place(history_, view_.appends[first->second].transaction) +
+                                  "; values that repeat need the model multi-register");
+        }
         if (!fresh) {
             return unreadable(
                 history_, index,
@@ -111,23 +116,22 @@ class transaction_reader {
     result<void> take_read(std::size_t index, std::uint32_t micro, const micro_operation& read) {
         if (history_[index].outcome != response_kind::ok) return {};
         const history_values* list = read.value->nothing() ? &empty_list : read.value->list();
-        if (!list) {
+        if (!list && view_.type == stored_type::lists) {
             return unreadable(history_, index,
                               "a read returns a list or null, not `" + to_text(*read.value) + "`");
         }
         view_.reads.push_back({.transaction = static_cast<std::uint32_t>(index),
                                .key = view_.keys(*read.key),
                                .micro = micro,
-                               .list = list});
+                               .list = list,
+                               .value = read.value});
         return {};
     }
 
     void mark_last_appends(std::size_t index) {
-        const auto begin = view_.appends.begin() + view_.first_append[index];
-        for (auto each = begin; each != view_.appends.end(); ++each) {
-            each->last = std::none_of(each + 1, view_.appends.end(),
-                                      [&](const auto& later) { return later.key == each->key; });
-        }
+        std::set<std::uint32_t> keys;
+        for (std::size_t each = view_.appends.size(); each-- > view_.first_append[index];)
+            view_.appends[each].last = keys.insert(view_.appends[each].key).second;
     }
 
     const client_history& history_;
@@ -149,6 +153,7 @@ class read_checker {
         for (std::uint32_t key = 0; key < view_.orders.size(); ++key) find_failed(key);
         for (std::uint32_t each = 0; each < view_.committed.size(); ++each) {
             check_inside(each);
+            check_own_appends(each);
             if (meter_.spent()) return;
         }
         for (const transaction_read& read : view_.reads) {
@@ -158,18 +163,42 @@ class read_checker {
             check_intermediate(read);
         }
         find_lost_updates();
+        collect_versions();
     }
 
    private:
-    /// Keeps the first anomaly of each kind.
-    template <typename Words>
-    void report(const char* kind, const std::vector<std::size_t>& evidence, Words words) {
-        const bool known = std::any_of(view_.anomalies.begin(), view_.anomalies.end(),
-                                       [&](const auto& each) { return each.kind == kind; });
-        if (known) return;
-        quotation quote(*view_.history);
-        view_.anomalies.push_back({kind, words(quote), evidence});
+    void collect_versions() {
+        for (const transaction_read& read : view_.reads) {
+            if (read.list->size() == view_.orders[read.key].size())
+                view_.versions[read.key].front().readers.push_back(read.transaction);
+        }
+        for (std::uint32_t number = 0; number < view_.appends.size(); ++number) {
+            const transaction_append& append = view_.appends[number];
+            if (append.position == none && append.last && view_.committed[append.transaction] &&
+                !view_.unusable[append.key])
+                view_.versions[append.key].push_back({number, {}});
+        }
     }
+
+    /// The appends of one transaction to one key keep their order.
+    void check_own_appends(std::uint32_t transaction) {
+        std::map<std::uint32_t, const transaction_append*> latest;
+        for (auto each = view_.first_append[transaction];
+             each < view_.first_append[transaction + 1]; ++each) {
+            const transaction_append& append = view_.appends[each];
+            const transaction_append* const previous = std::exchange(latest[append.key], &append);
+            if (previous == nullptr || previous->position <= append.position ||
+                !view_.committed[transaction])
+                continue;
+            const transaction_read& read = *longest_[append.key];
+            view_.report(
+                "incompatible orders", {read.transaction, transaction}, [&](quotation& quote) {
+                    return observed(read, append, quote) +
+                           ", but not after its earlier append of " + to_text(*previous->value);
+                });
+        }
+    }
+
     [[nodiscard]] std::string key_text(const transaction_read& read) const {
         return to_text(view_.keys[read.key]);
     }
@@ -183,8 +212,6 @@ class read_checker {
             const transaction_read*& longest = longest_[read.key];
             if (!longest || longest->list->size() < read.list->size()) longest = &read;
         }
-        view_.orders.resize(view_.keys.size());
-        view_.unusable.resize(view_.keys.size(), false);
         for (const transaction_read* longest : longest_) {
             if (longest) order_appends(*longest);
         }
@@ -215,7 +242,7 @@ class read_checker {
         for (const history_value& element : *read.list) {
             const auto append = view_.append_of.find({read.key, element});
             if (append == view_.append_of.end()) {
-                report("element never appended", {read.transaction}, [&](quotation& quote) {
+                view_.report("element never appended", {read.transaction}, [&](quotation& quote) {
                     return quote(read.transaction) + " observed " + to_text(element) + " in " +
                            key_text(read) + ", which nobody appended";
                 });
@@ -226,7 +253,7 @@ class read_checker {
         std::sort(seen.begin(), seen.end());
         const auto twice = std::adjacent_find(seen.begin(), seen.end());
         if (twice == seen.end()) return true;
-        report("duplicate elements", {read.transaction}, [&](quotation& quote) {
+        view_.report("duplicate elements", {read.transaction}, [&](quotation& quote) {
             return quote(read.transaction) + " observed " + to_text(*view_.appends[*twice].value) +
                    " more than once in " + key_text(read);
         });
@@ -240,12 +267,12 @@ class read_checker {
         read.compatible = false;
         view_.unusable[read.key] = true;
         if (!known_elements(read)) return;
-        report("incompatible orders", {read.transaction, longest.transaction},
-               [&](quotation& quote) {
-                   return quote(read.transaction) + " and " + quote(longest.transaction) +
-                          " observed lists of " + key_text(read) +
-                          " of which neither is the beginning of the other";
-               });
+        view_.report("incompatible orders", {read.transaction, longest.transaction},
+                     [&](quotation& quote) {
+                         return quote(read.transaction) + " and " + quote(longest.transaction) +
+                                " observed lists of " + key_text(read) +
+                                " of which neither is the beginning of the other";
+                     });
     }
 
     /// The first append of a failed transaction that was seen, and whether others built upon it.
@@ -257,11 +284,12 @@ class read_checker {
             if (failed && first_failed_[key] == none) first_failed_[key] = position;
             if (failed || first_failed_[key] == none) continue;
             const transaction_append& dirty = view_.appends[order[first_failed_[key]]];
-            report("dirty update", {append.transaction, dirty.transaction}, [&](quotation& quote) {
-                return quote(append.transaction) + " appended " + view_.text_of(append) +
-                       " after " + to_text(*dirty.value) + ", which " + quote(dirty.transaction) +
-                       " appended and took back";
-            });
+            view_.report(
+                "dirty update", {append.transaction, dirty.transaction}, [&](quotation& quote) {
+                    return quote(append.transaction) + " appended " + view_.text_of(append) +
+                           " after " + to_text(*dirty.value) + ", which " +
+                           quote(dirty.transaction) + " appended and took back";
+                });
             return;
         }
     }
@@ -270,7 +298,7 @@ class read_checker {
         const std::uint32_t failed = first_failed_[read.key];
         if (failed == none || failed >= read.list->size()) return;
         const transaction_append& append = view_.appends[view_.orders[read.key][failed]];
-        report("G1a", {read.transaction, append.transaction}, [&](quotation& quote) {
+        view_.report("G1a", {read.transaction, append.transaction}, [&](quotation& quote) {
             return observed(read, append, quote) + ", which failed: an aborted read";
         });
     }
@@ -280,7 +308,7 @@ class read_checker {
         const transaction_append& append =
             view_.appends[view_.orders[read.key][read.list->size() - 1]];
         if (append.last || append.transaction == read.transaction) return;
-        report("G1b", {read.transaction, append.transaction}, [&](quotation& quote) {
+        view_.report("G1b", {read.transaction, append.transaction}, [&](quotation& quote) {
             return observed(read, append, quote) +
                    " but not what that appended next: an intermediate read";
         });
@@ -319,7 +347,7 @@ class read_checker {
         const bool begins = !list || (seen.size() == list->size() + own.size() &&
                                       std::equal(list->begin(), list->end(), seen.begin()));
         if (ends && begins) return;
-        report("internal", {read.transaction}, [&](quotation& quote) {
+        view_.report("internal", {read.transaction}, [&](quotation& quote) {
             return quote(read.transaction) + " observed " + list_text(read) +
                    ", which is not what it had read and appended there itself";
         });
@@ -330,7 +358,7 @@ class read_checker {
             const transaction_append& append = view_.appends[next];
             if (append.key != read.key || append.position >= read.list->size()) continue;
             if (!read.compatible) continue;
-            report("future read", {read.transaction}, [&](quotation& quote) {
+            view_.report("future read", {read.transaction}, [&](quotation& quote) {
                 return quote(read.transaction) + " observed its own append of " +
                        view_.text_of(append) + " before it did it";
             });
@@ -345,7 +373,7 @@ class read_checker {
             const std::uint32_t first =
                 updates.try_emplace({read.key, read.list->size()}, read.transaction).first->second;
             if (first == read.transaction) continue;
-            report("lost update", {read.transaction, first}, [&](quotation& quote) {
+            view_.report("lost update", {read.transaction, first}, [&](quotation& quote) {
                 return quote(read.transaction) + " and " + quote(first) + " both observed " +
                        list_text(read) +
                        " and then appended to it: one update was lost on the other";
@@ -368,9 +396,40 @@ class read_checker {
 
 }  // namespace
 
-result<transaction_view> view_transactions(const client_history& history, step_meter& meter) {
-    auto view = transaction_reader(history, meter).run();
-    if (view) read_checker(*view, meter).run();
+std::optional<micro_operation> parse_micro_operation(const history_value& value) {
+    using enum micro_operation::functions;
+    static const history_value nothing;
+    const history_values* const parts = value.list();
+    if (!parts || parts->size() < 2 || parts->size() > 3 || !parts->front().text())
+        return std::nullopt;
+    const std::string name = plain_name(*parts->front().text());
+    const history_value* const key = &(*parts)[1];
+    if (name == "r" || name == "read")
+        return {{read, key, parts->size() == 3 ? &parts->back() : &nothing}};
+    if (parts->size() != 3 || (name != "w" && name != "write" && name != "append"))
+        return std::nullopt;
+    return {{name == "append" ? append : write, key, &parts->back()}};
+}
+
+const history_values* micro_operations_of(const client_operation& operation) {
+    if (operation.outcome != response_kind::ok)
+        return operation.argument.nothing() ? &empty_list : operation.argument.list();
+    const bool repeats = operation.result.nothing() && operation.function != "txn";
+    return (repeats ? operation.argument : operation.result).list();
+}
+
+result<transaction_view> view_transactions(const client_history& history, stored_type type,
+                                           step_meter& meter) {
+    auto view = transaction_reader(history, type, meter).run();
+    if (!view) return view;
+    view->orders.resize(view->keys.size());
+    view->unusable.resize(view->keys.size(), false);
+    view->versions.resize(view->keys.size(), std::vector<key_version>(1));
+    if (type == stored_type::lists) {
+        read_checker(*view, meter).run();
+    } else {
+        check_register_reads(*view, meter);
+    }
     return view;
 }
 

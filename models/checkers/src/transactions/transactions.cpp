@@ -6,156 +6,10 @@
 #include <utility>
 
 #include "graph.hpp"
-#include "transaction_view.hpp"
+#include "version_search.hpp"
 
 namespace partita::detail {
 namespace {
-
-// The kinds of dependencies between transactions. The reason of the first three is an append.
-constexpr edge_kinds write_write = 1;  // the append came after one of the earlier transaction
-constexpr edge_kinds write_read = 2;   // the later transaction observed the append
-constexpr edge_kinds read_write = 4;   // the earlier transaction did not observe the append
-constexpr edge_kinds process_order = 8;
-constexpr edge_kinds time_order = 16;
-
-// ---- dependencies ----
-
-/// The dependencies of the kinds asked for, between committed transactions.
-class dependency_finder {
-   public:
-    dependency_finder(const transaction_view& view, step_meter& meter)
-        : view_(view), meter_(meter) {}
-
-    graph_edges run(edge_kinds kinds) {
-        for (std::uint32_t key = 0; key < view_.orders.size(); ++key) {
-            if (!view_.unusable[key]) order_writes(key);
-        }
-        if ((kinds & (write_read | read_write)) != 0) order_reads();
-        order_unseen(kinds);
-        if ((kinds & process_order) != 0) order_processes();
-        if ((kinds & time_order) != 0) order_times();
-        return std::move(edges_);
-    }
-
-   private:
-    static constexpr std::size_t pairs_max = 10'000;
-
-    void add(std::uint32_t earlier, std::uint32_t later, edge_kinds kind,
-             std::uint32_t reason = none) {
-        meter_.spend();
-        if (earlier != later) edges_.push_back({earlier, later, kind, reason});
-    }
-    [[nodiscard]] std::uint32_t writer(std::uint32_t append) const {
-        return view_.appends[append].transaction;
-    }
-    [[nodiscard]] bool committed(std::uint32_t append) const {
-        return view_.committed[writer(append)];
-    }
-
-    void order_writes(std::uint32_t key) {
-        std::uint32_t previous = none;
-        for (const std::uint32_t append : view_.orders[key]) {
-            if (!committed(append)) continue;
-            if (previous != none) add(writer(previous), writer(append), write_write, append);
-            previous = append;
-        }
-    }
-
-    void order_reads() {
-        for (const transaction_read& read : view_.reads) {
-            const std::vector<std::uint32_t>& order = view_.orders[read.key];
-            const std::size_t seen = read.list->size();
-            if (view_.unusable[read.key]) continue;
-            if (seen > 0 && committed(order[seen - 1])) {
-                add(writer(order[seen - 1]), read.transaction, write_read, order[seen - 1]);
-            }
-            const auto missed =
-                std::find_if(order.begin() + static_cast<std::ptrdiff_t>(seen), order.end(),
-                             [&](std::uint32_t append) { return committed(append); });
-            if (missed != order.end()) add(read.transaction, writer(*missed), read_write, *missed);
-        }
-    }
-
-    /// Committed appends that nobody saw come after what was seen, and whoever saw all that was
-    /// seen missed them.
-    void order_unseen(edge_kinds kinds) {
-        std::map<std::uint32_t, std::vector<std::uint32_t>> appends;
-        for (std::uint32_t number = 0; number < view_.appends.size(); ++number) {
-            const transaction_append& append = view_.appends[number];
-            if (append.position != none || !committed(number)) continue;
-            if (!view_.unusable[append.key]) appends[append.key].push_back(number);
-        }
-        std::map<std::uint32_t, std::vector<std::uint32_t>> readers;
-        for (const transaction_read& read : view_.reads) {
-            const bool all = read.list->size() == view_.orders[read.key].size();
-            if (all && !view_.unusable[read.key]) readers[read.key].push_back(read.transaction);
-        }
-        for (const auto& [key, unread] : appends) {
-            const std::vector<std::uint32_t>& order = view_.orders[key];
-            const auto last = std::find_if(order.rbegin(), order.rend(),
-                                           [&](std::uint32_t append) { return committed(append); });
-            for (const std::uint32_t append : unread) {
-                if (last != order.rend()) add(writer(*last), writer(append), write_write, append);
-            }
-            if ((kinds & read_write) != 0) miss(readers[key], unread);
-        }
-    }
-    void miss(const std::vector<std::uint32_t>& readers, const std::vector<std::uint32_t>& unread) {
-        std::size_t pairs = 0;
-        for (const std::uint32_t reader : readers) {
-            for (const std::uint32_t append : unread) {
-                if (pairs++ == pairs_max) return;
-                add(reader, writer(append), read_write, append);
-            }
-        }
-    }
-
-    void order_processes() {
-        std::map<std::int64_t, std::uint32_t> last;
-        for (std::uint32_t each = 0; each < view_.committed.size(); ++each) {
-            if (!view_.committed[each]) continue;
-            std::uint32_t& previous =
-                last.try_emplace((*view_.history)[each].process, none).first->second;
-            if (previous != none) add(previous, each, process_order);
-            if (view_.outcome(each) == response_kind::ok) previous = each;
-        }
-    }
-
-    /// Each transaction follows those that ended last before it began: what these follow it follows
-    /// through them. There are never more of them than processes.
-    void order_times() {
-        const client_history& history = *view_.history;
-        std::vector<std::uint32_t> begun;
-        std::vector<std::uint32_t> ended;
-        for (std::uint32_t each = 0; each < view_.committed.size(); ++each) {
-            if (!view_.committed[each]) continue;
-            begun.push_back(each);
-            if (view_.outcome(each) == response_kind::ok) ended.push_back(each);
-        }
-        std::stable_sort(begun.begin(), begun.end(), [&](std::uint32_t one, std::uint32_t other) {
-            return history[one].invoked < history[other].invoked;
-        });
-        std::stable_sort(ended.begin(), ended.end(), [&](std::uint32_t one, std::uint32_t other) {
-            return history[one].responded < history[other].responded;
-        });
-        std::vector<std::uint32_t> latest;
-        auto next = ended.begin();
-        for (const std::uint32_t begins : begun) {
-            for (; next != ended.end() && history[*next].responded < history[begins].invoked;
-                 ++next) {
-                std::erase_if(latest, [&](std::uint32_t each) {
-                    return history[each].responded < history[*next].invoked;
-                });
-                latest.push_back(*next);
-            }
-            for (const std::uint32_t previous : latest) add(previous, begins, time_order);
-        }
-    }
-
-    const transaction_view& view_;
-    step_meter& meter_;
-    graph_edges edges_;
-};
 
 // ---- cycles ----
 
@@ -355,19 +209,26 @@ class cycle_teller {
         }
         if (edge.kind == time_order) return earlier + " had ended when " + later + " began";
         const transaction_append& append = view_.appends[edge.reason];
-        const std::string what = "'s append of " + view_.text_of(append);
+        const std::string noun =
+            view_.type == stored_type::lists ? "'s append of " : "'s write of ";
+        const std::string what = noun + view_.text_of(append);
         if (edge.kind == write_read) return later + " observed " + earlier + what;
         if (edge.kind == read_write) return earlier + " did not observe " + later + what;
-        return later + what + " came after " + earlier + "'s append of " +
+        return later + what + " came after " + earlier + noun +
                element_before(append, edge.earlier);
     }
     /// The last element before it that the transaction appended.
     [[nodiscard]] std::string element_before(const transaction_append& append,
                                              std::uint32_t transaction) const {
-        const std::vector<std::uint32_t>& order = view_.orders[append.key];
-        std::size_t place = append.position == none ? order.size() : append.position;
-        while (place > 0 && view_.appends[order[place - 1]].transaction != transaction) --place;
-        return place == 0 ? "an element" : to_text(*view_.appends[order[place - 1]].value);
+        const transaction_append* last = nullptr;
+        for (auto each = view_.first_append[transaction];
+             each < view_.first_append[transaction + 1]; ++each) {
+            const transaction_append& own = view_.appends[each];
+            const bool is_open =
+                own.position == none && (last == nullptr || last->position == none);
+            if (own.key == append.key && (own.position < append.position || is_open)) last = &own;
+        }
+        return last == nullptr ? "an element" : to_text(*last->value);
     }
 
     const transaction_view& view_;
@@ -413,6 +274,7 @@ struct ranked_kind {
 };
 constexpr std::array ranked_kinds{
     ranked_kind{"element never appended", 0},
+    ranked_kind{"value never written", 0},
     ranked_kind{"duplicate elements", 0},
     ranked_kind{"incompatible orders", 1},
     ranked_kind{"dirty update", 1},
@@ -452,10 +314,35 @@ std::vector<cycle_class> classes_of(int rank, sessions order) {
     return classes;
 }
 
-void find_cycles(const transaction_view& view, const level_rules& rules, step_meter& meter,
-                 std::vector<transaction_anomaly>& found) {
-    const auto edges = dependency_finder(view, meter).run(edges_of(rules.rank, rules.order));
-    if (!meter.reserve(edges.size() * 3 * sizeof(graph_edge))) return;
+std::string name_of_cycle(const graph_edges& cycle) {
+    edge_kinds kinds = 0;
+    bool adjacent = false;
+    for (std::size_t index = 0; index < cycle.size(); ++index) {
+        kinds |= cycle[index].kind;
+        adjacent =
+            adjacent || (cycle[index].kind & cycle[(index + 1) % cycle.size()].kind) == read_write;
+    }
+    const auto read_writes = std::ranges::count(cycle, read_write, &graph_edge::kind);
+    std::string name = (kinds & write_read) != 0 ? "G1c" : "G0";
+    if (read_writes > 0)
+        name = read_writes == 1 ? "G-single" : adjacent ? "G2-item" : "G-nonadjacent";
+    if ((kinds & time_order) != 0) return name + "-realtime";
+    return (kinds & process_order) != 0 ? name + "-process" : name;
+}
+
+transaction_anomaly anomaly_of(const transaction_view& view, const version_conflict& conflict) {
+    std::vector<std::size_t> evidence;
+    for (const graph_edge& edge : conflict.cycle) evidence.push_back(edge.earlier);
+    evidence.insert(evidence.end(), conflict.transactions.begin(), conflict.transactions.end());
+    return {name_of_cycle(conflict.cycle),
+            "Every order of the writes has a cycle. In one of them: " +
+                cycle_teller(view)(conflict.cycle),
+            without_repeats(evidence)};
+}
+
+void find_cycles(const transaction_view& view, const graph_edges& edges, const level_rules& rules,
+                 step_meter& meter, std::vector<transaction_anomaly>& found) {
+    if (!meter.reserve(edges.size() * 2 * sizeof(graph_edge))) return;
     cycle_finder finder(view.committed.size(), edges, meter);
     if (finder.acyclic()) return;
     for (const sessions order : {sessions::none, sessions::process, sessions::real_time}) {
@@ -474,10 +361,25 @@ void find_cycles(const transaction_view& view, const level_rules& rules, step_me
     }
 }
 
-result<transaction_anomalies> anomalies_of(const client_history& history, isolation_level level,
-                                           step_meter& meter) {
+/// Real time leaves few orders open, and most histories agree with it. If so, they also satisfy the
+/// weaker level. Takes at most half of the remaining steps.
+bool fits_real_time(const transaction_view& view, level_rules rules, step_meter& meter) {
+    if (rules.order == sessions::real_time || view.type == stored_type::lists) return false;
+    rules.order = sessions::real_time;
+    step_meter attempt = meter.half();
+    const graph_edges edges = find_dependencies(view, edges_of(rules.rank, rules.order), attempt);
+    std::vector<transaction_anomaly> anomalies;
+    find_cycles(view, edges, rules, attempt, anomalies);
+    const bool fits = anomalies.empty() && !attempt.spent() &&
+                      !search_version_orders(view, edges, rules.rank == 2, attempt);
+    meter.spend(attempt.steps());
+    return fits && !attempt.spent();
+}
+
+result<transaction_anomalies> anomalies_of(const client_history& history, stored_type type,
+                                           isolation_level level, step_meter& meter) {
     const level_rules& rules = rules_of(level);
-    auto view = view_transactions(history, meter);
+    auto view = view_transactions(history, type, meter);
     if (!view) return tl::unexpected(view.error());
     transaction_anomalies all;
     for (const ranked_kind& ranked : ranked_kinds) {
@@ -486,11 +388,33 @@ result<transaction_anomalies> anomalies_of(const client_history& history, isolat
             all.found.push_back(std::move(each));
         }
     }
-    find_cycles(*view, rules, meter, all.found);
+    const auto edges = find_dependencies(*view, edges_of(rules.rank, rules.order), meter);
+    find_cycles(*view, edges, rules, meter, all.found);
+    if (all.found.empty() && rules.rank >= 2 && !meter.spent() &&
+        !fits_real_time(*view, rules, meter)) {
+        if (const auto conflict = search_version_orders(*view, edges, rules.rank == 2, meter))
+            all.found.push_back(anomaly_of(*view, *conflict));
+    }
     all.complete = !meter.spent();
     all.no_memory = meter.no_memory();
     all.steps = meter.steps();
     return all;
+}
+
+result<check_outcome> check_transactions(const client_history& operations, stored_type type,
+                                         isolation_level level, const check_bounds& bounds) {
+    step_meter meter(bounds);
+    const auto anomalies = anomalies_of(operations, type, level, meter);
+    if (!anomalies) return tl::unexpected(anomalies.error());
+    if (anomalies->found.empty()) {
+        return anomalies->complete ? holds(meter) : gave_up(meter);
+    }
+    const transaction_anomaly& worst = anomalies->found.front();
+    std::string text = worst.explanation;
+    for (std::size_t other = 1; other < anomalies->found.size(); ++other) {
+        text += (other == 1 ? ". Also found: " : ", ") + anomalies->found[other].kind;
+    }
+    return violated(worst.kind, text, worst.evidence, meter);
 }
 
 }  // namespace
@@ -503,23 +427,17 @@ std::string_view to_text(isolation_level level) { return detail::rules_of(level)
 result<transaction_anomalies> find_anomalies(const client_history& operations,
                                              isolation_level level, const check_bounds& bounds) {
     detail::step_meter meter(bounds);
-    return detail::anomalies_of(operations, level, meter);
+    return detail::anomalies_of(operations, detail::stored_type::lists, level, meter);
 }
 
 result<check_outcome> check_isolation(const client_history& operations, isolation_level level,
                                       const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    const auto anomalies = detail::anomalies_of(operations, level, meter);
-    if (!anomalies) return tl::unexpected(anomalies.error());
-    if (anomalies->found.empty()) {
-        return anomalies->complete ? detail::holds(meter) : detail::gave_up(meter);
-    }
-    const transaction_anomaly& worst = anomalies->found.front();
-    std::string text = worst.explanation;
-    for (std::size_t other = 1; other < anomalies->found.size(); ++other) {
-        text += (other == 1 ? ". Also found: " : ", ") + anomalies->found[other].kind;
-    }
-    return detail::violated(worst.kind, text, worst.evidence, meter);
+    return detail::check_transactions(operations, detail::stored_type::lists, level, bounds);
+}
+
+result<check_outcome> check_register_isolation(const client_history& operations,
+                                               isolation_level level, const check_bounds& bounds) {
+    return detail::check_transactions(operations, detail::stored_type::registers, level, bounds);
 }
 
 }  // namespace partita

@@ -1,0 +1,276 @@
+#include "events.hpp"
+
+#include <algorithm>
+
+#include <partita/text/decimal.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::detail {
+namespace {
+
+const plain_names process_names{"process", "clientid", "client", "thread"};
+const plain_names function_names{"f", "op", "operation", "function"};
+const plain_names start_names{"start",  "call",       "starttime", "calltime",
+                              "invoke", "invoketime", "begin",     "startns"};
+const plain_names end_names{"end",      "return",       "endtime", "returntime",
+                            "complete", "completetime", "finish",  "endns"};
+
+bool is_among(std::string_view word, plain_names words) {
+    return std::ranges::find(words, word) != words.end();
+}
+
+/// The entry with the first of these names that the record has; null if it has none.
+history_value* entry(history_record& record, plain_names names) {
+    history_value* match = nullptr;
+    for (const std::string_view name : names) {
+        for (auto& [key, value] : record.entries) {
+            if (key != name) continue;
+            if (match != nullptr) throw history_refusal{record.line, key + ": twice"};
+            match = &value;
+        }
+        if (match != nullptr) break;
+    }
+    return match;
+}
+
+history_value take_entry(history_record& record, plain_names names) {
+    history_value* const value = entry(record, names);
+    return value == nullptr ? history_value{} : std::exchange(*value, {});
+}
+
+[[noreturn]] void refuse_entry(std::size_t line, const std::string& expectation,
+                               const history_value& value) {
+    throw history_refusal{line, expectation + ", found " + to_text(value)};
+}
+
+std::string word_of(const history_value& value) {
+    return value.text() == nullptr ? "" : plain_name(*value.text());
+}
+
+std::optional<event_type> type_named(const std::string& word) {
+    if (is_among(word, {"invoke", "call"})) return event_type::invoke;
+    if (is_among(word, {"ok", "return", "success"})) return event_type::ok;
+    if (is_among(word, {"fail", "failed"})) return event_type::fail;
+    if (is_among(word, {"info", "unknown", "timeout"})) return event_type::info;
+    return std::nullopt;
+}
+
+/// Other functions keep their spelling, for the models of users.
+std::string function_named(const history_value& name, std::size_t line) {
+    if (name.nothing()) return {};
+    if (name.text() == nullptr) refuse_entry(line, "f: expected a text", name);
+    const std::string word = word_of(name);
+    return is_model_function(word) ? word : *name.text();
+}
+
+/// `"7"` is 7.
+history_value unquoted(history_value value) {
+    const auto number = value.text() ? parse_number<std::int64_t>(*value.text()) : std::nullopt;
+    return number ? history_value{*number} : std::move(value);
+}
+
+std::optional<long double> timestamp(const history_value& value, std::size_t line) {
+    if (value.nothing()) return std::nullopt;
+    if (value.number() != nullptr) return static_cast<long double>(*value.number());
+    const auto time = value.text() != nullptr ? parse_timestamp(*value.text()) : std::nullopt;
+    if (!time)
+        refuse_entry(line, "time: expected a number or a date such as 2026-01-31T12:00:00.5Z",
+                     value);
+    return time;
+}
+
+/// Go's zero values: null, false, 0, an empty text or list.
+bool is_zero(const history_value& value) {
+    if (value.list() != nullptr) return value.list()->empty();
+    if (value.text() != nullptr) return value.text()->empty();
+    if (value.number() != nullptr) return *value.number() == 0;
+    return value != history_value{true};
+}
+
+/// Most members of etcd's requests and responses are unused.
+void erase_zero_members(history_value& value) {
+    auto* const list = std::get_if<history_values>(&value.is);
+    if (list == nullptr) return;
+    for (history_value& each : *list) erase_zero_members(each);
+    if (is_map(value))
+        std::erase_if(*list, [](const auto& it) { return is_zero(it.list()->back()); });
+    list->shrink_to_fit();
+}
+
+/// Porcupine leaves inputs to the model. These are the structs of its examples and their copies.
+void unpack_input(const history_value& input, history_event& event) {
+    history_value function = member(input, {"f", "op", "operation", "function", "type", "kind"});
+    if (!member(input, {"key"}).nothing()) event.key = member(input, {"key"});
+    if (const std::int64_t* const code = function.number()) {
+        const bool is_register = !member(input, {"arg1"}).nothing();
+        if (*code < 0 || *code > 2 || (!is_register && event.key.nothing()))
+            refuse_entry(event.line, "op: expected a name such as \"get\"", function);
+        const plain_names functions{"get", "put", "append", "read", "write", "cas"};
+        function = {std::string(functions.begin()[*code + (is_register ? 3 : 0)])};
+    }
+    if (event.function.empty()) event.function = function_named(function, event.line);
+    event.value = member(input, {"value", "val", "arg", "arg1"});
+    if (event.function == "cas" && event.value.list() == nullptr) {
+        event.value = pair_value(member(input, {"from", "old", "expected", "arg1"}),
+                                 member(input, {"to", "new", "arg2", "value"}));
+    }
+    if (is_query(event.function)) {
+        event.value = {};
+    } else if (event.value.nothing() && is_among(event.function, {"put", "write"})) {
+        refuse_entry(event.line, "input: expected a member \"value\"", input);
+    }
+}
+
+void unpack_output(const history_value& output, history_event& event) {
+    const history_value no{false};
+    const history_value& success = member(output, {"ok", "success"});
+    const history_value& presence = member(output, {"exists", "found"});
+    if (event.function == "cas") {
+        if (success.nothing()) refuse_entry(event.line, "output: expected a member \"ok\"", output);
+        event.result = success;
+    } else if (!is_query(event.function) || presence == no) {
+        event.result = history_value{};
+        // With `exists`, the struct uses `ok` for cas only.
+        if (success == no && presence.nothing()) event.type = event_type::info;
+    } else {
+        const bool has_value = std::ranges::any_of(*output.list(), [](const history_value& it) {
+            return is_among(word_of(it.list()->front()), {"value", "val"});
+        });
+        if (has_value) event.result = member(output, {"value", "val"});
+        if (success == no && presence.nothing()) event.type = event_type::info;
+    }
+}
+
+/// The outcome of a record that is a whole operation.
+event_type outcome_of(history_record& record, const history_value& output) {
+    const history_value status = take_entry(record, {"status", "outcome"});
+    const auto type = type_named(word_of(status));
+    if (!status.nothing() && type.value_or(event_type::invoke) == event_type::invoke)
+        refuse_entry(record.line, "status: expected ok, fail or info", status);
+    if (type) return *type;
+    if (!is_zero(member(output, {"clienterror"}))) return event_type::fail;
+    for (const char* name :
+         {"error", "err", "unknown", "timeout", "partialresponse", "persisted"}) {
+        for (const history_value& sign : {member(output, {name}), take_entry(record, {name})}) {
+            if (!is_zero(sign) && word_of(sign) != "ok") return event_type::info;
+        }
+    }
+    return event_type::ok;
+}
+
+}  // namespace
+
+bool is_query(std::string_view function) {
+    return is_among(function, {"read", "get", "dequeue", "pop", "drain", "generate"});
+}
+
+bool is_model_function(std::string_view function) {
+    return is_query(function) ||
+           is_among(function,
+                    {"write", "put", "cas", "append", "txn", "enqueue", "push", "add", "remove",
+                     "contains", "acquire", "release", "broadcast", "transfer"});
+}
+
+void event_reader::add(history_record& record) {
+    for (auto& each : record.entries) each.first = plain_name(each.first);
+    history_event event;
+    event.line = record.line;
+    event.record = ++records_;
+    event.process = unquoted(take_entry(record, process_names));
+    const history_value type_name = take_entry(record, {"type"});
+    const auto type = type_named(word_of(type_name));
+    const history_value function = take_entry(record, function_names);
+    const bool has_work = is_model_function(word_of(function)) ||
+                          is_model_function(word_of(type_name)) ||
+                          entry(record, {"input"}) != nullptr;
+    const bool is_marker = !type && !has_work &&
+                           (event.process.nothing() ||
+                            is_among(word_of(type_name), {"log", "sleep", "phase", "marker"}));
+    if (is_marker || word_of(event.process) == "nemesis") return (void)++skipped;
+    if (event.process.list() != nullptr)
+        refuse_entry(event.line, "process: expected a whole number or a name", event.process);
+    event.function = function_named(function, event.line);
+    event.key = take_entry(record, {"key"});
+    event.type = type.value_or(event_type::invoke);
+    has_invocations_ = has_invocations_ || type == event_type::invoke;
+    const bool is_whole = !has_invocations_ && entry(record, start_names) != nullptr;
+    if (is_whole && !type && function.nothing()) {
+        event.function = function_named(type_name, event.line);
+    } else if (!type && !type_name.nothing()) {
+        refuse_entry(event.line, "type: expected invoke, ok, fail or info", type_name);
+    }
+    if (is_whole) return add_operation(record, std::move(event));
+    if (!type)
+        throw history_refusal{event.line,
+                              "expected a type (invoke, ok, fail, info), or start and end"};
+    event.value = take_entry(record, {"value"});
+    if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
+    if (!options_.line_order) {
+        event.time = timestamp(take_entry(record, {"time", "timestamp"}), event.line);
+        const history_value index = unquoted(take_entry(record, {"index"}));
+        if (index.number() != nullptr) event.index = *index.number();
+    }
+    push(std::move(event));
+}
+
+void event_reader::add_operation(history_record& record, history_event invocation) {
+    const event_type type = std::exchange(invocation.type, event_type::invoke);
+    invocation.is_whole = true;
+    invocation.time = timestamp(take_entry(record, start_names), record.line);
+    if (!invocation.time) refuse_entry(record.line, "start: expected a time", {});
+    const bool has_input = entry(record, {"input"}) != nullptr;
+    const bool has_output = entry(record, {"output", "result"}) != nullptr;
+    invocation.value = take_entry(record, {"input", "value"});
+    history_value output = take_entry(record, {"output", "result"});
+    const bool is_etcd = is_map(invocation.value) &&
+                         std::ranges::any_of(*invocation.value.list(), [](const history_value& it) {
+                             return word_of(it.list()->front()) == "leasegrant";
+                         });
+    const bool has_structs =
+        has_input && !is_etcd && is_map(invocation.value) &&
+        (invocation.function.empty() || !member(invocation.value, {"key", "value"}).nothing());
+    if (is_etcd) {
+        invocation.function = "etcd";
+        erase_zero_members(invocation.value);
+        erase_zero_members(output);
+    }
+    if (has_structs) unpack_input(std::exchange(invocation.value, {}), invocation);
+
+    history_event response = invocation;
+    response.type = type == event_type::invoke ? outcome_of(record, output) : type;
+    if (!has_output && !has_input && is_query(response.function) && !options_.keyed_values)
+        invocation.value = {};
+    if (has_output) response.result = output;
+    if (has_structs && is_map(output) && response.type == event_type::ok)
+        unpack_output(output, response);
+    if (take_entry(record, {"ok", "success"}) == history_value{false} &&
+        response.type == event_type::ok) {
+        response.result = history_value{false};
+        if (response.function != "cas") response.type = event_type::info;
+    }
+    response.time = timestamp(take_entry(record, end_names), record.line);
+    if (response.time < invocation.time) {  // also if there is none
+        if (response.time > 0)
+            throw history_refusal{record.line, "the end is earlier than the start"};
+        if (response.type == event_type::ok) response.type = event_type::info;
+        response.time = invocation.time;
+    }
+    push(std::move(invocation));
+    push(std::move(response));
+}
+
+void event_reader::push(history_event event) {
+    if (options_.keyed_values && !event.value.nothing()) {
+        auto* const pair = std::get_if<history_values>(&event.value.is);
+        if (pair != nullptr && pair->size() == 2) {
+            history_values parts = std::move(*pair);
+            event.key = std::move(parts[0]);
+            event.value = std::move(parts[1]);
+        } else if (event.type == event_type::invoke || event.type == event_type::ok) {
+            refuse_entry(event.line, "value: expected [key, value]", event.value);
+        }
+    }
+    events.push_back(std::move(event));
+}
+
+}  // namespace partita::detail
