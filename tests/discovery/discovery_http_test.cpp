@@ -110,6 +110,22 @@ TEST(discovery_http, kubernetes_names_the_pods_that_run) {
               "app%3Dkv HTTP/1.1");
 }
 
+TEST(discovery_http, an_api_on_this_machine_is_asked_without_the_proxy) {
+    const http_server proxy([](const std::string&) { return response("503 Unavailable", ""); });
+    const http_server api([](const std::string&) { return response("200 OK", pods); });
+    ::unsetenv("no_proxy");
+    ::unsetenv("NO_PROXY");
+    ::setenv("http_proxy", proxy.url().c_str(), 1);
+    EXPECT_EQ(error_of("kubernetes:app=kv:9000@" + api.url()), "found 3");
+    ::unsetenv("http_proxy");
+}
+
+TEST(discovery_http, a_label_selector_needs_no_equals_sign) {
+    const http_server api([](const std::string&) { return response("200 OK", pods); });
+    for (const std::string selector : {"tier in (a,b)", "partition", "!partition"})
+        EXPECT_EQ(error_of("kubernetes:" + selector + ":9000@" + api.url()), "found 3");
+}
+
 TEST(discovery_http, marathon_names_the_tasks_that_run) {
     std::string asked;
     http_server api([&](const std::string& question) {
@@ -117,6 +133,7 @@ TEST(discovery_http, marathon_names_the_tasks_that_run) {
         return response("200 OK", R"({"tasks":[
 {"id":"kv.1","host":"agent-2","ports":[31001,31002],"state":"TASK_RUNNING"},
 {"id":"kv.2","host":"agent-1","ports":[31005,31006],"state":"TASK_STAGING"},
+{"id":"kv.4","host":"agent-3","state":"TASK_RUNNING"},
 {"id":"kv.3","host":"agent-1","ports":[31007,31008]}]})");
     });
     const auto found = discover(options_of("marathon:/shop/kv:1@" + api.url()));

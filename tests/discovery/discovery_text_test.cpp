@@ -66,7 +66,7 @@ TEST(discovery_text, what_is_wrong_is_told_with_what_was_expected) {
         {"list:", R"(in brackets ([::1]:9000), found "")"},
         {"list:n1:1/namespace=shop", "expected delay=, interval= or timeout= after /"},
         {"kubernetes:app=kv", "expected a port from 1 to 65535 after the labels"},
-        {"kubernetes:kv:9000", "expected labels such as app=kv"},
+        {"kubernetes::9000", "expected labels such as app=kv"},
         {"kubernetes:app=kv:9000@127.0.0.1:8001", "expected the address of an API"},
         {"kubernetes:app=kv:9000/namespace=a/b", "expected delay=, interval= or timeout="},
         {"kubernetes:app=kv:9000/namespace=a b", "expected the name of a namespace"},

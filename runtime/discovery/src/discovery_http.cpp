@@ -73,14 +73,23 @@ found_nodes running_pods(std::string_view json, std::uint16_t port) {
 
 found_nodes running_tasks(std::string_view json, std::size_t port_index) {
     return read_answer(json, "the list of tasks", [&](const json_reader& all, auto& nodes) {
+        std::optional<std::size_t> too_few_ports;
         for (const json_reader& task : all["tasks"].items()) {
             if (task.has("state") && task["state"].text() != "TASK_RUNNING") continue;
-            const auto ports = task["ports"].items();
-            if (port_index >= ports.size())
-                task["ports"].refuse("expected a port " + std::to_string(port_index) + ", found " +
-                                     std::to_string(ports.size()) + " ports");
+            const auto ports = task.has("ports") && !task["ports"].is_null()
+                                   ? task["ports"].items()
+                                   : std::vector<json_reader>{};
+            if (port_index >= ports.size()) {  // on a container network, for example
+                too_few_ports = ports.size();
+                continue;
+            }
             nodes.push_back(host_in_url(task["host"].text()) + ":" +
                             std::to_string(ports[port_index].count()));
+        }
+        if (nodes.empty() && too_few_ports) {
+            all["tasks"].refuse("no task has that host port: expected a port " +
+                                std::to_string(port_index) + ", found " +
+                                std::to_string(*too_few_ports) + " ports");
         }
     });
 }

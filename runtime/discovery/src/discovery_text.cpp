@@ -131,7 +131,7 @@ bool is_url(std::string_view text) {
 }
 
 objection objection_of(const kubernetes_discovery& pods) {
-    if (pods.selector.find('=') == std::string::npos)
+    if (pods.selector.find_first_not_of(' ') == std::string::npos)
         return expected_found("labels such as app=kv", pods.selector);
     if (pods.port == 0) return "no port for the pods with " + pods.selector;
     if (!pods.name_space.empty() && !is_label(pods.name_space))

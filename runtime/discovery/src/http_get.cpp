@@ -6,6 +6,7 @@
 #include <optional>
 
 #include <partita/text/duration.hpp>
+#include <partita/text/encoding.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::detail {
@@ -29,6 +30,17 @@ std::size_t take(char* bytes, std::size_t size, std::size_t count, void* body) {
     if (into.size() + size * count > answer_bytes_max) return 0;  // ends the transfer
     into.append(bytes, size * count);
     return size * count;
+}
+
+bool is_loopback_url(const std::string& url) {
+    const std::unique_ptr<CURLU, released<&curl_url_cleanup>> parts(curl_url());
+    char* text = nullptr;
+    if (curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+        curl_url_get(parts.get(), CURLUPART_HOST, &text, 0) != CURLUE_OK)
+        return false;
+    const std::string host = lower_case(std::unique_ptr<char, released<&curl_free>>(text).get());
+    return host == "localhost" || host == "[::1]" ||
+           (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
 
 /// Nothing while it goes on.
@@ -57,8 +69,11 @@ tl::expected<std::string, std::string> http_get(const http_question& asked, dura
     curl_easy_setopt(one.get(), CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(one.get(), CURLOPT_WRITEFUNCTION, &take);
     curl_easy_setopt(one.get(), CURLOPT_WRITEDATA, &body);
-    if (!asked.certificates.empty())
+    if (is_loopback_url(asked.url)) curl_easy_setopt(one.get(), CURLOPT_NOPROXY, "*");
+    if (!asked.certificates.empty()) {
         curl_easy_setopt(one.get(), CURLOPT_CAINFO, asked.certificates.c_str());
+        curl_easy_setopt(one.get(), CURLOPT_CAPATH, nullptr);  // or the system's count too
+    }
     curl_multi_add_handle(all.get(), one.get());
     const deadline end(timeout);
     std::optional<CURLcode> result;

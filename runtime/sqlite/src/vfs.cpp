@@ -1,14 +1,17 @@
 #include <partita/sqlite/vfs.hpp>
 
 #include <sqlite3.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstring>
+#include <filesystem>
 #include <memory>
 #include <new>
 #include <span>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,12 +24,23 @@ namespace {
 
 thread_local context* current = nullptr;
 
-/// From now on SQLite works for that actor. Null: for nobody.
-void begin_turn(context* whose) {
-    current = whose;
-    // 0: its random numbers are the system's.
-    const auto seed = whose == nullptr ? 0 : static_cast<int>(whose->random().next() | 1);
-    sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, seed, nullptr);
+/// Of the current actor's files, on a real node. There `system_vfs` does the work, so that locks
+/// and the WAL index are those of all other SQLite programs.
+thread_local std::string_view real_directory;
+sqlite3_vfs* system_vfs = nullptr;
+
+bool is_simulated() { return current != nullptr && real_directory.empty(); }
+
+/// From now on SQLite works for that actor, which may be null.
+void begin_turn(context* actor) {
+    const bool was_simulated = is_simulated();
+    real_directory = actor == nullptr ? std::string_view() : actor->files().directory();
+    current = actor;
+    // Real nodes draw it too, so that the replay of a recording gets the same later numbers.
+    const auto seed = actor == nullptr ? 0 : static_cast<int>(actor->random().next() | 1);
+    // With 0, the random numbers are the system's.
+    if (was_simulated || is_simulated())
+        sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, is_simulated() ? seed : 0, nullptr);
 }
 
 /// How SQLite calls a function that may have to wait for the disk. Others take their turns
@@ -214,12 +228,39 @@ constexpr sqlite3_io_methods file_methods{
 
 // ---- the files of a node -----------------------------------------------------------------------
 
+/// Reserves a name that no file has, and that no other actor is about to create.
+std::shared_ptr<open_database> reserve_temporary_name(const file_port& disk) {
+    const std::vector<std::string> names = disk.names();
+    for (int number = 1;; ++number) {
+        auto reservation = database_of(
+            disk, number == 1 ? "sqlite-temporary" : "sqlite-temporary-" + std::to_string(number));
+        if (reservation.use_count() == 1 && !std::ranges::binary_search(names, reservation->name))
+            return reservation;
+    }
+}
+
+int full_name(sqlite3_vfs*, const char* name, int size, char* output) {
+    if (!real_directory.empty())
+        return system_vfs->xFullPathname(
+            system_vfs, (std::filesystem::path(real_directory) / name).c_str(), size, output);
+    sqlite3_snprintf(size, output, "%s", name);
+    return SQLITE_OK;
+}
+
 int open_named(sqlite3_vfs*, const char* name, sqlite3_file* place, int flags, int* flags_now) {
+    if (!real_directory.empty()) {
+        // Private, as all files of a node. Closing a descriptor would release the process's locks.
+        constexpr int new_database = SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_CREATE;
+        if (name != nullptr && (flags & new_database) == new_database)
+            (void)::mknod(name, S_IFREG | S_IRUSR | S_IWUSR, 0);
+        return system_vfs->xOpen(system_vfs, name, place, flags, flags_now);
+    }
     auto* const made = new (place) open_file{};
     if (current == nullptr) return SQLITE_CANTOPEN;
     file_port& disk = current->files();
     const bool passing = name == nullptr || (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
-    const std::string_view called = name == nullptr ? "sqlite-temporary" : name;
+    const auto temporary = name == nullptr ? reserve_temporary_name(disk) : nullptr;
+    const std::string_view called = temporary ? temporary->name.c_str() : name;
     const bool creates = (flags & SQLITE_OPEN_CREATE) != 0;
     auto opened = disk.open(called, creates);
     if (!opened) return code_of(opened, SQLITE_CANTOPEN);
@@ -235,6 +276,7 @@ int open_named(sqlite3_vfs*, const char* name, sqlite3_file* place, int flags, i
 
 int remove_named(sqlite3_vfs*, const char* name, int sync) {
     if (current == nullptr) return SQLITE_IOERR_DELETE;
+    if (!is_simulated()) return system_vfs->xDelete(system_vfs, name, sync);
     const auto done = current->files().remove(name);
     if (!done && done.error() == disk_error::not_found) return SQLITE_IOERR_DELETE_NOENT;
     if (!done || sync == 0) return code_of(done, SQLITE_IOERR_DELETE);
@@ -242,11 +284,13 @@ int remove_named(sqlite3_vfs*, const char* name, int sync) {
 }
 
 /// As on Unix, an empty file is as good as none.
-int find_named(sqlite3_vfs*, const char* name, int, int* found) {
+int find_named(sqlite3_vfs*, const char* name, int flags, int* found) {
     if (current == nullptr) return SQLITE_IOERR_ACCESS;
-    const auto file = current->files().open(name, false);
-    *found = file && (*file)->size().value_or(0) != 0 ? 1 : 0;
-    return SQLITE_OK;
+    if (!is_simulated()) return system_vfs->xAccess(system_vfs, name, flags, found);
+    const auto size =
+        current->files().open(name, false).and_then([](const auto& file) { return file->size(); });
+    *found = size.value_or(0) != 0 ? 1 : 0;
+    return size || size.error() == disk_error::not_found ? SQLITE_OK : SQLITE_IOERR_ACCESS;
 }
 
 int tell_time(sqlite3_vfs*, sqlite3_int64* now) {
@@ -259,18 +303,18 @@ int tell_time(sqlite3_vfs*, sqlite3_int64* now) {
 /// The rest, such as extensions, is the usual VFS's.
 bool register_vfs() {
     sqlite3_initialize();
-    static sqlite3_vfs made = *sqlite3_vfs_find(nullptr);
+    system_vfs = sqlite3_vfs_find(nullptr);
+    static sqlite3_vfs made = *system_vfs;
     made.iVersion = 2;
-    made.szOsFile = sizeof(open_file);
+    made.szOsFile = std::max<int>(sizeof(open_file), system_vfs->szOsFile);
     made.zName = sqlite_vfs;
     made.xOpen = called<open_named>::by_sqlite;
     made.xDelete = called<remove_named>::by_sqlite;
     made.xAccess = called<find_named>::by_sqlite;
-    made.xFullPathname = [](sqlite3_vfs*, const char* name, int room, char* into) {
-        sqlite3_snprintf(room, into, "%s", name);
-        return SQLITE_OK;
+    made.xFullPathname = called<full_name>::by_sqlite;
+    made.xSleep = [](sqlite3_vfs*, int microseconds) {
+        return real_directory.empty() ? 0 : system_vfs->xSleep(system_vfs, microseconds);
     };
-    made.xSleep = [](sqlite3_vfs*, int) { return 0; };
     made.xCurrentTimeInt64 = tell_time;
     return sqlite3_vfs_register(&made, 0) == SQLITE_OK;
 }
@@ -280,6 +324,9 @@ bool register_vfs() {
 sqlite_turn::sqlite_turn(context& self) : before_(current) {
     static const bool registered = register_vfs();
     (void)registered;
+    static const bool has_no_seed = sqlite3_compileoption_used("UNTESTABLE") != 0;
+    if (has_no_seed && self.files().directory().empty())
+        throw std::runtime_error("simulation needs an SQLite built without SQLITE_UNTESTABLE");
     begin_turn(&self);
 }
 

@@ -97,6 +97,7 @@ class directory_files final : public file_port {
         return all;
     }
     disk_result<void> sync_names() override { return done(directory_.flush() ? 0 : -1); }
+    [[nodiscard]] std::string_view directory() const override { return directory_.path(); }
 
    private:
     file_handle directory_;
@@ -114,8 +115,16 @@ tl::expected<std::unique_ptr<file_port>, std::string> open_files(const std::stri
     } else if (::mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) < 0 && errno != EEXIST) {
         return tl::unexpected("cannot make the directory " + path + ": " + reason_of(errno));
     }
-    auto opened = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY, path);
+    auto opened = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY,
+                                       std::filesystem::absolute(path));
     if (!opened) return tl::unexpected(opened.error());
+    if (!directory.empty()) {
+        // Also if it existed: the process that created it may have ended before this flush.
+        const auto flushed =
+            file_handle::open_at(opened->number(), "..", O_RDONLY | O_DIRECTORY, path + "/..")
+                .and_then([](const file_handle& parent) { return parent.flush(); });
+        if (!flushed) return tl::unexpected(flushed.error());
+    }
     return std::make_unique<directory_files>(std::move(*opened), directory.empty());
 }
 

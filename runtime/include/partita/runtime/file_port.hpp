@@ -52,6 +52,8 @@ class file_port {
     [[nodiscard]] virtual std::vector<std::string> names() const = 0;
     /// Returns when it is durable which names there are, and of which files.
     [[nodiscard]] virtual disk_result<void> sync_names() = 0;
+    /// The directory in the file system; empty in simulation.
+    [[nodiscard]] virtual std::string_view directory() const { return {}; }
 };
 
 }  // namespace partita

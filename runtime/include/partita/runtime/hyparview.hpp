@@ -20,7 +20,7 @@ struct hyparview_options {
     std::uint32_t passive_walk = 3;     ///< steps left when it is put into a passive view (PRWL)
     std::uint32_t shuffle_active = 3;   ///< of the active view in a shuffle
     std::uint32_t shuffle_passive = 4;  ///< of the passive view
-    std::uint32_t shuffle_walk = 6;     ///< steps of a shuffle; the paper gives none
+    std::uint32_t shuffle_walk = 6;     ///< steps of a shuffle
     duration shuffle_every = std::chrono::seconds(10);
     duration answer_within = std::chrono::seconds(3);  ///< a node that is asked to be a neighbour
     std::uint32_t warm = 0;  ///< of the passive view kept connected, to be neighbours at once

@@ -20,8 +20,7 @@
 
 namespace partita {
 
-/// What broadcast trees are made with. The defaults are those of the paper, and where it has none
-/// (the times) those of iroh, but for the longer wait, which suits links of 10 ms.
+/// The defaults are those of the paper. It gives no times; these suit links of 10 ms.
 struct broadcast_options {
     /// Who hears of a message waits so long for it before it asks: more than it takes to go round.
     duration graft_after = std::chrono::milliseconds(200);

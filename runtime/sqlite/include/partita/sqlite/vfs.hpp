@@ -9,8 +9,9 @@ namespace partita {
 ///     const sqlite_turn turn(self);
 ///     sqlite3_open_v2("orders.db", &db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE, sqlite_vfs);
 ///
-/// It asks of the disk what SQLite's own VFS for Unix asks. All journal modes work, and several
-/// connections of one thread; who meets a lock gets SQLITE_BUSY at once, whatever the timeout.
+/// All journal modes work. In simulation it makes the disk operations that SQLite's VFS for Unix
+/// makes, and a locked database returns SQLITE_BUSY at once. On a real node it is that VFS: other
+/// threads and programs can open the database, and random numbers are the system's.
 inline constexpr const char* sqlite_vfs = "partita";
 
 /// While one lives, calls of SQLite in this thread are that actor's: its node's files and clock,
