@@ -31,20 +31,31 @@ spec:
       containers:
         - name: shard
           image: my-app:latest
-          # What it found travels in its log, so that no volume is needed.
+          # The results travel in the log, so that no volume is needed. Kubernetes keeps 10 MiB of a
+          # log: a larger shard runs once for each PART, and gives the same bytes each time.
           command: ["/bin/sh", "-ec"]
           args:
             - |
+              case $COMPLETE in *",$JOB_COMPLETION_INDEX,"*) exit 0 ;; esac
               cd "$(mktemp -d)"
               tar -xzf /campaign/files.tgz
               partita campaign shard "$CAMPAIGN" --jobs 1 --out shard.db
-              echo ==== shard
-              gzip -9 <shard.db | base64
+              gzip -9n <shard.db | split -b "$PART_BYTES" - shard.part.
+              set -- shard.part.*
+              shift "$PART"
+              echo "==== shard $JOB_COMPLETION_INDEX $#"
+              base64 "$1"
           env:
             - name: CAMPAIGN
               value: nightly.campaign
             - name: PARTITA_SHARDS
               value: "8"
+            - name: PART
+              value: "0" # part
+            - name: PART_BYTES
+              value: "4000000" # bytes
+            - name: COMPLETE
+              value: "," # complete
           resources:
             requests:
               cpu: "1"

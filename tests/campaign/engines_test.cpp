@@ -48,6 +48,36 @@ TEST(engines, may_be_told_how_many_shards_there_are) {
     EXPECT_EQ(told(said), "4/8 Slurm array");
 }
 
+variables slurm_task(int id, int first, int last, int step, int count) {
+    return {{"SLURM_ARRAY_TASK_ID", std::to_string(id)},
+            {"SLURM_ARRAY_TASK_MIN", std::to_string(first)},
+            {"SLURM_ARRAY_TASK_MAX", std::to_string(last)},
+            {"SLURM_ARRAY_TASK_STEP", std::to_string(step)},
+            {"SLURM_ARRAY_TASK_COUNT", std::to_string(count)}};
+}
+
+TEST(engines, number_their_tasks_in_their_own_ways) {
+    EXPECT_EQ(told(slurm_task(1, 1, 8, 1, 8)), "1/8 Slurm array");
+    EXPECT_EQ(told(slurm_task(16, 10, 16, 2, 4)), "4/4 Slurm array");
+    EXPECT_EQ(told({{"AWS_BATCH_JOB_ARRAY_INDEX", "0"}, {"AWS_BATCH_JOB_ARRAY_SIZE", "8"}}),
+              "1/8 AWS Batch");
+}
+
+TEST(engines, inside_others_decide_unless_they_start_one_process) {
+    variables nested = slurm_task(0, 0, 1, 1, 2);
+    nested.insert({{"PMI_RANK", "0"}, {"PMI_SIZE", "1"}});
+    EXPECT_EQ(told(nested), "1/2 Slurm array");
+    nested.insert({{"OMPI_COMM_WORLD_RANK", "3"}, {"OMPI_COMM_WORLD_SIZE", "4"}});
+    EXPECT_EQ(told(nested), "4/4 Open MPI");
+}
+
+TEST(engines, that_would_leave_a_shard_undone_are_refused_in_every_task) {
+    EXPECT_TRUE(
+        told(slurm_task(0, 0, 7, 1, 3)).starts_with("Slurm array: 3 tasks numbered 0 to 7"));
+    EXPECT_TRUE(told({{"PMI_RANK", "0"}, {"PMI_SIZE", "4"}, {"PARTITA_SHARDS", "8"}})
+                    .ends_with("no task would do shard 5"));
+}
+
 TEST(engines, that_say_nonsense_are_refused) {
     EXPECT_EQ(
         told({{"JOB_COMPLETION_INDEX", "0"}}),

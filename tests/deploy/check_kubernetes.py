@@ -39,7 +39,8 @@ def main():
         (folder / "asked/Nightly_1.campaign").write_text(CAMPAIGN)
         (folder / "asked/files/one.schedule").write_text(SCHEDULE)
         environment = {**os.environ, "PATH": f"{folder}/bin:{os.environ['PATH']}",
-                       "POLL_SECONDS": "0.1", "CLUSTER": str(folder / "cluster")}
+                       "POLL_SECONDS": "0.1", "CLUSTER": str(folder / "cluster"),
+                       "LOG_BYTES": "1800", "PART_BYTES": "1000"}
         (folder / "home").mkdir()
         told = call(folder / "home", environment, root / "deploy/campaign/on_kubernetes",
                     "my/image:1", "3", folder / "asked/Nightly_1.campaign", "files")

@@ -86,6 +86,9 @@ engine_shard shard_asked_for(const campaign_arguments& given) {
         const char* const value = std::getenv(name);
         return value == nullptr ? std::nullopt : std::optional<std::string>(value);
     });
+    // Bazel fails a sharded test that does not create this file.
+    const char* const status_file = std::getenv("TEST_SHARD_STATUS_FILE");
+    if (found && found->engine == "Bazel" && status_file != nullptr) write_file(status_file, "");
     if (found) return *found;
     throw failure("expected --shard 3/8, or the environment of one of " + joined(known_engines()));
 }

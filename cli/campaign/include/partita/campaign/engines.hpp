@@ -19,7 +19,7 @@ struct engine_shard {
     std::string engine;  ///< `Slurm array`: whose word it is
 };
 
-/// The first engine that there are signs of. Some tell a process its number and not how many there
+/// According to the innermost engine. Some tell a process its number and not how many there
 /// are: then PARTITA_SHARDS must. Nothing where there is no engine; throws failure when it says
 /// something that is no shard.
 [[nodiscard]] std::optional<engine_shard> shard_of_engine(const environment_function&);
