@@ -1,22 +1,22 @@
-# The third parties that our libraries link: a target, and what find_package() is told of it, or
-# pkg_check_modules(). One table for this build and for the installed package, which looks for those
-# of the components that a user asks for.
+# The third parties that our libraries link: a target, its Debian package, and the arguments of
+# find_package() or pkg_check_modules(). One table for this build and for the installed package,
+# which looks for those of the components that a user asks for.
 set(partita_packages
-    "tl::expected        = tl-expected CONFIG"
-    "Boost::context      = Boost 1.74 CONFIG COMPONENTS context"
-    "rapidcheck          = rapidcheck CONFIG" # it states no version
-    "pugixml::pugixml    = pugixml 1.12 CONFIG"
-    "SQLite::SQLite3     = SQLite3 3.40"
-    "OpenSSL::Crypto     = OpenSSL 3.0 COMPONENTS Crypto SSL"
-    "OpenSSL::SSL        = OpenSSL 3.0 COMPONENTS Crypto SSL"
-    "Threads::Threads    = Threads"
-    "CURL::libcurl       = CURL 7.85"
-    "prometheus-cpp::pull = prometheus-cpp CONFIG" # it states no version
+    "tl::expected         libexpected-dev      = tl-expected CONFIG"
+    "Boost::context       libboost-context-dev = Boost 1.74 CONFIG COMPONENTS context"
+    "rapidcheck           librapidcheck-dev    = rapidcheck CONFIG" # it states no version
+    "pugixml::pugixml     libpugixml-dev       = pugixml 1.12 CONFIG"
+    "SQLite::SQLite3      libsqlite3-dev       = SQLite3 3.40"
+    "OpenSSL::Crypto      libssl-dev           = OpenSSL 3.0 COMPONENTS Crypto SSL"
+    "OpenSSL::SSL         libssl-dev           = OpenSSL 3.0 COMPONENTS Crypto SSL"
+    "Threads::Threads     libc6-dev            = Threads"
+    "CURL::libcurl        libcurl4-openssl-dev = CURL 7.85"
+    "prometheus-cpp::pull prometheus-cpp-dev   = prometheus-cpp CONFIG" # it states no version
     # Debian's packages of these have no CMake files.
-    "PkgConfig::libcares  = pkg-config libcares>=1.18"
-    "PkgConfig::libzstd   = pkg-config libzstd>=1.5"
-    "PkgConfig::libxxhash = pkg-config libxxhash>=0.8"
-    "PkgConfig::libraft   = OPTIONAL pkg-config raft>=0.15")
+    "PkgConfig::libcares  libc-ares-dev        = pkg-config libcares>=1.18"
+    "PkgConfig::libzstd   libzstd-dev          = pkg-config libzstd>=1.5"
+    "PkgConfig::libxxhash libxxhash-dev        = pkg-config libxxhash>=0.8"
+    "PkgConfig::libraft   libraft-dev          = OPTIONAL pkg-config raft>=0.15")
 
 # partita_find_target(TARGET [REQUIRED] [QUIET])
 #

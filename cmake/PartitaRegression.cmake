@@ -18,21 +18,11 @@ function(partita_add_regression)
         message(FATAL_ERROR "partita_add_regression: there is no target ${arg_TARGET}")
     endif()
     cmake_path(ABSOLUTE_PATH arg_CORPUS NORMALIZE)
-    add_test(NAME ${arg_NAME}
-             COMMAND ${CMAKE_COMMAND} -DPROGRAM=$<TARGET_FILE:${arg_TARGET}> -DCORPUS=${arg_CORPUS}
-                     -P ${CMAKE_CURRENT_FUNCTION_LIST_FILE})
+    # The test looks for the corpus each time it runs. A CMake script could not pass on the exit
+    # code without an error message of its own.
+    add_test(NAME ${arg_NAME} COMMAND sh -c [[
+        test -d "$1" && exec "$0" regress --from "$1"
+        test -e "$1" && exec "$0" regress --corpus "$1"
+        echo "no counterexamples yet: there is no $1"]] $<TARGET_FILE:${arg_TARGET}> ${arg_CORPUS})
     set_tests_properties(${arg_NAME} PROPERTIES LABELS regression)
 endfunction()
-
-# The test itself, which looks anew each time whether there is a corpus, and of what sort.
-if(CMAKE_SCRIPT_MODE_FILE STREQUAL CMAKE_CURRENT_LIST_FILE)
-    if(NOT EXISTS "${CORPUS}")
-        message("no counterexamples yet: there is no ${CORPUS}")
-        return()
-    endif()
-    set(source --corpus)
-    if(IS_DIRECTORY "${CORPUS}")
-        set(source --from)
-    endif()
-    execute_process(COMMAND ${PROGRAM} regress ${source} "${CORPUS}" COMMAND_ERROR_IS_FATAL ANY)
-endif()

@@ -1,11 +1,16 @@
 partita_add_library(
-    cli
-    PRECOMPILED trials PUBLIC partita::applications partita::testing
-    PRIVATE partita::campaign partita::cluster partita::discovery partita::nodes partita::searches
-            partita::studies
+    commands INTERNAL PRECOMPILED trials
+    PUBLIC partita::searches
+    PRIVATE partita::campaign partita::cluster partita::nodes
     PRIVATE_HEADERS CLI11::CLI11)
 
-include(PartitaPage)
-partita_inline_page(${CMAKE_CURRENT_SOURCE_DIR}/page
-                    ${CMAKE_CURRENT_BINARY_DIR}/generated/overlay_page.hpp)
-target_include_directories(partita_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+# What `partita new` writes.
+set(starter_files "")
+foreach(file IN ITEMS CMakeLists.txt README.md main.cpp .gitignore .github/workflows/ci.yml)
+    set(path ${PROJECT_SOURCE_DIR}/examples/starter/${file})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+    file(READ ${path} text)
+    string(APPEND starter_files "{\"${file}\", R\"~~~(${text})~~~\"},\n")
+endforeach()
+configure_file(src/starter_files.hpp.in generated/starter_files.hpp @ONLY)
+target_include_directories(partita_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

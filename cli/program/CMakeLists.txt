@@ -10,6 +10,13 @@ if(TARGET partita::libraft)
 endif()
 partita_set_build_options(partita_program STRICT)
 add_dependencies(partita_product partita_program)
+if(PARTITA_INSTALL AND NOT CMAKE_CROSSCOMPILING)
+    add_custom_command(
+        TARGET partita_program POST_BUILD VERBATIM
+        COMMAND ${CMAKE_COMMAND} -Dprogram=$<TARGET_FILE:partita_program>
+                -Dshare=${PROJECT_BINARY_DIR}/share
+                -P ${PROJECT_SOURCE_DIR}/cmake/PartitaManual.cmake)
+endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
     set_target_properties(partita_program PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()

@@ -1,2 +1,1 @@
-partita_add_library(searches INTERNAL PRECOMPILED trials PUBLIC partita::options
-                                                                partita::applications)
+partita_add_library(searches INTERNAL PRECOMPILED trials PUBLIC partita::options)

@@ -3,7 +3,35 @@
 #include <algorithm>
 #include <tuple>
 
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+
 namespace partita {
+
+void command::refuse(std::size_t index, const std::string& expectation) const {
+    throw bad_argument(
+        "'" + to_text(step{command{node, name, arguments}}) + "': expected " + expectation +
+        ", found " +
+        (index < arguments.size() ? "'" + escaped(arguments[index]) + "'" : "nothing"));
+}
+
+const std::string& command::word(std::size_t index) const {
+    if (index >= arguments.size()) refuse(index, "argument " + std::to_string(index + 1));
+    return arguments[index];
+}
+
+std::chrono::nanoseconds command::duration(std::size_t index) const {
+    const auto time = parse_duration(word(index));
+    if (!time) refuse(index, "a duration such as 1.5s");
+    return *time;
+}
+
+const std::string& command::choice(std::size_t index,
+                                   const std::vector<std::string>& choices) const {
+    if (std::ranges::count(choices, word(index)) == 0) refuse(index, "one of " + joined(choices));
+    return arguments[index];
+}
 
 schedule canonical(schedule given) {
     auto& deviations = given.deviations;

@@ -8,6 +8,8 @@
 
 #include <partita/runtime/prefetch.hpp>
 
+#include <partita/sim/progress.hpp>
+
 #include "connections.hpp"
 #include "event_queue.hpp"
 #include "lanes.hpp"
@@ -244,6 +246,7 @@ bool world::step() {
         return false;
     }
     ++handled_;
+    count_progress();
     fetch_ahead();
     if (woken_ != 0) [[unlikely]] {
         const pending& next = space_.queue_->next();
@@ -553,17 +556,6 @@ std::uint64_t world::next_ordinal(const envelope& message) {
 }
 
 // ---- who is there ------------------------------------------------------------------------------
-
-std::vector<node_id> world::nodes() const {
-    std::vector<node_id> ids;
-    ids.reserve(hosts_.size());
-    for (const host& place : hosts_) ids.push_back(place.id);
-    return ids;
-}
-
-bool world::is_up(node_id id) const { return host_of(id).running != nullptr; }
-
-bool world::is_paused(node_id id) const { return host_of(id).paused; }
 
 running_node* world::find(node_id id) {
     const auto known = index_of(id);

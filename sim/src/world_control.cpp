@@ -16,6 +16,17 @@ namespace partita {
 using detail::pending;
 using detail::pending_kind;
 
+std::vector<node_id> world::nodes() const {
+    std::vector<node_id> ids;
+    ids.reserve(hosts_.size());
+    for (const host& place : hosts_) ids.push_back(place.id);
+    return ids;
+}
+
+bool world::is_up(node_id id) const { return host_of(id).running != nullptr; }
+
+bool world::is_paused(node_id id) const { return host_of(id).paused; }
+
 void world::crash(node_id id) {
     host& place = host_of(id);
     std::erase(returning_, place_of(id));

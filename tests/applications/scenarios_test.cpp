@@ -70,10 +70,11 @@ class scenarios : public testing::TestWithParam<std::string> {
 };
 
 TEST_P(scenarios, show_what_they_expect) {
-    const scenario it = read();
+    scenario it = read();
     ASSERT_TRUE(it.has_expectations()) << "nothing after ----";
     const auto of = applications().find(it.schedule.application.name);
     ASSERT_NE(of, applications().end());
+    it.note_formats = of->second.told;
     const outcome seen = run(of->second, it.schedule);
     const auto wrong = mismatch(it, seen);
     EXPECT_FALSE(wrong) << it.source << ":" << wrong->line << "\n" << wrong->message;

@@ -80,7 +80,8 @@ TEST(campaign, that_is_wrong_is_told_with_its_line) {
     EXPECT_TRUE(refusal("explore relay --jobs 3").starts_with("c:1: explore: "));
     EXPECT_TRUE(refusal("exhaust relay --omissions many").starts_with("c:1: --omissions many: "));
     EXPECT_TRUE(refusal("regress nowhere").starts_with("c:1: "));
-    EXPECT_TRUE(refusal("explore relay --with 'n1 put 1'").starts_with("c:1: --schedule, --with"));
+    EXPECT_TRUE(
+        refusal("explore relay --with 'n1 put 1' --commands 2").starts_with("c:1: --commands"));
 }
 
 TEST(campaign, of_any_words_is_read_or_refused_in_one_line) {

@@ -75,7 +75,8 @@ TEST(bad_input, names_parameters_kinds_properties_and_spaces) {
 }
 
 TEST(bad_input, a_wrong_command_line_points_to_the_help) {
-    expect_refused("", {"expected a sub-command: list, faults, run, explore", "partita --help"});
+    expect_refused("",
+                   {"expected a sub-command: new, list, faults, run, explore", "partita --help"});
     expect_refused("frobnicate", {"unknown sub-command 'frobnicate'", "list, faults, run, explore",
                                   "partita --help"});
     expect_refused("run", {"TARGET", "partita run --help"});

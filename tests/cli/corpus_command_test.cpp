@@ -290,7 +290,8 @@ TEST_F(corpus_command, a_locked_corpus_is_told) {
 
 TEST_F(corpus_command, a_full_disk_loses_no_finding_on_the_screen) {
     const auto run = here.call(words("exhaust lampson-2pc --corpus full.db"), 8'192);
-    EXPECT_EQ(run.code, 2) << run;
+    EXPECT_TRUE(run.err.starts_with("warning: not saved: ")) << run;
+    EXPECT_EQ(run.code, 1) << run;
     EXPECT_TRUE(contains(run.err, "full.db")) << run;
     EXPECT_TRUE(contains(run.out, "omit n1 -> n2 commit #1")) << run;
     EXPECT_TRUE(contains(run.out, "replay: partita run lampson-2pc")) << run;

@@ -47,8 +47,10 @@ TEST(debugging, stops_at_the_event_under_a_debugger) {
     ::waitpid(child, &status, 0);
     if (WIFEXITED(status)) GTEST_SKIP() << "this system lets nobody debug";
     ASSERT_TRUE(WIFSTOPPED(status) && WSTOPSIG(status) == SIGTRAP);  // at its start
-    ::ptrace(PTRACE_CONT, child, nullptr, 0);
-    ::waitpid(child, &status, 0);
+    do {
+        ::ptrace(PTRACE_CONT, child, nullptr, 0);
+        ::waitpid(child, &status, 0);
+    } while (WIFSTOPPED(status) && WSTOPSIG(status) == SIGCHLD);  // debuggers do not stop for it
     ASSERT_TRUE(WIFSTOPPED(status));
     EXPECT_EQ(WSTOPSIG(status), SIGTRAP);
     ::ptrace(PTRACE_CONT, child, nullptr, 0);

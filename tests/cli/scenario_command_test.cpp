@@ -88,12 +88,11 @@ TEST(scenario_command, bad_lines_are_told_with_line_and_column) {
               "bad.scenario:4:1: a second `verdict`\n");
 }
 
-TEST(scenario_command, options_that_change_the_trial_leave_expectations_out) {
+TEST(scenario_command, options_that_change_the_trial_keep_the_expectations) {
     const workplace here;
     const std::string file = stories("commit/lampson-lost-commit");
     const auto run = here.call({"run", file, "--world-seed", "7"});
-    EXPECT_EQ(run.code, 1) << run;
-    EXPECT_TRUE(run.out.starts_with("verdict: violated\n")) << run;
+    EXPECT_EQ(run.code, 0) << "it expects the violation\n" << run;
     const auto refused = here.call({"run", file, "--world-seed", "7", "--rewrite"});
     EXPECT_EQ(refused.code, 2) << refused;
 }

@@ -14,6 +14,8 @@ cpack --config "$build/CPackConfig.cmake" -B "$folder" \
     -D CPACK_COMPONENTS_ALL=program >cpack.log || { cat cpack.log; exit 1; }
 "$source/deploy/clean_root" root.tar partita_*.deb
 tar -C root -xf root.tar --exclude './dev/*'
+ls root/usr/share/{man/man1/partita.1,bash-completion/completions/partita} \
+    root/usr/share/doc/partita/{copyright,docs/installing.md,examples/consumer/main.cpp}
 found=$(chroot root partita exhaust lampson-2pc --no-save) && status=0 || status=$?
 echo "$found"
 grep -q "all explored" <<<"$found"

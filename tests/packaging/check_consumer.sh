@@ -46,6 +46,17 @@ find_package)
     must_not_configure "a newer minor version" "0\.1" -DWANTED=0.2 "${arguments[@]}"
     must_not_configure "a component that does not exist" "no component nonesuch.*checkers" \
         "-DWANTED=0.1;COMPONENTS;checkers;nonesuch" "${arguments[@]}"
+    must_not_configure "a missing library" "install libcurl4-openssl-dev" -DWANTED=0.1 \
+        -DCMAKE_DISABLE_FIND_PACKAGE_CURL=ON "${arguments[@]}"
+    cmake -S "$user/refused" -B "$user/refused/build" \
+        "-DWANTED=0.1;COMPONENTS;checkers;OPTIONAL_COMPONENTS;nonesuch;discovery"
+    # A new project passes; a counterexample fails it without an error of CMake.
+    "$user/prefix/bin/partita" new "$user/my-app"
+    build_and_test "$user/my-app" "$work/my-app" "${arguments[@]}"
+    "$work/my-app/my-app" explore my-app --set sync=no --seed 1 \
+        --corpus "$user/my-app/regressions" || [ $? -eq 1 ]
+    report=$(ctest --test-dir "$work/my-app" -R regressions --output-on-failure 2>&1) && exit 1
+    [[ $report == *reproduces* && $report != *"CMake Error"* ]] || exit 1
     # One library looks for nothing that only others need.
     unneeded=()
     for package in Boost OpenSSL PkgConfig SQLite3 Threads rapidcheck; do
@@ -64,6 +75,11 @@ add_subdirectory)
 esac
 
 build_and_test "$user/consumer" "$work" "${arguments[@]}"
+if find "$work/partita" -name 'libpartita_*.a' 2>/dev/null |
+    grep -E '_(applications|studies|discovery|sqlite)\.a'; then
+    echo "libraries that are not linked must not be built"
+    exit 1
+fi
 rm -r "$user/consumer/regressions"
 ctest --test-dir "$work" -R regressions -V --no-tests=error | grep "no counterexamples yet"
 

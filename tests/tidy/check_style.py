@@ -39,14 +39,17 @@ LAW = {
     "cli/workers": TRIALS,
     "cli/report": TRIALS | {"corpus", "workers"},
     "cli/options": TRIALS | {"corpus", "workers", "report"},
-    "cli/searches": TRIALS | {"corpus", "workers", "report", "options", "applications"},
+    "cli/searches": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/campaign": TRIALS | {"corpus", "workers", "report", "options", "searches"},
     "cli/cluster": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/nodes": TRIALS | {"workers", "report", "options"},
     "cli/testing": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/commands": TRIALS
-    | {"corpus", "workers", "report", "options", "searches", "campaign", "cluster", "nodes",
-       "discovery", "testing", "applications", "studies"},
+    | {"corpus", "workers", "report", "options", "searches", "campaign", "cluster", "nodes"},
+    "cli/main": TRIALS | {"commands", "cli", "applications"},
+    "cli/full": TRIALS
+    | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
+       "applications", "studies"},
     "cli/program": {"applications", "cli"},
 }
 ROOMS = {room.split("/")[-1] for room in LAW} | {"cli"}

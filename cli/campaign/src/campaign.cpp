@@ -50,10 +50,8 @@ seed_range seeds_in(const std::string& text) {
 }
 
 random_search read_explore(const session& in, const line_arguments& given) {
-    if (given.trial.file || !given.trial.lines.empty()) {
-        throw failure(
-            "--schedule, --with: explore makes its own schedules; exhaust searches around one");
-    }
+    if (given.commands != 0 && (given.trial.file || !given.trial.lines.empty()))
+        throw failure("--commands: with --schedule or --with, the workload is fixed");
     subject what = subject_of(in, given.trial);
     const fault_plan plan =
         with_overlay(with_custom(plan_of(given.plan, usual_fault_kinds()), what.of, given.plan),
@@ -149,6 +147,8 @@ campaign_line read_line(const session& in, const word_line& line, const fs::path
 std::string read_by(const campaign_line& line) {
     if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
         return to_json(search->what.base);
+    if (const auto* const search = std::get_if<random_search>(&line.search))
+        return search->what.has_schedule ? to_json(search->what.base) : "";
     std::string all;
     if (const auto* const search = std::get_if<regression_search>(&line.search)) {
         for (const stored_schedule& each : search->all)
@@ -192,7 +192,7 @@ campaign parse_campaign(const session& in, std::string_view text, const std::str
 }
 
 campaign read_campaign(const session& in, const fs::path& file) {
-    return parse_campaign(in, read_file(file), file.string(), file.parent_path());
+    return parse_campaign(in, read_text_file(file).text, file.string(), file.parent_path());
 }
 
 unit_place unit_at(const campaign& of, std::uint64_t number) {

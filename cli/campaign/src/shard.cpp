@@ -68,6 +68,7 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_pl
     options.seed = seed;
     options.trials_max = search.trials;
     options.commands_max = search.commands;
+    if (search.what.has_schedule) options.base = search.what.base;
     const exploration done = explore_isolated({of, search.what.base.application, search.plan,
                                                options, true, progress_no_form, place.index == 0},
                                               with);

@@ -282,7 +282,7 @@ class cluster_node final : private node_control_port {
         here_.load()->post([this, number, it, definition](node& where) {
             where.spawn_fiber("command " + std::to_string(number),
                               [this, number, it, definition](fiber_context& self) {
-                                  tell_response(number, definition->run(self, it));
+                                  tell_response(number, definition->run(self, it, life_.settings));
                               });
             nemesis_.after_command(life_.id, number);
             tell_done({});

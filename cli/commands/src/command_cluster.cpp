@@ -129,21 +129,28 @@ int run(const session& in, cluster_arguments given) {
                           "properties at the end only");
         }
     }
+    const bool compares = what.story && what.story->has_expectations();
+    const auto shows_notes = [](const scenario_block& block) {
+        return std::ranges::count(block.directives, scenario_directive::kind::shows_notes,
+                                  &scenario_directive::what) != 0;
+    };
+    if (compares && std::ranges::any_of(what.story->blocks, shows_notes))
+        throw failure("'show notes': the notes of real nodes have no fixed order; use run");
     warn_of_unsupported_faults(what.base);
     if (given.record) write_file(*given.record, "");
     const cluster_run ran = run_to_end(what, given);
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(what.of, {}, {});
     need(check_message_types(what.of, what.base, ran.made, trials));
-    if (what.story && what.story->has_expectations() && !given.json && !given.trace) {
-        return tell(*what.story, ran.made);
-    }
     if (given.json) {
         print(json_text(what, ran, given.trace));
+        if (compares)
+            return mismatch(*what.story, ran.made) ? exit_code::violated : exit_code::holds;
     } else {
         if (given.trace) {
             print(table_of(what.of, what.base, ran.made, table_for_output(given.no_color)));
         }
+        if (compares) return tell(*what.story, ran.made);
         print(text_of(what.of, ran, what.base));
         if (ran.made.verdict != verdict::holds) print(again(in, what, given.record));
     }

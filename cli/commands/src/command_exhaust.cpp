@@ -463,7 +463,7 @@ int exhaust(const session& in, const exhaust_arguments& given) {
                               "replay: " + run_document(in, done.leak->schedule, "--twice")
                         : replay_of_first(in, what.words, kept, done.minimal, given.corpus));
     }
-    if (kept.corpus_error()) throw failure(kept.corpus_error()->message);
+    kept.warn_if_unsaved();
     return exit_code_for(done);
 }
 

@@ -60,6 +60,7 @@ exploration search(const subject& what, const fault_plan& plan, const explore_ar
     options.seed = *given.seed;
     options.trials_max = given.trials;
     options.commands_max = given.commands;
+    if (what.has_schedule) options.base = what.base;
     // Kept before it is shrunk, which may take long.
     options.found = [&](const schedule& failing, const trial_report& report) {
         (void)kept.add(failing, report);
@@ -123,7 +124,9 @@ trial_frame frame_of(const subject& what, const explore_arguments& given) {
     const settings with = need(settings_of(what.of, what.base.application));
     const std::uint64_t most = given.commands != 0 ? given.commands : what.of.commands_most;
     return {with.number("nodes"),
-            what.of.script ? "the commands of its script" : "up to " + counted(most, "command"),
+            what.has_schedule ? "the given schedule"
+            : what.of.script  ? "the commands of its script"
+                              : "up to " + counted(most, "command"),
             !with.is("overlay", "none"), given.plan.membership};
 }
 
@@ -193,15 +196,13 @@ int explore_with(const session& in, explore_arguments given) {
     const fault_plan plan =
         with_overlay(with_custom(plan_of(given.plan, usual_fault_kinds()), what.of, given.plan),
                      what.of, what.base.application, given.plan);
-    if (given.trial.file || !given.trial.lines.empty()) {
-        throw failure(
-            "--schedule, --with: explore makes its own schedules; exhaust searches around one");
-    }
+    if (given.commands != 0 && (given.trial.file || !given.trial.lines.empty()))
+        throw failure("--commands: with --schedule or --with, the workload is fixed");
     const trial_frame about = frame_of(what, given);
     const isolation_options with = isolation_of(given.workers);
     findings kept(what.of, with,
                   {given.corpus, !given.no_save, 1, "random", std::to_string(*given.seed)});
-    if (!given.json) print("seed: " + std::to_string(*given.seed) + "\n");
+    if (!given.json) print(what.note + "seed: " + std::to_string(*given.seed) + "\n");
     const interruptions taken_down;
     const exploration done = search(what, plan, given, kept);
     const auto leak = leak_in(what.of, done, with);
@@ -222,7 +223,7 @@ int explore_with(const session& in, explore_arguments given) {
         if (leak) print(in_words(*leak) + "replay: " + run_document(in, leak->schedule, "--twice"));
         if (!kept.all().empty()) print(closing_line(in, kept, given.corpus));
     }
-    if (kept.corpus_error()) throw failure(kept.corpus_error()->message);
+    kept.warn_if_unsaved();
     if (leak) return exit_code::nondeterministic;
     return interruptions::came() != 0 ? exit_code::inconclusive
                                       : exit_code_of(verdict_of(done, given));

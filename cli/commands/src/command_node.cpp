@@ -13,7 +13,6 @@
 #include <optional>
 #include <thread>
 
-#include <partita/discovery/discovery.hpp>
 #include <partita/runtime/address.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/runtime/socket_node.hpp>
@@ -116,7 +115,7 @@ overlay_options overlay_in(const application& application, const node_arguments&
 }
 
 socket_node_options options_in(const application& application, const node_arguments& given,
-                               const overlay_options& overlay, open_commands& open) {
+                               const overlay_options& overlay) {
     socket_node_options made;
     made.channels = application.channels;
     made.name = given.name;
@@ -132,7 +131,6 @@ socket_node_options options_in(const application& application, const node_argume
     made.threads = given.threads;
     if (given.busy_poll) made.busy_poll = *given.busy_poll;
     made.security = given.security.read();
-    made.serve = command_service(application, open);
     made.storage_directory = given.data;
     if (given.connections_max) made.limits.connections_max = *given.connections_max;
     if (given.frame_bytes_max) made.limits.frame_bytes_max = *given.frame_bytes_max;
@@ -175,7 +173,8 @@ class starter {
     starter(const application& of, const node_arguments& given)
         : of_(of), first_(given.first), values_(values_in(given.parameters)) {
         if (!first_) {
-            with_ = need(deployed_settings_of(of, values_));
+            const settings parameters = need(deployed_settings_of(of, values_));
+            set_status({parameters, naming_problem(given.name, parameters)});
             return;
         }
         const std::string flag = "--first " + std::to_string(*first_) + ": ";
@@ -184,13 +183,21 @@ class starter {
             throw failure(flag + "expected --data DIR, too: no node may forget whom it has chosen");
         parameter_values counted = values_;
         counted["nodes"] = std::to_string(*first_);
-        (void)need(deployed_settings_of(of, counted));
+        set_status({need(deployed_settings_of(of, counted)),
+                    of.name + " waits until the first " + counted["nodes"] +
+                        " nodes have met (--join, --discover)"});
     }
 
-    void start(node& here) const {
+    [[nodiscard]] std::shared_ptr<const application_status> status() {
+        const std::lock_guard guard(mutex_);
+        return status_;
+    }
+
+    void start(node& here) {
         if (!of_.start) return;
-        if (with_) return of_.start(here, *with_);
         const std::string name = here.id().name();
+        if (!first_ && !status()->obstacle.empty()) complain(name + ": " + status()->obstacle);
+        if (!first_) return of_.start(here, status()->parameters);
         here.spawn<founder>(
             "partita.founder",
             founding_options{*first_,
@@ -198,16 +205,37 @@ class starter {
                                  complain(name + ": the first nodes are " + joined(names));
                                  parameter_values known = values_;
                                  known["nodes"] = joined(names, ",");
-                                 of_.start(here, need(deployed_settings_of(of_, known)));
+                                 set_status({need(deployed_settings_of(of_, known)), ""});
+                                 of_.start(here, status()->parameters);
                              },
                              [name](const std::string& why) { complain(name + ": " + why); }});
     }
 
    private:
+    void set_status(application_status status) {
+        const std::lock_guard guard(mutex_);
+        status_ = std::make_shared<const application_status>(std::move(status));
+    }
+    /// Without names, the application uses n1 to nN.
+    [[nodiscard]] std::string naming_problem(const std::string& name,
+                                             const settings& parameters) const {
+        const bool follows_overlay =
+            std::ranges::count(of_.parameters, "members", &parameter::name) != 0 &&
+            parameters.is("members", "overlay");
+        const std::vector<node_id> nodes = nodes_of(parameters);
+        if (follows_overlay || !parse_number(parameters.value("nodes")) ||
+            std::ranges::count(nodes, node_id(name)) != 0)
+            return {};
+        return of_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
+               ", and this one is " + name + ": start each node with nodes=" + name +
+               ",... or with --first " + parameters.value("nodes") + " --data DIR";
+    }
+
     const application& of_;
     std::optional<std::uint64_t> first_;
     parameter_values values_;
-    std::optional<settings> with_;
+    std::mutex mutex_;
+    std::shared_ptr<const application_status> status_;
 };
 
 // ---- its life ----------------------------------------------------------------------------------
@@ -226,19 +254,6 @@ sigset_t end_signals() {
     sigaddset(&set, SIGTERM);
     sigaddset(&set, SIGINT);
     return set;
-}
-
-std::unique_ptr<discovery_agent> discover_for(socket_node& here, const discovery_options& from) {
-    discovery_callbacks calls;
-    calls.found = [&here, own = here.self().address](const std::vector<std::string>& addresses) {
-        here.post([addresses, own](node& inside) {
-            for (const std::string& each : addresses) {
-                if (each != own) inside.join(contact_at(each));
-            }
-        });
-    };
-    calls.failed = [](const std::string& why) { complain("discovery: " + why); };
-    return std::make_unique<discovery_agent>(from, std::move(calls));
 }
 
 /// Until one of the signals; says meanwhile how the node is, if that is wanted.
@@ -303,14 +318,16 @@ std::string name_of_this_host() {
 int be_node(const session& in, node_arguments given) {
     if (given.name.empty()) given.name = name_of_this_host();
     const application of = *need(find_application(in, given.application));
-    const starter begins(of, given);
+    starter begins(of, given);
     const overlay_options overlay = overlay_in(of, given);
     open_commands open;
     disk_alarm disk;
-    socket_node_options options = options_in(of, given, overlay, open);
+    socket_node_options options = options_in(of, given, overlay);
+    options.serve = command_service(of, open, [&begins] { return begins.status(); });
     options.disk_failed = [&disk](const std::string& why) { disk.raise(why); };
-    std::optional<discovery_options> discovery;
-    if (given.discovery) discovery = fine(parse_discovery(*given.discovery));
+    if (given.discovery && in.discovery == nullptr)
+        throw failure("--discover: this program must link partita::cli, not partita::main");
+    const discovery_starter discovery = given.discovery ? in.discovery(*given.discovery) : nullptr;
     if (given.trace) write_file(*given.trace, "");
     node_watch seen(given.trace.has_value(), given.metrics || given.health);
     options.events = &seen;
@@ -327,8 +344,7 @@ int be_node(const session& in, node_arguments given) {
     }));
     print(given.name + " listening on " + here->self().address + "\n");
     finish_output();
-    std::unique_ptr<discovery_agent> agent;
-    if (discovery) agent = discover_for(*here, *discovery);
+    std::shared_ptr<void> agent = discovery ? discovery(*here) : nullptr;
     std::optional<metrics_server> metrics;
     if (given.metrics) metrics.emplace(*given.metrics, *here, seen);
     await_end(signals, *here, seen, given.health);

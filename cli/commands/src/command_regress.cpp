@@ -222,8 +222,6 @@ int regress(const session& in, const regress_arguments& given) {
     if (!given.from && !(given.target && is_file(*given.target))) {
         // Read first: a corpus that is not there must not be made by a regression run.
         store = need(corpus::open(corpus_file, corpus::access::read));
-        // What it keeps is what this program said last.
-        if (!elsewhere) store = need(corpus::open(corpus_file, corpus::access::write));
     }
     std::size_t damaged = 0;
     std::vector<regression> all = given.target ? read_one(*given.target, corpus_file)
@@ -249,9 +247,16 @@ int regress(const session& in, const regress_arguments& given) {
         print_text(in, all, corpus_file);
     }
     if (store && !elsewhere) {
-        const std::size_t moved = update(*store, all);
-        if (moved != 0 && !given.json)
-            print(counted(moved, "stored trace") + " replaced: this build writes them otherwise\n");
+        store.reset();
+        try {
+            corpus writable = need(corpus::open(corpus_file, corpus::access::write));
+            const std::size_t moved = update(writable, all);
+            if (moved != 0 && !given.json)
+                print(counted(moved, "stored trace") +
+                      " replaced: this build writes them otherwise\n");
+        } catch (const failure& error) {
+            complain(std::string("warning: not saved: ") + error.what());
+        }
     }
     if (!left_out.empty()) {
         complain("interrupted: " + counted(left_out.size(), "counterexample") + " not replayed");

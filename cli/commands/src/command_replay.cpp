@@ -93,7 +93,7 @@ void look_closer(told& answer, const isolation_options& with) {
 std::optional<std::string> recording_in(const std::string& target) {
     std::error_code ignored;
     if (!std::filesystem::is_regular_file(target, ignored)) return std::nullopt;
-    std::string text = read_file(target);
+    std::string text = read_text_file(target).text;
     return is_recording(text) ? std::optional(std::move(text)) : std::nullopt;
 }
 

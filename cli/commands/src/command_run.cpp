@@ -128,11 +128,14 @@ int run(const session& in, const run_arguments& given) {
     const subject what = subject_of(in, given.trial);
     const bool compares = what.story && what.story->has_expectations();
     const outcome done = trial_of(what, given);
+    if (done.violation && done.violation->kind == "bad argument")
+        throw failure(done.violation->explanation);
     std::optional<nondeterminism> leak;
     if ((compares && !given.here.wanted()) || given.twice || given.rewrite)
         leak = leak_in(what, done, isolation_of(given.workers));
     if (given.rewrite) {
-        if (!what.story) throw failure("--rewrite: expected a scenario file, and no options");
+        if (!what.story || !is_unaltered(given.trial))
+            throw failure("--rewrite: expected a scenario file, and no options");
         return rewrite(*what.story, done, leak);
     }
     int code = exit_code_of(done.verdict);

@@ -35,15 +35,17 @@ std::string counts(const schedule& schedule) {
            counted(schedule.steps.size() + schedule.deviations.size() - faults, "other step");
 }
 
-std::string text_of(const schedule& before, const shrink_outcome& done) {
-    return "before: " + counts(before) + "\n" + indented(before) +
+std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& done) {
+    return "before: " + counts(before) + "\n" + indented(before) + replay.note +
+           (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
            "after: " + counts(done.smallest) + ", in " + std::to_string(done.trials) + " trials" +
            (interruptions::came() != 0 ? ", interrupted" : "") +
            (done.minimal ? "" : ", not minimal yet") + "\n" + indented(done.smallest) +
            in_words(done.report.verdict, done.report.violation);
 }
 
-std::string json_text(const schedule& before, const shrink_outcome& done, const std::string& id) {
+std::string json_text(const schedule& before, const replayed& replay, const shrink_outcome& done,
+                      const std::string& id) {
     json_object made;
     made.raw("before", to_json(before)).raw("after", to_json(done.smallest));
     made.number("faults_before", fault_count(before))
@@ -52,6 +54,7 @@ std::string json_text(const schedule& before, const shrink_outcome& done, const 
     made.text("verdict", to_text(done.report.verdict))
         .raw("violation", json_of(done.report.violation));
     made.text("trace_hash", to_hex(done.report.trace_hash));
+    made.raw("edits", json_texts(replay.outcome.edits));
     if (!id.empty()) made.text("id", id);
     return made.done() + "\n";
 }
@@ -62,7 +65,7 @@ int shrink_one(const session& in, const shrink_arguments& given) {
     const interruptions taken_down;  // what it has by then is told and kept
     const replayed again = replay_stored(in, from, with);
     if (again.is_stale()) throw failure(from.name + ": stale: " + joined(again.outcome.edits));
-    const schedule& before = again.outcome.replayed;
+    const schedule& before = from.schedule;
     if (again.outcome.report.verdict == verdict::holds) {
         throw failure(from.name + ": the schedule holds, there is nothing to shrink");
     }
@@ -74,22 +77,22 @@ int shrink_one(const session& in, const shrink_arguments& given) {
     if (survives) options.weaken = weakenings(*again.of);
     options.last_resort = less_in_other_worlds;
     process_runner trials(*again.of, {}, with);
-    const shrink_outcome done = shrink(before, trials, options);
+    const shrink_outcome done = shrink(again.outcome.replayed, trials, options);
     std::string id;
     std::string name;
     findings kept(*again.of, with, {given.corpus, given.save, 1, "shrink", {}});
     if (given.save) {
         const counterexample& saved = kept.add(done.smallest, done.report);
-        if (kept.corpus_error()) throw failure(kept.corpus_error()->message);
-        id = saved.id;
-        name = kept.name_of(saved).value_or(id);
+        kept.warn_if_unsaved();
+        name = kept.name_of(saved).value_or("");
+        if (!name.empty()) id = saved.id;
     }
     if (given.json) {
-        print(json_text(before, done, id));
+        print(json_text(before, again, done, id));
     } else {
-        print(text_of(before, done));
-        print(given.save ? replay_line(in, name, given.corpus)
-                         : replay_line(in, given.target, given.corpus));
+        print(text_of(before, again, done));
+        print(name.empty() ? "replay: " + run_document(in, done.smallest)
+                           : replay_line(in, name, given.corpus));
     }
     return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(done.report.verdict);
 }

@@ -190,7 +190,7 @@ int remove_entries(const corpus_action& with, const std::string& id, const corpu
 int import_files(const corpus_action& with, const std::vector<std::string>& files) {
     std::vector<counterexample> read;
     for (const std::string& file : files)
-        read.push_back(need(parse_counterexample(read_file(file), file)));
+        read.push_back(need(parse_counterexample(read_text_file(file).text, file)));
     corpus to = open(with, corpus::access::write);
     std::vector<std::string> fresh;
     for (const counterexample& each : read) {

@@ -181,9 +181,10 @@ open_commands::ticket open_commands::begin() {
     return closed_ ? nullptr : made;
 }
 
-std::function<void(node&, const envelope&, answer_function)> command_service(const application& of,
-                                                                             open_commands& open) {
-    return [&of, &open](node& here, const envelope& message, const answer_function& answer) {
+std::function<void(node&, const envelope&, answer_function)> command_service(
+    const application& of, open_commands& open, status_function current_status) {
+    return [&of, &open, current_status](node& here, const envelope& message,
+                                        const answer_function& answer) {
         if (overlay_request wanted; message.type->hash == message_type_of<overlay_request>.hash &&
                                     decode(message.payload, wanted)) {
             return say(answer, changed(here, wanted));
@@ -204,15 +205,21 @@ std::function<void(node&, const envelope&, answer_function)> command_service(con
         if (!taken)
             return say(answer, asked_response{{}, response::fail("the node is ending"), true});
         asked.node = here.id().name();
-        here.spawn_fiber("", [known, asked, answer, taken](fiber_context& self) {
-            try {
-                say(answer, asked_response{{}, known->run(self, asked), false});
-            } catch (const std::exception& wrong) {
-                const std::string why = std::string("the command failed: ") + wrong.what();
-                say(answer, asked_response{{}, response::unknown(why), false});
-                throw;  // it is a defect of the application, and told as such
-            }
-        });
+        here.spawn_fiber(
+            "", [known, asked, answer, taken, status = current_status()](fiber_context& self) {
+                try {
+                    response outcome = known->run(self, asked, status->parameters);
+                    if (outcome.kind != response_kind::ok && !status->obstacle.empty())
+                        outcome.value += "; " + status->obstacle;
+                    say(answer, asked_response{{}, std::move(outcome), false});
+                } catch (const bad_argument& error) {
+                    say(answer, asked_response{error.what(), {}, false});
+                } catch (const std::exception& wrong) {
+                    const std::string why = std::string("the command failed: ") + wrong.what();
+                    say(answer, asked_response{{}, response::unknown(why), false});
+                    throw;  // it is a defect of the application, and told as such
+                }
+            });
     };
 }
 

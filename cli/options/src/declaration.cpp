@@ -122,7 +122,7 @@ command_tree tree_of(const CLI::App& command) {
             tree.takes_application || positional == "APP" || positional == "TARGET";
     }
     for (const CLI::App* each : command.get_subcommands([](const CLI::App*) { return true; })) {
-        tree.subs.push_back(tree_of(*each));
+        if (!each->get_group().empty()) tree.subs.push_back(tree_of(*each));
     }
     return tree;
 }

@@ -70,7 +70,7 @@ std::size_t app_line_in(const std::string& text) {
 }  // namespace
 
 stored_schedule read_schedule(const fs::path& file) {
-    const std::string text = read_file(file);
+    const std::string text = read_text_file(file).text;
     stored_schedule read;
     read.name = file.string();
     if (is_json(text)) {
@@ -89,7 +89,8 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
     if (is_file(id_or_file)) return read_schedule(id_or_file);
     const bool is_id = id_or_file.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
     if (!is_id)
-        throw failure(id_or_file + ": expected the id of a counterexample, or a schedule file");
+        throw failure(id_or_file +
+                      ": no such file; expected the id of a counterexample, or a schedule file");
     const corpus from = need(corpus::open(corpus_file, corpus::access::read));
     stored_schedule found;
     found.finding = need(from.find(id_or_file));
@@ -102,7 +103,7 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
 const application& application_of(const session& in, const fs::path& file, const schedule& from) {
     const auto found = find_application(in, from.application.name);
     if (found) return **found;
-    const std::string text = read_file(file);
+    const std::string text = read_text_file(file).text;
     if (is_json(text)) throw failure(file.string() + ": " + found.error().message);
     refuse(file, text, app_line_in(text), found.error().message);
 }
@@ -124,17 +125,24 @@ std::string note_on_steps(const application& application, const stored_schedule&
 }
 
 void check_file(const application& application, const fs::path& file, const schedule& whole) {
-    auto checked = check_schedule(application, whole);
-    if (checked) checked = check_nodes(application, whole);
+    const auto checked = check_input(application, whole);
     if (checked) return;
     // The file is known to be well-formed: what it says is wrong stands on one of its lines.
-    const std::string text = read_file(file);
+    const std::string text = read_text_file(file).text;
     if (is_json(text)) throw failure(file.string() + ": " + checked.error().message);
     if (!settings_of(application, whole.application)) {
         refuse(file, text, app_line_in(text), checked.error().message);
     }
     if (const auto read = locate_schedule(schedule_text(text))) {
         check_parts(application, file, text, *read);
+        for (std::size_t index = 0; index < read->step_lines.size(); ++index) {
+            const auto* const request = std::get_if<command>(&read->schedule.steps[index]);
+            if (request &&
+                checked.error().message.starts_with(
+                    "'" + to_text(command{request->node, request->name, request->arguments}) +
+                    "':"))
+                refuse(file, text, read->step_lines[index], checked.error().message);
+        }
     }
     throw failure(file.string() + ": " + checked.error().message);
 }

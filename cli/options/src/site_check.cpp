@@ -1,5 +1,8 @@
 #include <partita/options/site_check.hpp>
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <set>
 
@@ -8,7 +11,9 @@
 
 #include <partita/report/session.hpp>
 #include <partita/text/list.hpp>
+#include <partita/trials/run.hpp>
 #include <partita/trials/worklist_notes.hpp>
+#include <partita/workers/worker.hpp>
 
 namespace partita::cli {
 namespace {
@@ -101,6 +106,56 @@ result<void> check_message_types(const application& application, const schedule&
                     "'" + to_text(from.deviations[at]) + "': unknown message type '" + type +
                         "': expected one of " + joined({known->begin(), known->end()}));
     }
+    return {};
+}
+
+namespace {
+
+/// Empty if there is none. Discards the output of this process.
+std::string first_bad_argument(application probe, const schedule& commands) {
+    ::dup2(::dup2(::open("/dev/null", O_WRONLY), STDOUT_FILENO), STDERR_FILENO);
+    std::string message;
+    probe.start = nullptr;
+    probe.script = nullptr;
+    probe.properties.clear();
+    probe.occurrences.clear();
+    probe.overlay_usual = "none";
+    probe.bounds = {.command_max = duration{1}, .settle_max = duration{0}};
+    for (command_definition& each : probe.commands) {
+        each.run = [&message, body = each.run](fiber_context& self, const command& request,
+                                               const settings& parameters) {
+            try {
+                (void)body(self, request, parameters);
+            } catch (const bad_argument& error) {
+                if (message.empty()) message = error.what();
+            } catch (const std::exception&) {  // the trial reports it
+            }
+            return response::unknown("");
+        };
+    }
+    (void)run(probe, commands, {.detail = trace_detail::notes, .record_sites = false});
+    return message;
+}
+
+}  // namespace
+
+result<void> check_input(const application& application, const schedule& input) {
+    if (auto status = check_schedule(application, input); !status) return status;
+    if (auto status = check_nodes(application, input); !status) return status;
+    constexpr std::size_t commands_max = 1'000;  // each needs a stack; the trial checks the others
+    schedule commands{input.application, {}, {}};
+    commands.application.parameters.erase("overlay");
+    for (const step& each : input.steps) {
+        const auto* const request = std::get_if<command>(&each);
+        if (request == nullptr || request->arguments.empty() ||
+            commands.steps.size() == commands_max)
+            continue;
+        std::get<command>(commands.steps.emplace_back(each)).background = true;
+    }
+    if (commands.steps.empty()) return {};
+    const auto message = call_in_worker<std::string>(
+        [&] { return first_bad_argument(application, commands); }, std::chrono::milliseconds(500));
+    if (message && !message->empty()) return fail(error_code::bad_input, *message);
     return {};
 }
 

@@ -59,7 +59,8 @@ void normalise(const application& application, application_reference& reference)
 }
 
 /// True: the commands among them take the place of those there were.
-bool add_lines(const trial_options& given, schedule& to) {
+/// A scenario with expectations keeps its steps, and commands come after them.
+bool add_lines(const trial_options& given, schedule& to, std::optional<scenario>& story) {
     std::string text = "app " + to.application.name + "\n";
     for (const std::string& line : given.lines) {
         const auto alone = parse_schedule("app " + to.application.name + "\n" + line, "--with");
@@ -79,10 +80,13 @@ bool add_lines(const trial_options& given, schedule& to) {
                    std::holds_alternative<check_step>(each);
         });
     // Faults and waits alone come before the usual workload; who writes commands means these.
-    if (has_commands) to.steps.clear();
-    to.steps.insert(to.steps.begin(), added.steps.begin(), added.steps.end());
+    const bool appends = has_commands && story && story->has_expectations();
+    if (has_commands && !appends) to.steps.clear();
+    to.steps.insert(appends ? to.steps.end() : to.steps.begin(), added.steps.begin(),
+                    added.steps.end());
     to.deviations.insert(to.deviations.end(), added.deviations.begin(), added.deviations.end());
-    return has_commands;
+    if (story && !appends) story->steps_before = added.steps.size();
+    return has_commands && !appends;
 }
 
 bool names_file(const session& in, const trial_options& given) {
@@ -108,11 +112,11 @@ std::vector<std::string> words_for(const trial_options& given,
     return words;
 }
 
+}  // namespace
+
 bool is_unaltered(const trial_options& given) {
     return settings_in(given).empty() && given.lines.empty() && !given.property;
 }
-
-}  // namespace
 
 void declare(declaration& to, trial_options& into) {
     to.word(
@@ -139,7 +143,8 @@ subject subject_of(const session& in, const trial_options& given) {
     if (names_file(in, given)) file = given.target;
     std::optional<stored_schedule> read;
     if (file) read = read_schedule(*file);
-    if (given.files && !file && given.target.find('/') != std::string::npos)
+    if (!find_application(in, given.target) && !is_file(given.target) &&
+        given.target.find_first_of("/.") != std::string::npos)
         throw failure(given.target + ": no such file");
     if (!given.files && !find_application(in, given.target) && is_file(given.target)) {
         throw failure(
@@ -154,14 +159,16 @@ subject subject_of(const session& in, const trial_options& given) {
         check_file(made.of, *file, read->schedule);
         made.base = meant_by(made.of, *read);
         made.note = note_on_steps(made.of, *read);
-        if (is_unaltered(given)) made.story = std::move(read->story);
+        made.story = std::move(read->story);
+        if (made.story) made.story->note_formats = of.told;
     }
     for (const setting& each : settings_in(given)) apply(made.of, each, made.base.application);
     if (!read) made.base.steps = undisturbed(made.of, made.base.application.parameters).steps;
-    made.replaces_workload = add_lines(given, made.base);
+    made.replaces_workload = add_lines(given, made.base, made.story);
     normalise(made.of, made.base.application);
     need(check_schedule(made.of, made.base));
-    need(check_nodes(made.of, made.base));
+    need(given.lines.empty() ? check_nodes(made.of, made.base) : check_input(made.of, made.base));
+    made.has_schedule = read || !given.lines.empty();
     if (given.property) made.of = need(focused(made.of, *given.property));
     return made;
 }
@@ -175,7 +182,7 @@ void declare(declaration& to, worker_options& into, bool with_jobs) {
         to.number({"--jobs", "J", "Worker processes, 1 to 256; changes no result"}, {1, jobs_most},
                   into.jobs);
     }
-    to.duration({"--watchdog", "DURATION", "Real time that one trial may take (10s)"}, 1ms, 24h,
+    to.duration({"--watchdog", "DURATION", "Real time that one handler may take (10s)"}, 1ms, 24h,
                 into.watchdog);
 }
 

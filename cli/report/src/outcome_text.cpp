@@ -9,6 +9,7 @@
 
 #include <partita/runtime/node_events.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/trials/account.hpp>
 
 #include <partita/report/failure.hpp>
 #include <partita/text/json.hpp>
@@ -138,15 +139,6 @@ std::string operation_in_words(const operation& one) {
            milliseconds(one.responded.time_since_epoch()) + ")\n";
 }
 
-std::string note_in_words(const application& of, const trace& trace, const traced_event& event) {
-    for (const told_note& each : of.told) {
-        if (each.type != event.type->hash) continue;
-        const std::string said = each.in_words(trace.payload(event));
-        return said.empty() ? "" : event.node.name() + " " + said;
-    }
-    return "";
-}
-
 }  // namespace
 
 std::string account_of(const application& of, const outcome& what) {
@@ -158,7 +150,7 @@ std::string account_of(const application& of, const outcome& what) {
             text += operation_in_words(*next++);
         std::string happened;
         if (each.kind == event_kind::fault) happened = what.trace.text(each);
-        if (each.kind == event_kind::note) happened = note_in_words(of, what.trace, each);
+        if (each.kind == event_kind::note) happened = note_text(of.told, what.trace, each);
         if (!happened.empty())
             text += happened + "  (" + milliseconds(each.at.time_since_epoch()) + ")\n";
     }

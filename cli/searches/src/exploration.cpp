@@ -165,8 +165,10 @@ std::string tested_in_words(const application& application, const fault_plan& pl
                                  ", the last new one in trial " + grouped(done.last_fresh) +
                                  (is_saturated(done, gaps) ? ": saturated" : ": not saturated");
     return fields("commands", commands) +
-           fields("injected", {messages.empty() ? "" : "messages " + messages,
-                               messages.empty() && nodes.empty() ? "nothing" : nodes}) +
+           fields("injected",
+                  {messages.empty() ? "" : "messages " + messages,
+                   messages.empty() && nodes.empty() ? "nothing into messages, nodes or disks"
+                                                     : nodes}) +
            fields("trials", {trials}) + fields("coverage", {coverage}) + fields("not tried", gaps);
 }
 

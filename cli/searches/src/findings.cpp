@@ -6,6 +6,7 @@
 #include <partita/options/reproduction.hpp>
 #include <partita/report/failure.hpp>
 #include <partita/report/provenance.hpp>
+#include <partita/report/terminal.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::cli {
@@ -27,7 +28,14 @@ findings::findings(const application& application, const isolation_options& isol
     const bool can_wait =
         !std::filesystem::exists(file, ignored) &&
         (!file.has_parent_path() || std::filesystem::is_directory(file.parent_path()));
-    if (!can_wait) corpus_ = need(corpus::open(file, corpus::access::write));
+    if (can_wait) return;
+    auto store = corpus::open(file, corpus::access::write);
+    // A corpus that can only be read is no reason to refuse the search.
+    if (store || !corpus::open(file, corpus::access::read)) corpus_ = need(std::move(store));
+}
+
+void findings::warn_if_unsaved() const {
+    if (error_) complain("warning: not saved: " + error_->message);
 }
 
 void findings::add(const failing_trial& failing, const describe_function& describe) {

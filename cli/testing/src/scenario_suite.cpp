@@ -32,10 +32,11 @@ std::vector<fs::path> scenario_files_in(const fs::path& directory) {
 }
 
 std::string play_file(const session& in, const std::string& file) try {
-    const stored_schedule read = read_schedule(file);
+    stored_schedule read = read_schedule(file);
     if (!read.story || !read.story->has_expectations()) return file + ": expected a line ----";
     const application& of = application_of(in, file, read.schedule);
     check_file(of, file, read.schedule);
+    read.story->note_formats = of.told;
     const outcome seen = run_isolated(of, meant_by(of, read), {});
     const auto wrong = mismatch(*read.story, seen);
     if (!wrong) return {};

@@ -164,10 +164,8 @@ divergence with_source(divergence found, const application& application, const s
 std::optional<divergence> isolated_determinism(const application& application,
                                                const schedule& schedule,
                                                const isolation_options& options) {
-    // It runs the trial some times, all within one beat.
-    constexpr int runs_at_once = 8;
     const auto found = call_in_worker<std::optional<divergence>>(
-        [&] { return check_determinism(application, schedule); }, options.watchdog * runs_at_once);
+        [&] { return check_determinism(application, schedule); }, options.watchdog);
     if (!found || !*found) return std::nullopt;
     return with_source(**found, application, schedule, options);
 }

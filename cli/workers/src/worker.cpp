@@ -22,6 +22,7 @@
 #include <utility>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/sim/progress.hpp>
 
 namespace partita::cli {
 namespace {
@@ -82,6 +83,7 @@ void leave_at_once(int status, void*) {
     dump_no_core();
     close_ends_of_parent();
     redirect_output();
+    progress_counter = &pulse.beats;
     on_exit(&leave_at_once, nullptr);
     try {
         life(pipe, pulse);
@@ -223,7 +225,7 @@ void worker_talk::finish(worker_end end) {
 
 violation violation_of(const worker_end& end, std::chrono::milliseconds watchdog) {
     const std::string limit = to_text(std::chrono::nanoseconds(watchdog));
-    const std::string how = end.kind == "hang" ? "was not done after " + limit + " of real time"
+    const std::string how = end.kind == "hang" ? "made no progress for " + limit + " of real time"
                                                : "ended with " + end.kind;
     return {"no failures", end.kind, "the process that ran the trial " + how};
 }

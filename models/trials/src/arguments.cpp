@@ -34,8 +34,14 @@ argument_words joined(argument_words first, const argument_words& second) {
 argument_generator no_arguments() { return always({}); }
 
 argument_generator one_integer(int low, int high) {
-    return drawing(rc::gen::map(rc::gen::inRange(low, high + 1),
-                                [](int value) { return argument_words{std::to_string(value)}; }));
+    const auto scaled = rc::gen::inRange<std::int64_t>(low, std::int64_t{high} + 1);
+    const auto values =
+        rc::gen::weightedOneOf<std::int64_t>({{20, scaled},
+                                              {8, rc::gen::resize(rc::kNominalSize, scaled)},
+                                              {2, rc::gen::just<std::int64_t>(low)},
+                                              {2, rc::gen::just<std::int64_t>(high)}});
+    return drawing(rc::gen::map(
+        values, [](std::int64_t value) { return argument_words{std::to_string(value)}; }));
 }
 
 argument_generator one_of(std::vector<std::string> choices) {

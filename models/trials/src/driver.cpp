@@ -7,6 +7,7 @@
 #include <partita/runtime/coverage.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/sim/progress.hpp>
 #include <partita/trials/live_trial.hpp>
 
 namespace partita {
@@ -132,6 +133,7 @@ void driver::play() {
 bool driver::play_steps() {
     for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
         if (ended() || !finish_background(false)) return false;
+        if (marks_steps) so_far.step_starts.push_back(venue_.trace().size());
         so_far.steps_taken = step_ + 1;
         if (!take(schedule_.steps[step_])) return false;
     }
@@ -254,6 +256,7 @@ bool driver::check(std::span<const property> properties, bool all) {
     const evidence what = seen();
     for (const property& each : properties) {
         if (!all && each.usual && !each.usual(schedule_.settings)) continue;
+        count_progress();
         const auto wrong = each.check(what);
         if (!wrong) continue;
         if (!so_far.violation) so_far.decided = wrong->decided;

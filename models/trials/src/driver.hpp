@@ -33,6 +33,7 @@ class driver {
     /// What the trial came to: verdict, course and occurrences. The rest is for others.
     std::string_view command_text;  ///< of the command that begins
     outcome so_far;
+    bool marks_steps = false;  ///< in trial_course::step_starts
 
    private:
     class scripted;

@@ -38,8 +38,9 @@ class random_search {
         : options_(options),
           trials_(trials),
           tell_(tell),
-          undisturbed_(undisturbed(application, reference.parameters)),
-          generator_(application, reference, plan, {options.seed, options.commands_max}) {
+          undisturbed_(options.base.value_or(undisturbed(application, reference.parameters))),
+          generator_(application, reference, plan,
+                     {options.seed, options.commands_max, options.base ? &undisturbed_ : nullptr}) {
         outcome_.occurred.assign(application.occurrences.size(), 0);
         outcome_.commands.resize(application.commands.size());
     }
@@ -74,7 +75,7 @@ class random_search {
         trials_.run(requests, [&](std::size_t at, const trial_report& seen) {
             if (outcome_.found) return;
             // A bound of a trial that only lasted too long says nothing about the application.
-            const bool is_void = seen.verdict == verdict::inconclusive &&
+            const bool is_void = seen.verdict == verdict::inconclusive && !options_.base &&
                                  detail::longest_wait(batch[at]) >= detail::long_wait;
             count(seen);
             if (generator_.learn(batch[at], seen)) outcome_.last_fresh = outcome_.trials;

@@ -24,7 +24,7 @@ namespace {
 constexpr std::size_t clients_usual = 3;
 
 std::vector<std::string> drawn_words(const argument_generator& from, random_source& random) {
-    constexpr std::uint64_t sizes = 100;
+    constexpr std::uint64_t sizes = rc::kNominalSize + 1;
     const auto size = static_cast<int>(random.below(sizes));
     return from.source().words(rc::Random(random.next()), size).value();
 }
@@ -114,9 +114,10 @@ schedule_generator::schedule_generator(const application& application,
     : application_(application),
       reference_(reference),
       plan_(plan),
+      base_(given.base),
       nodes_(nodes_of(*settings_of(application, reference))),
       commands_max_(given.commands_max == 0 ? application.commands_most : given.commands_max),
-      clients_most_(clients_most_of(application)),
+      clients_most_(given.base != nullptr ? SIZE_MAX : clients_most_of(application)),
       random_(given.seed) {
     for (const command_definition& each : application.commands) {
         if (each.arguments && !application.script) commands_.push_back(&each);
@@ -133,6 +134,7 @@ schedule_generator::schedule_generator(const application& application,
 }
 
 schedule schedule_generator::draw() {
+    if (base_ != nullptr) return around_base();
     // Where even an undisturbed command waits for a timeout, as for an election, faults that last
     // find more than single ones: they come first, and more often.
     constexpr std::int64_t timeout_ms_min = 100;
@@ -168,7 +170,8 @@ schedule schedule_generator::draw() {
 schedule schedule_generator::drawn_in_any_way(const arsenal& with, bool must_be_calm) {
     if (!commands_.empty() && (random_.chance(1, 8) || must_be_calm)) return calm();
     if (!calm_.all.empty() && random_.chance(1, 3)) return between_events();
-    if (clients_ > 1 && !contests_.all.empty() && random_.chance(1, 8)) return bad_network();
+    if (clients_ > 1 && !contests_.all.empty() && random_.chance(1, 8))
+        return bad_network(pick(contests_.all, random_));
     return drawn_with_faults(with);
 }
 
@@ -199,6 +202,11 @@ bool schedule_generator::learn(const schedule& tried, const trial_report& seen) 
     marks_ |= seen.occurred;
     for (const std::uint32_t each : seen.tally.behaviours)
         fresh = seen_.insert(each).fresh || fresh;
+    if (base_ != nullptr) {
+        if (recent_.all.empty()) recent_.keep({tried, seen.sites}, 1);
+        if (fresh) fertile_.keep({tried, seen.sites}, 512);
+        return fresh;
+    }
     const duration waited = longest_wait(tried);
     if (waited >= long_wait) {
         if (fault_count(tried) == 0) learn_patience(waited, seen.tally.events);
@@ -540,6 +548,15 @@ void schedule_generator::insert(schedule& to, step what) {
     to.steps.insert(to.steps.begin() + at, std::move(what));
 }
 
+void schedule_generator::add_lasting_fault(const arsenal& with, schedule& made) {
+    const auto begun = draw_fault(with);
+    if (!begun) return;
+    const std::size_t at = random_.below(made.steps.size() + 1);
+    const std::size_t until = at + random_.below(made.steps.size() + 1 - at);
+    made.steps.insert(made.steps.begin() + static_cast<std::ptrdiff_t>(until), end(*begun));
+    made.steps.insert(made.steps.begin() + static_cast<std::ptrdiff_t>(at), step{*begun});
+}
+
 void schedule_generator::vary(const arsenal& with, const tried_schedule& from, schedule& made) {
     const std::uint64_t what = random_.below(12);
     if (what < 3) {
@@ -550,12 +567,7 @@ void schedule_generator::vary(const arsenal& with, const tried_schedule& from, s
         made.steps.insert(made.steps.begin() + at, std::make_move_iterator(scene.begin()),
                           std::make_move_iterator(scene.end()));
     } else if (what < 4) {
-        const auto begun = draw_fault(with);
-        if (!begun) return;
-        const std::size_t at = random_.below(made.steps.size() + 1);
-        const std::size_t until = at + random_.below(made.steps.size() + 1 - at);
-        made.steps.insert(made.steps.begin() + static_cast<std::ptrdiff_t>(until), end(*begun));
-        made.steps.insert(made.steps.begin() + static_cast<std::ptrdiff_t>(at), step{*begun});
+        add_lasting_fault(with, made);
     } else if (what < 6) {
         add_deviation(with, from, made);
     } else if (what < 7) {

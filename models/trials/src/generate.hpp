@@ -48,7 +48,8 @@ class schedule_generator {
    public:
     struct options {
         std::uint64_t seed = 0;
-        std::size_t commands_max = 0;  ///< of a workload; 0: as the application says
+        std::size_t commands_max = 0;    ///< of a workload; 0: as the application says
+        const schedule* base = nullptr;  ///< see explore_options::base
     };
     /// All must outlive it. Requires: the application knows the reference's parameters.
     schedule_generator(const application&, const application_reference&, const fault_plan&,
@@ -92,7 +93,9 @@ class schedule_generator {
     [[nodiscard]] schedule calm();
     [[nodiscard]] schedule between_events();
     [[nodiscard]] schedule contest();
-    [[nodiscard]] schedule bad_network();
+    [[nodiscard]] schedule bad_network(const tried_schedule& calm);
+    [[nodiscard]] schedule around_base();
+    void add_lasting_fault(const arsenal&, schedule&);
     void vary_world(std::map<std::string, std::string>& parameters);
     [[nodiscard]] schedule story(const arsenal&);
     [[nodiscard]] schedule acts(const arsenal&);
@@ -115,6 +118,7 @@ class schedule_generator {
     const application& application_;
     const application_reference& reference_;
     const fault_plan& plan_;
+    const schedule* base_;
     std::vector<node_id> nodes_;
     std::size_t commands_max_;
     std::size_t clients_most_;                         // 0: unknown

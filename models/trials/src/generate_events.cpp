@@ -52,10 +52,9 @@ schedule schedule_generator::contest() {
 
 /// A contest in which most messages for several nodes reach one of them late or never. A quorum
 /// hides each of these faults alone.
-schedule schedule_generator::bad_network() {
+schedule schedule_generator::bad_network(const tried_schedule& calm) {
     constexpr std::size_t broadcasts_max = 24;
     constexpr std::size_t later_max = 4;
-    const tried_schedule& calm = pick(contests_.all, random_);
     const std::string membership = " on " + std::string(membership_channel.name) + " ";
     const auto is_of_application = [&](std::string_view label) {
         return is_site_of(site_place::leaving, label) &&
@@ -124,6 +123,42 @@ schedule schedule_generator::between_events() {
     for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
         add_deviation(with.empty() || random_.chance(1, 4) ? draw_arsenal() : with, from, made);
     return made;
+}
+
+/// The plan bounds only what is added: while that is filtered, an `await` stands for each step of
+/// the base.
+schedule schedule_generator::around_base() {
+    const tried_schedule& origin =
+        pick(fertile_.all.empty() || random_.chance(1, 2) ? recent_.all : fertile_.all, random_);
+    schedule result = origin.schedule;
+    result.steps.assign(base_->steps.size(), await_step{});
+    tempo_ = 0;
+    if (random_.chance(1, 4)) {
+        result.application = reference_;
+        result.deviations = bad_network(recent_.all.front()).deviations;
+    } else {
+        const arsenal kinds = draw_arsenal();
+        if (random_.chance(1, 4)) vary_world(result.application.parameters);
+        for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
+            if (random_.chance(2, 3)) {
+                add_deviation(kinds, origin, result);
+            } else {
+                add_lasting_fault(kinds, result);
+                if (random_.chance(1, 2)) insert(result, draw_wait());
+            }
+        }
+    }
+    std::erase_if(result.deviations, [&](const deviation& it) {
+        return std::ranges::count(base_->deviations, it.site, &deviation::site) != 0;
+    });
+    result = allowed_of(application_, plan_, {}, std::move(result));
+    auto next = base_->steps.begin();
+    for (step& each : result.steps) {
+        if (std::holds_alternative<await_step>(each)) each = *next++;
+    }
+    result.deviations.insert(result.deviations.end(), base_->deviations.begin(),
+                             base_->deviations.end());
+    return canonical(std::move(result));
 }
 
 }  // namespace partita::detail

@@ -107,10 +107,27 @@ class preparer {
                         check.property + "': expected " +
                         (known.empty() ? "none, since it declares none" : "one of " + known));
     }
+    /// How to write the fault that an unknown command resembles; empty if there is none.
+    [[nodiscard]] std::string fault_hint(const command& unknown) const {
+        fault_step fault{unknown.name, unknown.arguments};
+        if (!unknown.node.empty()) fault.arguments.insert(fault.arguments.begin(), unknown.node);
+        const auto parsed = parse_fault(application_, fault);
+        if (!parsed && fault.arguments.size() > 2 &&
+            (fault.arguments[1] == "->" || fault.arguments[1] == "at" ||
+             fault.arguments[1] == "after"))
+            return "a deviation, whose site ends in an ordinal such as #1";
+        return parsed || parsed.error().code != error_code::unknown_name
+                   ? "'" + to_text(step{fault}) + "'"
+                   : "";
+    }
     [[nodiscard]] result<prepared_step> prepare_command(const command& command,
                                                         const std::string& line) const {
         const command_definition* const definition = application_.find_command(command.name);
         if (definition == nullptr) {
+            if (const std::string hint = fault_hint(command); !hint.empty())
+                return fail(error_code::unknown_name, "'" + line + "': '" + command.name +
+                                                          "' is not a command: did you mean " +
+                                                          hint + "?");
             return fail(error_code::unknown_name,
                         "'" + line + "': application " + application_.name + " has no command '" +
                             command.name + "': expected one of " +

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
+#include <partita/trials/account.hpp>
 
 namespace partita {
 namespace {
@@ -30,13 +32,12 @@ std::vector<std::string_view> lines_of(std::string_view text) {
     return lines;
 }
 
-/// The word at the start of a line, where a comment follows it or nothing.
-bool says_verdict(std::string_view line) {
+/// Whether the line is these words, with a comment or without.
+bool is_directive(std::string_view line, std::string_view directive) {
     line = trimmed(line);
-    if (!line.starts_with(verdict_word)) return false;
-    const std::string_view rest = trimmed(line.substr(verdict_word.size()));
-    return rest.empty() || (rest.starts_with('#') && line.size() > verdict_word.size() &&
-                            line[verdict_word.size()] != '#');
+    return line.starts_with(directive.front()) &&
+           words_in(line.substr(0, std::min(line.find(" #"), line.find("\t#")))) ==
+               words_in(directive);
 }
 
 /// Divides a text into what the schedule's parser is to read and what is expected. The parser gets
@@ -59,7 +60,9 @@ class scenario_reader {
             } else if (trimmed(lines_[at]) == rule) {
                 blocks_.back().rule_line = at + 1;
                 expecting = true;
-            } else if (says_verdict(lines_[at])) {
+            } else if (is_directive(lines_[at], "show notes")) {
+                notes_lines_.push_back(at + 1);
+            } else if (is_directive(lines_[at], verdict_word)) {
                 verdict_lines_.push_back(at + 1);
             } else {
                 for_parser_ += lines_[at];
@@ -83,6 +86,11 @@ class scenario_reader {
         }
         for (std::size_t at = 0; at < read.deviation_lines.size(); ++at) {
             add({kind::deviates, at, read.deviation_lines[at]});
+        }
+        for (const std::size_t line : notes_lines_) {
+            const auto steps =
+                std::ranges::lower_bound(read.step_lines, line) - read.step_lines.begin();
+            add({kind::shows_notes, static_cast<std::size_t>(steps), line});
         }
         for (const std::size_t line : verdict_lines_) {
             if (!read.step_lines.empty() && read.step_lines.back() > line) {
@@ -111,21 +119,25 @@ class scenario_reader {
     std::vector<scenario_block> blocks_;
     std::vector<std::size_t> begins_;  // the first line of each
     std::vector<std::size_t> verdict_lines_;
+    std::vector<std::size_t> notes_lines_;
     std::string for_parser_;
 };
 
 /// Says what a trial did with the parts of its schedule.
 class teller {
    public:
-    teller(const schedule& from, const outcome& outcome) : schedule_(from), outcome_(outcome) {
-        responses_.resize(from.steps.size());
+    teller(const scenario& story, const outcome& outcome)
+        : story_(story), schedule_(story.schedule), outcome_(outcome) {
+        responses_.resize(story.steps_before + schedule_.steps.size());
         for (const operation& each : outcome.history) {
             if (each.step < responses_.size()) responses_[each.step] = &each;
         }
     }
 
-    [[nodiscard]] std::vector<std::string> lines_for(const scenario_directive& directive) const {
+    [[nodiscard]] std::vector<std::string> lines_for(const scenario_directive& directive) {
         switch (directive.what) {
+            case scenario_directive::kind::shows_notes:
+                return notes_before(story_.steps_before + directive.index);
             case scenario_directive::kind::takes_step:
                 return {line_of(directive.index)};
             case scenario_directive::kind::deviates:
@@ -147,8 +159,27 @@ class teller {
     }
 
    private:
-    [[nodiscard]] std::string line_of(std::size_t index) const {
-        const step& it = schedule_.steps[index];
+    /// After the last step of the scenario: until the end of the trial.
+    std::vector<std::string> notes_before(std::size_t next_step) {
+        const trace& events = outcome_.trace;
+        const bool is_end = next_step >= std::min(responses_.size(), outcome_.step_starts.size());
+        std::vector<std::string> lines;
+        for (; next_event_ < events.events().size() &&
+               (is_end || next_event_ < outcome_.step_starts[next_step]);
+             ++next_event_) {
+            const traced_event& event = events.events()[next_event_];
+            if (event.kind != event_kind::note) continue;
+            std::string text = story_.note_formats.empty()
+                                   ? event.node.name() + " " + events.message_text(event)
+                                   : note_text(story_.note_formats, events, event);
+            if (!text.empty()) lines.push_back(std::move(text));
+        }
+        if (lines.empty()) lines.emplace_back("NO NOTES");
+        return lines;
+    }
+    [[nodiscard]] std::string line_of(std::size_t own_index) const {
+        const std::size_t index = story_.steps_before + own_index;
+        const step& it = schedule_.steps[own_index];
         const std::string line = to_text(it);
         if (index >= outcome_.steps_taken) return line + " : NOT REACHED";
         if (std::holds_alternative<check_step>(it)) {
@@ -159,6 +190,8 @@ class teller {
         return line + " : " + (responses_[index] ? responses_[index]->shown : "NO RESPONSE");
     }
 
+    const scenario& story_;
+    std::size_t next_event_ = 0;
     const schedule& schedule_;
     const outcome& outcome_;
     std::vector<const operation*> responses_;
@@ -202,6 +235,13 @@ std::optional<scenario_mismatch> compare(const scenario_block& block,
 
 }  // namespace
 
+std::string note_text(const std::vector<told_note>& formats, const trace& events,
+                      const traced_event& note) {
+    const auto format = std::ranges::find(formats, note.type->hash, &told_note::type);
+    const std::string text = format == formats.end() ? "" : format->in_words(events.payload(note));
+    return text.empty() ? "" : note.node.name() + " " + text;
+}
+
 bool scenario::has_expectations() const {
     return std::any_of(blocks.begin(), blocks.end(),
                        [](const scenario_block& each) { return each.rule_line != 0; });
@@ -230,7 +270,7 @@ std::string schedule_text(std::string_view text) {
 }
 
 std::vector<std::vector<std::string>> shown(const scenario& scenario, const outcome& seen) {
-    const teller tell(scenario.schedule, seen);
+    teller tell(scenario, seen);
     std::vector<std::vector<std::string>> all;
     for (const scenario_block& block : scenario.blocks) {
         std::vector<std::string>& lines = all.emplace_back();

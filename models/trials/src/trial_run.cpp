@@ -6,6 +6,7 @@
 
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/sim/progress.hpp>
 
 #include "generate.hpp"
 
@@ -154,6 +155,7 @@ trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision
       nemesis_(environment(asked, given.recorded), schedule.application->rewrites,
                schedule.actions),
       recorded_(given.recorded) {
+    driver_.marks_steps = given.detail == trace_detail::full;
     asked_sites sites = asked_sites::of(schedule.decisions, schedule.actions);
     sites.add(asked_sites::of(decisions, schedule.actions));
     if (races_ != nullptr) {
@@ -208,6 +210,7 @@ outcome trial_run::run() {
     driver_.guard([this] {
         const application& application = *schedule_.application;
         world_.start(schedule_.nodes, [&](node& fresh) {
+            count_progress();
             nemesis_.attach(fresh);
             if (!application.overlays.empty()) know_overlays(fresh, application.overlays);
             if (application.start) application.start(fresh, schedule_.settings);
@@ -306,6 +309,8 @@ void trial_run::wait_for_members() {
 }
 
 std::optional<trial_end> trial_run::end() {
+    if (bad_argument_)
+        return trial_end{verdict::inconclusive, {"schedule", "bad argument", *bad_argument_}};
     if (!world_.end()) return std::nullopt;
     return end_by(world_.end()->kind, world_.end()->node, world_.end()->text);
 }
@@ -421,7 +426,13 @@ std::size_t trial_run::begin(const command_definition& definition, const command
     mine.life = where->incarnation();
     // A name of its own, so that no actor loses its name and no two commands draw alike.
     where->spawn_fiber("command " + std::to_string(number + 1), [&](fiber_context& self) {
-        response answer = definition.run(self, command);
+        response answer;
+        try {
+            answer = definition.run(self, command, schedule_.settings);
+        } catch (const bad_argument& error) {
+            if (!bad_argument_) bad_argument_ = error.what();
+            answer = response::fail("bad argument");
+        }
         if (mine.responded()) return;  // nobody waited so long
         if (command.background) {
             respond(mine, std::move(answer));

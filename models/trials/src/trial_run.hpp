@@ -84,6 +84,7 @@ class trial_run final : private venue {
     scripted_chooser choices_;
     partita::nemesis nemesis_;
     const recorded_network* recorded_ = nullptr;
+    std::optional<std::string> bad_argument_;
     bool at_rest_ = false;        // though timers go on
     std::size_t steps_ = 0;       // begun, with a recording
     std::uint64_t position_ = 0;  // of the last invocation or response

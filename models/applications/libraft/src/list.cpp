@@ -118,8 +118,7 @@ class server final : public port {
     }
     void on_message(context& now, const transfer& it) {
         ask<struct raft_transfer>(now, [&](struct raft_transfer* request) {
-            return raft_transfer(&raft_, request, id_of(it.to),
-                                 [](struct raft_transfer* asked) { done(asked, 0); });
+            return raft_transfer(&raft_, request, id_of(it.to), transfer_ended);
         });
     }
     void on_message(context& now, const assign& it) {
@@ -143,6 +142,13 @@ class server final : public port {
     static void done(Request* request, int error, const std::string& text = {}) {
         auto* const asked = static_cast<waiting<Request>*>(request->data);
         entered<server>().tell(asked->who, error, true, text);
+    }
+    /// The library also calls this after the election timeout.
+    static void transfer_ended(struct raft_transfer* request) {
+        raft_id leader = 0;
+        const char* address = nullptr;
+        raft_leader(&entered<server>().raft_, &leader, &address);
+        done(request, leader == request->id ? 0 : RAFT_CANCELED);
     }
     void tell(const caller& who, int error, bool begun, const std::string& text = {}) {
         raft_id id = 0;
@@ -211,7 +217,7 @@ response run_transfer(fiber_context& self, const command& asked) {
     return ask_leader(self, transfer{node_id(asked.arguments[0])});
 }
 response run_assign(fiber_context& self, const command& asked) {
-    const std::string& role = asked.arguments[1];
+    const std::string& role = asked.choice(1, {"voter", "standby", "spare"});
     return ask_leader(self, assign{node_id(asked.arguments[0]), role == "voter"     ? RAFT_VOTER
                                                                 : role == "standby" ? RAFT_STANDBY
                                                                                     : RAFT_SPARE});
@@ -330,7 +336,10 @@ application replicated_list() {
                   .run = run_write,
                   .arguments = one_integer(1, 99)})
         .command({.usage = "read", .about = "what the node has applied", .run = run_read})
-        .command({.usage = "transfer SERVER", .about = "SERVER is to lead", .run = run_transfer})
+        .command({.usage = "transfer SERVER",
+                  .about = "SERVER is to lead",
+                  .run = run_transfer,
+                  .arguments = one_of({"n1", "n2", "n3"})})
         .command({.usage = "assign SERVER ROLE",
                   .about = "SERVER is voter, standby or spare from now on",
                   .run = run_assign})

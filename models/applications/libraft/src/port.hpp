@@ -136,7 +136,7 @@ class port : public foreign_actor {
             self().note(sent_to_nobody{it->type});
             return RAFT_NOCONNECTION;
         }
-        put_off([=] { done(request, 0); });
+        if (done != nullptr) put_off([=] { done(request, 0); });  // null for TimeoutNow
         const actor_id to = self().peer(node_id(it->server_address));
         const auto send_plain = [&](const auto& row) {
             if (it->type == row.type) self().send(to, it->*row.place);
@@ -203,7 +203,9 @@ class port : public foreign_actor {
         const auto add = [more = entries_of(entries, count)](stored_log& to) {
             to.entries.insert(to.entries.end(), more.begin(), more.end());
         };
-        return change_disk(add, [=](int error) { done(request, error); });
+        return change_disk(add, [=](int error) {
+            if (done != nullptr) done(request, error);
+        });
     }
     int truncate(raft_index from) {
         return change_disk(
@@ -223,7 +225,9 @@ class port : public foreign_actor {
             for (; in.first + trailing <= made.index; ++in.first)
                 in.entries.erase(in.entries.begin());
         };
-        return change_disk(replace, [=](int error) { done(request, error); });
+        return change_disk(replace, [=](int error) {
+            if (done != nullptr) done(request, error);
+        });
     }
     int get_snapshot(raft_io_snapshot_get* request, raft_io_snapshot_get_cb done) {
         after(write_time_, [=, this] {

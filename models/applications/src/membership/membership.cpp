@@ -151,10 +151,19 @@ std::set<std::string> moves_in(const evidence& seen) {
     return all;
 }
 
+bool has_used(const evidence& trial, const std::string& overlay) {
+    return trial.settings.is("overlay", overlay) || moves_in(trial).contains(overlay);
+}
+
 std::optional<finding> all_are_connected(const evidence& seen) {
     // Nobody makes links there but who is told to: those that leave may take the only way.
     if (moves_in(seen).contains("static")) return std::nullopt;
     const all_views views = views_in(seen);
+    const bool lost_server = !views.contains(node_id("n1")) ||
+                             std::ranges::any_of(seen.history, [](const operation& it) {
+                                 return it.command.node == "n1" && it.command.name == "leave";
+                             });
+    if (seen.settings.is("overlay", "client-server") && lost_server) return std::nullopt;
     const std::optional<node_id> lonely = cut_off_in(views);
     if (!lonely || were_connected_lately(seen)) return std::nullopt;
     return finding{"not connected",
@@ -164,9 +173,12 @@ std::optional<finding> all_are_connected(const evidence& seen) {
 std::optional<finding> views_are_in_step(const evidence& seen) {
     const all_views views = views_in(seen);
     const std::set<node_id> up = common::up_in(seen);
+    // A ring never announces that a node leaves, and `static` only once.
+    const bool keeps_leavers = has_used(seen, "ring") || has_used(seen, "static");
     for (const auto& [node, view] : views) {
         if (has(view.neighbours, node) || has(view.known, node))
             return finding{"has itself in its view", node.name()};
+        if (keeps_leavers) continue;
         for (const node_id each : view.neighbours) {
             if (!views.contains(each) && (up.contains(each) || !view.waits))
                 return finding{"a neighbour that is gone", node.name() + " has " + each.name()};

@@ -1,12 +1,15 @@
 #pragma once
 
 #include <chrono>
+#include <limits>
 #include <map>
+#include <stdexcept>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include <partita/schedules/site.hpp>
+#include <partita/text/number.hpp>
 
 namespace partita {
 
@@ -18,6 +21,12 @@ struct application_reference {
     bool operator==(const application_reference&) const = default;
 };
 
+/// An argument of a command has the wrong form: bad input, not a violation.
+class bad_argument : public std::invalid_argument {
+   public:
+    using std::invalid_argument::invalid_argument;
+};
+
 /// A step of the workload that the application declares: `n1 write x 1`, `join n1 n2`. `node` is
 /// empty for a command of the whole cluster.
 struct command {
@@ -27,6 +36,36 @@ struct command {
     /// The next step does not wait for its response: `n1 write x 1 &`.
     bool background = false;
     bool operator==(const command&) const = default;
+
+    // These read the argument with that index, from 0, or throw bad_argument.
+
+    /// An integer or a floating-point number in decimal digits.
+    template <typename Number = std::int64_t>
+    [[nodiscard]] Number number(
+        std::size_t index,
+        std::type_identity_t<Number> least = std::numeric_limits<Number>::lowest(),
+        std::type_identity_t<Number> most = std::numeric_limits<Number>::max()) const {
+        if (const auto value = parse_number<Number>(word(index), least, most)) return *value;
+        if constexpr (std::is_integral_v<Number>) {
+            refuse(index,
+                   "a whole number from " + std::to_string(least) + " to " + std::to_string(most));
+        } else {
+            refuse(index, "a number such as 12.5" +
+                              (least > std::numeric_limits<Number>::lowest()
+                                   ? ", at least " + std::to_string(least)
+                                   : "") +
+                              (most < std::numeric_limits<Number>::max()
+                                   ? ", at most " + std::to_string(most)
+                                   : ""));
+        }
+    }
+    /// `1.5s`, `20ms`.
+    [[nodiscard]] std::chrono::nanoseconds duration(std::size_t index) const;
+    [[nodiscard]] const std::string& choice(std::size_t index,
+                                            const std::vector<std::string>& choices) const;
+    [[nodiscard]] const std::string& word(std::size_t index) const;
+    /// For forms of your own: `refuse(0, "an account such as a-17")`.
+    [[noreturn]] void refuse(std::size_t index, const std::string& expectation) const;
 };
 
 /// A fault begun or ended between two commands: `fault partition { n1 } { n2 n3 }`,

@@ -56,9 +56,15 @@ class open_commands {
     std::atomic<bool> closed_ = false;
 };
 
+struct application_status {
+    settings parameters;
+    std::string obstacle;  ///< why commands are likely to fail; usually empty
+};
+using status_function = std::function<std::shared_ptr<const application_status>()>;
+
 /// Runs the application's commands for guests, each in an actor of its own, changes the overlay for
 /// them, and says who belongs. Requires: the application and `open` outlive the node.
 [[nodiscard]] std::function<void(node&, const envelope&, answer_function)> command_service(
-    const application&, open_commands& open);
+    const application&, open_commands& open, status_function);
 
 }  // namespace partita::cli

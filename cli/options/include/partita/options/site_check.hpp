@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include <partita/schedules/runner.hpp>
 #include <partita/trials/application.hpp>
 #include <partita/trials/run.hpp>
-#include <partita/schedules/runner.hpp>
 
 namespace partita::cli {
 
@@ -18,5 +18,9 @@ namespace partita::cli {
 /// they are those of the undisturbed run, of runs with one message omitted, and of its annotations.
 [[nodiscard]] result<void> check_message_types(const application&, const schedule&,
                                                const trial_report&, runner&);
+
+/// check_schedule and check_nodes. Then a worker process runs each command until it first waits, on
+/// nodes without actors, to find a bad_argument before the trial.
+[[nodiscard]] result<void> check_input(const application&, const schedule&);
 
 }  // namespace partita::cli

@@ -29,6 +29,8 @@ struct trial_options {
     bool files = false;
 };
 void declare(declaration&, trial_options&);
+/// Whether no option changes what a schedule file says.
+[[nodiscard]] bool is_unaltered(const trial_options&);
 
 /// An application and the schedule to run or to search around: what the options come to.
 struct subject {
@@ -36,12 +38,13 @@ struct subject {
     schedule base;
     /// The words that name the same trial on a command line of `run`.
     std::vector<std::string> words;
-    /// The file it comes from, unless options changed what it says.
+    /// The file it comes from.
     std::optional<scenario> story{};
     /// Whether commands of --with run in place of the usual workload.
     bool replaces_workload = false;
     /// What was not said, and is taken for meant: a line to print first, or nothing.
     std::string note{};
+    bool has_schedule = false;  ///< from a file or from --with
 };
 /// Throws failure when names are unknown or values bad; the schedule is checked.
 [[nodiscard]] subject subject_of(const session&, const trial_options&);

@@ -12,7 +12,16 @@ namespace CLI {
 class App;
 }
 
+namespace partita {
+class socket_node;
+}
+
 namespace partita::cli {
+
+/// Makes the node join what a source finds, until the returned handle is destroyed.
+using discovery_starter = std::function<std::shared_ptr<void>(socket_node&)>;
+/// Throws failure if the text names no source.
+using discovery_parser = discovery_starter (*)(const std::string& source);
 
 /// One call of the program: what it knows, and which sub-command was asked for.
 struct session {
@@ -20,7 +29,8 @@ struct session {
     std::vector<application> applications;
     /// The chosen sub-command, its arguments read; gives the exit code.
     std::function<int()> chosen;
-    const CLI::App* declared = nullptr;  ///< all sub-commands, for shell completion
+    const CLI::App* declared = nullptr;    ///< all sub-commands, for shell completion
+    discovery_parser discovery = nullptr;  ///< null: the program does not link it
 };
 
 /// The application of that name, or an error that lists those there are.

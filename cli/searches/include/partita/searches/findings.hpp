@@ -24,7 +24,7 @@ struct finding_options {
 /// What a search has found, stored as soon as it is found, so that an end by force loses nothing. A
 /// failing set of decisions of which no proper subset failed before is minimal when sets come
 /// fewest first; that is what is kept. The corpus is made with the first finding and not before;
-/// when it cannot be written the search goes on, and error() says why.
+/// when it cannot be written the search goes on.
 class findings {
    public:
     using describe_function = std::function<schedule(const decision_set&)>;
@@ -45,7 +45,7 @@ class findings {
     [[nodiscard]] std::vector<std::string> stored_ids() const;
     /// The shortest name of a finding in the corpus, or nothing when it is not there.
     [[nodiscard]] std::optional<std::string> name_of(const counterexample&) const;
-    [[nodiscard]] const std::optional<error>& corpus_error() const { return error_; }
+    void warn_if_unsaved() const;
     /// The first trial that did not come out the same again.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const { return leak_; }
 

@@ -18,7 +18,7 @@ namespace partita::cli {
 struct isolation_options {
     /// Worker processes, 1 to 256.
     std::size_t jobs = 1;
-    /// Wall-clock time that one trial may take before its worker is killed and the trial counts as
+    /// Real time that one handler may take before its worker is killed and the trial counts as
     /// violated with kind "hang".
     std::chrono::milliseconds watchdog{10'000};
     /// One trial of a search in so many is run twice, with the heap laid out differently, and its

@@ -87,7 +87,7 @@ PARTITA_MESSAGE(trial_report, verdict, violation, trace_hash, met, offers, lost,
 PARTITA_MESSAGE(operation, command, invoked, responded, response, invoked_position,
                 responded_position, step, shown)
 PARTITA_MESSAGE(counters, events, virtual_time)
-PARTITA_MESSAGE(trial_course, history, steps_taken, failed_check, counters, decided)
+PARTITA_MESSAGE(trial_course, history, steps_taken, failed_check, counters, decided, step_starts)
 PARTITA_MESSAGE(divergence, event, first, second)
 
 }  // namespace partita

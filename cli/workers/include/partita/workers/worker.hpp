@@ -21,7 +21,7 @@ namespace partita::cli {
 /// A page that a worker shares with its parent, so that the parent knows where it was when it died.
 struct heartbeat {
     std::atomic<std::uint64_t> trial{0};  ///< the last trial begun, counted from 1; 0 = none yet
-    std::atomic<std::uint64_t> beats{0};  ///< changes whenever a run begins or ends
+    std::atomic<std::uint64_t> beats{0};  ///< changes with each event, and between runs
     std::atomic<bool> busy{false};        ///< with that trial; else between trials
     std::atomic<std::uint64_t> trace_hash{0};  ///< of the trial so far, where the worker keeps it
 
@@ -64,8 +64,7 @@ class worker {
 
     /// Starts to wait for it: overdue() counts from here.
     void expect();
-    /// True when it has been at one run of a trial (or not gone on to the next) for longer than
-    /// that.
+    /// True when it has made no progress for longer than that.
     [[nodiscard]] bool overdue(std::chrono::milliseconds watchdog);
     /// How long to wait for a worker at most before asking overdue() again, in milliseconds.
     [[nodiscard]] static int slice_ms(std::chrono::milliseconds watchdog);

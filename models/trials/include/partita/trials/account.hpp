@@ -7,6 +7,12 @@
 
 namespace partita {
 
+struct traced_event;
+
+/// `n2 leads in term 3`; empty if no format applies to the note.
+[[nodiscard]] std::string note_text(const std::vector<told_note>& formats, const trace&,
+                                    const traced_event& note);
+
 template <described Note>
 application_builder& application_builder::tells(std::function<std::string(const Note&)> in_words) {
     return tells({message_type_of<Note>.hash,

@@ -105,6 +105,28 @@ struct occurrence {
 
 // ---- what clients do ---------------------------------------------------------------------------
 
+/// `response(fiber_context&, const command&)`, or with a third parameter `const settings&`.
+class command_function : public std::function<response(fiber_context&, const command&)> {
+   public:
+    command_function() = default;
+    template <typename Function>
+    requires(!std::is_same_v<Function, command_function>) command_function(Function body) {
+        if constexpr (std::is_constructible_v<function, Function>) {
+            function::operator=(std::move(body));
+        } else {
+            with_settings_ = std::move(body);
+        }
+    }
+    using function::operator();
+    response operator()(fiber_context& self, const command& request,
+                        const settings& parameters) const {
+        return with_settings_ ? with_settings_(self, request, parameters) : (*this)(self, request);
+    }
+
+   private:
+    std::function<response(fiber_context&, const command&, const settings&)> with_settings_;
+};
+
 /// A command of an application: how it is written, how it runs, and what the abstract model makes
 /// of it. The state of the model is the application's own type behind std::any; when, then, must
 /// and shown_as make these functions of typed ones.
@@ -114,7 +136,7 @@ struct command_definition {
     std::string usage;
     std::string about{};
     /// Runs as a fiber actor on the command's node.
-    std::function<response(fiber_context&, const command&)> run{};
+    command_function run{};
     /// Arguments for a random workload; the default: the command is only written by hand.
     argument_generator arguments{};
     std::function<bool(const std::any& state, const command&)> precondition{};

@@ -28,7 +28,7 @@ class argument_generator {
 
 /// For a command without arguments.
 [[nodiscard]] argument_generator no_arguments();
-/// One integer in [low, high]; shrinks towards `low`. Requires: low <= high.
+/// One integer in [low, high]; each limit at least one time in 16. Requires: low <= high.
 [[nodiscard]] argument_generator one_integer(int low, int high);
 /// One of these words; one that is there more often comes more often. Requires: at least one.
 [[nodiscard]] argument_generator one_of(std::vector<std::string> words);

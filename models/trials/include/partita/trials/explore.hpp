@@ -21,6 +21,8 @@ struct explore_options {
     std::size_t commands_max = 0;
     /// Told of the failing trial before anything is shrunk.
     std::function<void(const schedule&, const trial_report&)> found{};
+    /// Every trial has these steps and deviations, and random faults in addition.
+    std::optional<schedule> base{};
 };
 
 struct explore_outcome {

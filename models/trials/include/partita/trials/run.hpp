@@ -35,6 +35,8 @@ struct trial_course {
     partita::counters counters;
     /// When the verdict was certain; see finding::decided.
     std::uint64_t decided = UINT64_MAX;
+    /// With a full trace: the number of events before each step that was taken.
+    std::vector<std::uint64_t> step_starts{};
 };
 
 /// All that a trial returns: plain data. Searches and shrinks see the report alone.

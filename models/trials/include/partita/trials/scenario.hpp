@@ -15,9 +15,9 @@ namespace partita {
 
 /// One line of a scenario that says what to do.
 struct scenario_directive {
-    enum class kind { takes_step, deviates, shows_verdict };
+    enum class kind { takes_step, deviates, shows_verdict, shows_notes };
     kind what = kind::takes_step;
-    std::size_t index = 0;  ///< of the step or the deviation in the schedule
+    std::size_t index = 0;  ///< of the step or the deviation; for notes, of the next step
     std::size_t line = 0;   ///< in the file, from 1
 };
 
@@ -31,7 +31,8 @@ struct scenario_block {
 
 /// A schedule told as a story, in blocks: lines of the text form, `----`, what they show, an empty
 /// line. All blocks are one trial. `verdict`, at most once and behind all steps, shows how it ends;
-/// a scenario that does not say it ends with `holds`.
+/// a scenario that does not say it ends with `holds`. `show notes` shows what actors have noted
+/// since the previous one.
 ///
 ///     # A minority cannot reach a quorum.
 ///     app kv
@@ -47,6 +48,9 @@ struct scenario {
     std::string text;
     partita::schedule schedule;
     std::vector<scenario_block> blocks;
+    /// application::told. If empty, `show notes` shows all notes with their fields.
+    std::vector<told_note> note_formats{};
+    std::size_t steps_before = 0;  ///< that the trial takes before those of the scenario
 
     /// Whether it says what it expects.
     [[nodiscard]] bool has_expectations() const;

@@ -9,11 +9,11 @@
 #include <partita/report/failure.hpp>
 #include <partita/report/outcome_text.hpp>
 #include <partita/report/terminal.hpp>
-#include <partita/searches/zoo_hunt.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
-#include "commands.hpp"
+#include "stock_commands.hpp"
+#include "zoo_hunt.hpp"
 
 namespace partita::cli {
 namespace {

@@ -3,7 +3,10 @@
 #include <vector>
 
 #include <partita/trials/application.hpp>
+
+#if __has_include(<partita/applications/stock.hpp>)
 #include <partita/applications/stock.hpp>
+#endif
 
 namespace partita {
 
@@ -14,6 +17,8 @@ namespace partita {
 ///     int main(int argc, char** argv) {
 ///         return partita::run_program(argc, argv, {lock_service()});
 ///     }
+///
+/// Link partita::main, or partita::cli for the stock applications and `node --discover` as well.
 [[nodiscard]] int run_program(int argc, char** argv, std::vector<application> applications);
 
 }  // namespace partita

@@ -11,7 +11,7 @@
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 
-#include "commands.hpp"
+#include "stock_commands.hpp"
 
 namespace partita::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include <partita/searches/zoo_hunt.hpp>
+#include "zoo_hunt.hpp"
 
 #include <algorithm>
 #include <initializer_list>

@@ -17,7 +17,7 @@
 #include <partita/studies/overlay_study.hpp>
 #include <partita/text/json.hpp>
 
-#include "commands.hpp"
+#include "stock_commands.hpp"
 
 namespace partita::cli {
 namespace {

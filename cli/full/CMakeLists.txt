@@ -1,0 +1,12 @@
+# run_program with everything: stock applications, studies and discovery.
+partita_add_library(
+    cli PRECOMPILED trials
+    PUBLIC partita::applications partita::testing
+    PRIVATE partita::commands partita::discovery partita::studies)
+target_include_directories(
+    partita_cli PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/cli/main/include>)
+
+include(PartitaPage)
+partita_inline_page(${CMAKE_CURRENT_SOURCE_DIR}/page
+                    ${CMAKE_CURRENT_BINARY_DIR}/generated/overlay_page.hpp)
+target_include_directories(partita_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

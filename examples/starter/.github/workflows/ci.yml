@@ -1,0 +1,20 @@
+# Set the repository variable PARTITA_GIT_URL to the address of Partita's repository.
+name: ci
+on: [push, pull_request]
+
+jobs:
+  test:
+    runs-on: ubuntu-latest
+    container: debian:12
+    env:
+      PARTITA_GIT_URL: ${{ vars.PARTITA_GIT_URL }}
+    steps:
+      - name: Install what Partita needs
+        run: |
+          apt-get update && apt-get install -y git
+          git clone "${PARTITA_GIT_URL:?set this repository variable}" /opt/partita
+          sed -n 's/^build //p' /opt/partita/tools/packages.txt | xargs apt-get install -y
+      - uses: actions/checkout@v4
+      - run: cmake -B build -G Ninja -DCMAKE_BUILD_TYPE=Release -DPARTITA_GIT_URL=/opt/partita
+      - run: cmake --build build
+      - run: ctest --test-dir build --output-on-failure
