@@ -31,6 +31,8 @@ elseif(NOT DEFINED CMAKE_UNITY_BUILD)
     # Inside another project, Partita is compiled once and not edited.
     set(CMAKE_UNITY_BUILD ON)
     set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+    set(PARTITA_OPTIMIZATION -O1 CACHE STRING "For Partita's own code; empty: as in your project")
+    add_compile_options(${PARTITA_OPTIMIZATION})
 endif()
 if(PARTITA_TESTS)
     enable_testing()

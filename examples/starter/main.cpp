@@ -44,7 +44,7 @@ response run_reserve(fiber_context& self, const command& request) {
 std::optional<finding> numbers_are_unique(const evidence& trial) {
     std::set<int> numbers;
     for (const operation& each : trial.history) {
-        if (each.response.kind != response_kind::ok) continue;
+        if (each.command.name != "reserve" || each.response.kind != response_kind::ok) continue;
         const int first = parse_number<int>(each.response.value).value();
         for (int number = first; number < first + each.command.number<int>(0); ++number) {
             if (!numbers.insert(number).second)

@@ -258,6 +258,8 @@ class repair_search {
         missing_ = nothing.missing(first);
         const bool is_changed = options_.trace_hash != 0 && options_.trace_hash != first.trace_hash;
         if (expected_ && is_changed) neighbours_left_ = options_.neighbours_max;
+        // A repair must not hide a violation that the schedule shows as it is written.
+        if (!expected_ && first.verdict == verdict::violated) expected_ = first.violation;
         seen_.insert(to_text(stored_));
         if (!missing_.empty() || first.verdict == verdict::holds) expand(nothing, first, 0);
         search();
@@ -344,7 +346,7 @@ class repair_search {
     }
 
     const schedule& stored_;
-    const std::optional<violation>& expected_;
+    std::optional<violation> expected_;
     runner& runner_;
     replay_options options_;
     std::vector<std::size_t> missing_;

@@ -58,12 +58,28 @@ TEST(history_forms, events_are_sorted_by_time_or_index) {
                         R"(:time "2026-01-31T12:00:00.250000001")"}),
               overlap);
     EXPECT_EQ(in_pairs({":time 10", ":time 50", ":time 20", ""}),
-              "h:3: line 3 is earlier than line 2, and line 4 has no time to sort it by");
+              "h:3: line 3 is earlier than line 2, and line 4 has no time to sort it by (or use "
+              "--line-order)");
     EXPECT_THAT(in_pairs({":index 0", ":index 1", ":index 0", ":index 1"}),
                 HasSubstr("h:3: line 3 is earlier than line 2"));
     EXPECT_THAT(in_pairs({":time 10", ":time 5", ":time 20", ":time 30"}),
                 HasSubstr("h:2: a response of process 0"));
-    EXPECT_THAT(in_pairs({":time \"01/02/2026\"", "", "", ""}), HasSubstr("h:1: time: expected"));
+    EXPECT_THAT(in_pairs({":time \"12:05\"", ":time \"12:01\"", "", ""}),
+                HasSubstr("h:2: time: expected"));
+    EXPECT_EQ(in_pairs({":time \"12:01\"", ":time \"12:05\"", "", ""}), in_pairs({"", "", "", ""}));
+}
+
+TEST(history_forms, no_operation_or_value_is_dropped_silently) {
+    const std::string write = "{:f :write :value 1 :start 1 :end 2}";
+    EXPECT_THAT(read(write + "{:f :delete :start 3 :end 4}"), HasSubstr("delete"));
+    EXPECT_THAT(read(write + "{:f :read :response 1 :start 3 :end 4}"),
+                HasSubstr("found response"));
+    EXPECT_THAT(read("{:type :invoke :f :write :val 1}"), HasSubstr("found val"));
+    for (const char* entry : {":timeout 500", ":err :ErrNoKey"})
+        EXPECT_EQ(judge("register", write + "{:f :read :value nil :start 3 :end 4 " + entry + "}"),
+                  "no linearization");
+    EXPECT_EQ(judge("register", "0 :ok :write 1\n:chaos :ok :kill :n1"), "holds");
+    EXPECT_THAT(judge("lock", "0 :invoke :acquire\n0 :ok :acquire :denied"), HasSubstr("expected"));
 }
 
 TEST(history_forms, arrays_logs_and_whole_operations_give_the_same_history) {
@@ -76,7 +92,8 @@ TEST(history_forms, arrays_logs_and_whole_operations_give_the_same_history) {
             "nil\n0 :ok :write 1",
             "2026-01-31 INFO jepsen.core - Running\nINFO  jepsen.util - 0 :invoke :write 1\nINFO  "
             "jepsen.util - 1 :invoke :read nil\n"
-            "INFO  jepsen.util - 1 :ok :read nil\nINFO  jepsen.util - 0 :ok :write 1",
+            "10:00:00,123{GMT}\tINFO\t[jepsen worker 1] jepsen.util: 1 :ok :read nil\nINFO  "
+            "jepsen.util - 0 :ok :write 1",
             R"({"client":1,"op":"read","value":null,"start":2,"end":3}
            {"client":0,"op":"write","value":1,"start":1,"end":9})",
             R"({"ClientId":0,"Input":{"Op":"write","Value":1},"Call":1,"Output":{"Value":0},"Return":9}
@@ -140,6 +157,7 @@ TEST(history_models, reads_that_disagree_on_the_order_of_writes_are_a_long_fork)
         "0 :ok :write [[:w 0 1]]\n1 :ok :write [[:w 1 1]]\n2 :ok :read [[:r 0 1] [:r 1 nil]]\n3 "
         ":ok :read ";
     EXPECT_EQ(judge("long-fork", start + "[[:r 1 1] [:r 0 1]]"), "holds");
+    EXPECT_EQ(judge("long-fork", start + "[[:r 0 1] [:r 0 1] [:r 1 nil]]"), "holds");
     EXPECT_EQ(judge("long-fork", start + "[[:r 1 1] [:r 0 nil]]"), "long fork");
     EXPECT_EQ(judge("rw-register, snapshot-isolation", start + "[[:r 1 1] [:r 0 nil]]"),
               "G-nonadjacent");
@@ -202,6 +220,10 @@ TEST(history_models, an_unknown_initial_state_explains_one_state_only) {
     for (const auto& [model, excerpt, contradiction] : std::vector<std::array<std::string, 3>>{
              {"register", "0 :ok :read 7", "0 :ok :read 8"},
              {"register, causal", "0 :ok :read 7\n0 :ok :write 1", "0 :ok :read 7"},
+             {"register, sequential", "0 :ok :read 1\n0 :ok :write 1", "0 :ok :read 7"},
+             {"queue", "0 :ok :dequeue 1\n0 :ok :enqueue 1",
+              "0 :ok :dequeue 2\n0 :ok :dequeue nil"},
+             {"set", "0 :ok :read [1]\n0 :ok :remove 1\n0 :ok :add 1", "0 :ok :read []"},
              {"cas-register", "0 :ok :cas [3 4]", "0 :ok :read 3"},
              {"kv", "0 :ok :append \"b\"\n0 :ok :get \"ab\"", "0 :ok :get \"a\""},
              {"counter", "0 :ok :add 1\n0 :ok :read 7", "0 :ok :read 8"},
@@ -213,6 +235,21 @@ TEST(history_models, an_unknown_initial_state_explains_one_state_only) {
         EXPECT_EQ(judge(model, excerpt, unknown), "holds") << model;
         EXPECT_NE(judge(model, excerpt + "\n" + contradiction, unknown), "holds") << model;
     }
+}
+
+TEST(history_models, the_initial_state_precedes_all_operations_at_every_level) {
+    EXPECT_EQ(judge("rw-register, serializable",
+                    "0 :ok :txn [[:r :x 1] [:w :y 2]]\n1 :ok :txn [[:r :y 1] [:w :x 2]]", unknown),
+              "G2-item");
+    EXPECT_NE(judge("list-append, serializable",
+                    "0 :ok :txn [[:append :x 2]]\n1 :ok :txn [[:r :x [2 1]]]", unknown),
+              "holds");
+}
+
+TEST(history_models, an_initial_stack_may_be_deep) {
+    std::string pops;
+    for (int value = 0; value < 100; ++value) pops += "0 :ok :pop " + std::to_string(value) + "\n";
+    EXPECT_EQ(judge("stack", pops, unknown), "holds");
 }
 
 }  // namespace partita::forms_test

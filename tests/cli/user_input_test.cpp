@@ -85,6 +85,12 @@ TEST_F(user_input, the_expectations_of_a_scenario_count_with_any_option) {
     expect_refusal(shop(words("run s --set bug=twice --rewrite")), "no options");
 }
 
+TEST_F(user_input, a_repair_keeps_the_violation_of_the_file) {
+    here.write("s", "app shop\nn1 pay 1000\nomit n1 -> n2 payment #9\n");
+    for (const char* name : {"replay", "regress"}) EXPECT_EQ(shop({name, "s"}).code, 1);
+    EXPECT_THAT(shop({"shrink", "s"}).out, HasSubstr("left out omit"));
+}
+
 TEST_F(user_input, a_scenario_can_expect_notes) {
     const std::string steps = "app shop\nshow notes\nn2 pay 5\nshow notes\nn3 pay 6\nshow notes\n";
     here.write("s", steps);

@@ -280,10 +280,14 @@ class cluster_node final : private node_control_port {
         const auto it = from.take<command>();
         const command_definition* const definition = life_.of.find_command(it.name);
         here_.load()->post([this, number, it, definition](node& where) {
-            where.spawn_fiber("command " + std::to_string(number),
-                              [this, number, it, definition](fiber_context& self) {
-                                  tell_response(number, definition->run(self, it, life_.settings));
-                              });
+            where.spawn_fiber("command " + std::to_string(number), [this, number, it, definition](
+                                                                       fiber_context& self) {
+                try {
+                    tell_response(number, definition->run(self, it, life_.settings));
+                } catch (const bad_argument& error) {
+                    tell_response(number, response::fail(error.what()));
+                }
+            });
             nemesis_.after_command(life_.id, number);
             tell_done({});
         });

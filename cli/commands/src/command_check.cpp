@@ -87,6 +87,7 @@ history_form form_for(const check_arguments& given, std::string_view text) {
 /// Nothing for `unknown`. A word in double quotes is a text.
 std::optional<history_value> initial_value(const std::string& word) {
     if (word == "unknown") return std::nullopt;
+    if (word == "null" || word == "nil") return history_value{};
     if (word == "true" || word == "false") return history_value{word == "true"};
     if (word.size() >= 2 && word.front() == '"' && word.back() == '"')
         return history_value{word.substr(1, word.size() - 2)};
@@ -226,6 +227,8 @@ void add_hints(const check_arguments& arguments, const history_checker& checker,
         std::ranges::any_of(file.operations, has_value))
         file.notes.emplace_back(
             "values are ignored: `key` names a lock, and --model fenced-lock checks fences");
+    if (!file.ignored.empty() && (outcome.verdict == verdict::violated || arguments.verbose))
+        file.notes.push_back("entries that were ignored: " + json_texts(file.ignored));
     if (outcome.kind == "step bound") file.notes.emplace_back("--steps-max raises the bound");
     if (outcome.kind == "memory bound")
         file.notes.emplace_back("a search may use half of --memory-max");

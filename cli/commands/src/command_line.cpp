@@ -9,6 +9,7 @@
 #include <partita/report/failure.hpp>
 #include <partita/report/provenance.hpp>
 #include <partita/report/terminal.hpp>
+#include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include "commands.hpp"
@@ -47,8 +48,13 @@ void adapt_help(CLI::App& root, const std::string& program, const application& o
         if (name == "node")
             each->footer(
                 example({name, "--app", own.name, "--name", "n1", "--listen", "127.0.0.1:9001"}));
-        if (name == "ask" && !own.commands.empty())
-            each->footer(example({name, "127.0.0.1:9001"}) + " " + own.commands.front().usage);
+        if (name != "ask" || own.commands.empty()) continue;
+        std::string request = own.commands.front().usage;
+        if (const auto* first =
+                own.workload.empty() ? nullptr : std::get_if<command>(&own.workload.front()))
+            request = to_text(step{command{first->node, first->name, first->arguments}})
+                          .substr(first->node.size() + 1);
+        each->footer(example({name, "127.0.0.1:9001"}) + " " + request);
     }
 }
 

@@ -209,7 +209,7 @@ std::function<void(node&, const envelope&, answer_function)> command_service(
             "", [known, asked, answer, taken, status = current_status()](fiber_context& self) {
                 try {
                     response outcome = known->run(self, asked, status->parameters);
-                    if (outcome.kind != response_kind::ok && !status->obstacle.empty())
+                    if (outcome.kind == response_kind::unknown && !status->obstacle.empty())
                         outcome.value += "; " + status->obstacle;
                     say(answer, asked_response{{}, std::move(outcome), false});
                 } catch (const bad_argument& error) {

@@ -154,7 +154,7 @@ result<void> check_input(const application& application, const schedule& input) 
     }
     if (commands.steps.empty()) return {};
     const auto message = call_in_worker<std::string>(
-        [&] { return first_bad_argument(application, commands); }, std::chrono::milliseconds(500));
+        [&] { return first_bad_argument(application, commands); }, std::chrono::seconds(2));
     if (message && !message->empty()) return fail(error_code::bad_input, *message);
     return {};
 }

@@ -147,9 +147,8 @@ subject subject_of(const session& in, const trial_options& given) {
         given.target.find_first_of("/.") != std::string::npos)
         throw failure(given.target + ": no such file");
     if (!given.files && !find_application(in, given.target) && is_file(given.target)) {
-        throw failure(
-            given.target +
-            " is a file, not an application; replay runs one, exhaust searches around it");
+        throw failure(given.target + " is a file, not an application; use APP --schedule " +
+                      given.target);
     }
     const bool from_file_only = file && *file == given.target;
     const application& of = from_file_only ? application_of(in, *file, read->schedule)

@@ -73,31 +73,73 @@ void visit_values(const history_checker& checker, const client_operation& operat
     }
 }
 
-client_history missing_writes(const history_checker& checker, const client_history& history) {
-    std::map<history_value, std::map<history_value, bool>> written;
+struct observed_value {
+    history_value value;
+    std::uint64_t invoked = 0;
+    std::uint64_t responded = 0;
+};
+
+/// By key and in order of appearance: the values that are observed before a write of them begins.
+std::map<history_value, std::vector<observed_value>> unexplained_values(
+    const history_checker& checker, const client_history& history) {
+    const bool writes_once = is_model(checker, {"list-append", "rw-register"});
+    std::map<history_value, std::map<history_value, std::uint64_t>> first_write;
     for (const client_operation& each : history) {
         visit_values(checker, each, [&](const auto& key, const auto& value, bool is_written) {
-            written[key][value] |= is_written;
+            if (is_written) first_write[key].try_emplace(value, writes_once ? 0 : each.invoked);
         });
     }
-    std::string function = "write";
-    if (checker.model.ends_with("queue")) function = "enqueue";
+    std::map<history_value, std::vector<observed_value>> values;
+    for (const client_operation& each : history) {
+        std::set<history_value> extended;  // lists: old elements do not follow new ones
+        visit_values(checker, each, [&](const auto& key, const auto& value, bool is_written) {
+            if (is_written || extended.contains(key)) return;
+            auto& position =
+                first_write[key].try_emplace(value, client_operation::never).first->second;
+            if (position == 0 && checker.model == "list-append") extended.insert(key);
+            if (position <= each.responded) return;
+            position = 1;
+            values[key].push_back({value, each.invoked, each.responded});
+        });
+    }
+    return values;
+}
+
+/// Moves the history back to make room. A search would try all orders of concurrent writes, so
+/// they overlap only where the order matters and their observers leave it open.
+client_history missing_writes(const history_checker& checker, client_history& history) {
+    std::string function = "enqueue";
     if (checker.model == "stack") function = "push";
     if (checker.model == "list-append") function = "append";
     if (is_model(checker, {"set", "set-full", "broadcast"})) function = "add";
+    std::uint64_t end = 0;
+    for (const client_operation& each : history) {
+        if (each.outcome == response_kind::ok) end = std::max(end, each.responded + 1);
+    }
     client_history writes;
-    for (const auto& [key, values] : written) {
-        for (const auto& [value, is_written] : values) {
-            if (is_written) continue;
+    for (const auto& [key, values] : unexplained_values(checker, history)) {
+        for (const auto& [value, invoked, responded] : values) {
             client_operation write = initial_operation(function, key, value);
-            if (is_model(checker, {"list-append", "rw-register"})) {
+            if (checker.model == "list-append") {
                 write = initial_operation(
                     "txn", {}, {history_values(1, {history_values{{function}, key, value}})});
                 write.result = write.argument;
+            } else if (function == "add") {
+                write.invoked = 2 * writes.size();
+                write.responded = write.invoked + 1;
+            } else {
+                write.invoked = function == "push" ? end - responded : invoked;
+                write.responded = function == "push" ? end - invoked : responded;
             }
             write.process += std::ssize(writes);
             writes.push_back(std::move(write));
         }
+    }
+    std::ranges::stable_sort(writes, {}, &client_operation::invoked);
+    const std::uint64_t room = std::max<std::uint64_t>(end, 2 * writes.size());
+    for (client_operation& each : history) {
+        each.invoked += room;
+        if (each.responded != client_operation::never) each.responded += room;
     }
     return writes;
 }
@@ -205,9 +247,10 @@ result<client_history> best_initial_values(const history_checker& checker,
 // ---- a known value -----------------------------------------------------------------------------
 
 /// Models begin with null and only compare values, so exchanging the two changes no verdict.
-void exchange_with_null(const history_value& initial, client_history& history,
-                        bool has_transactions) {
-    const auto exchange = [&](history_value& value) {
+template <typename Lookup>
+void exchange_with_null(const Lookup& initial_of, client_history& history, bool has_transactions) {
+    const auto exchange = [&](const history_value& key, history_value& value) {
+        const history_value initial = initial_of(key);
         if (value == initial || value.nothing())
             value = value.nothing() ? initial : history_value{};
     };
@@ -222,14 +265,14 @@ void exchange_with_null(const history_value& initial, client_history& history,
                     const auto parts = parse_micro_operation(micro);
                     if (parts && parts_of(micro).size() == 3 &&
                         (!parts->reads() || micros == &each.result))
-                        exchange(parts_of(micro)[2]);
+                        exchange(*parts->key, parts_of(micro)[2]);
                 }
             }
         } else if (each.function == "cas") {
-            std::ranges::for_each(parts_of(each.argument), exchange);
+            for (history_value& part : parts_of(each.argument)) exchange(each.key, part);
         } else if (each.function != "append") {
             if (is_query(each.function) && is_plain_read(each)) each.argument = {};
-            exchange(is_query(each.function) ? each.result : each.argument);
+            exchange(each.key, is_query(each.function) ? each.result : each.argument);
         }
     }
 }
@@ -248,6 +291,14 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
     const auto has_function = [&](const char* name) {
         return std::ranges::any_of(history, [&](const auto& it) { return it.function == name; });
     };
+    const auto check_with = [&](const auto& initial_of, const std::string& description) {
+        detail::exchange_with_null(initial_of, history, has_transactions);
+        auto outcome = checker.check(history, bounds);
+        detail::exchange_with_null(initial_of, history, has_transactions);
+        if (outcome && outcome->verdict == verdict::violated)
+            outcome->explanation += " (null stands for the initial value, " + description + ")";
+        return outcome;
+    };
     client_history prologue;
     if (initial && (has_one_value || checker.model == "bank")) {
         if (!has_registers && !initial->number())
@@ -260,13 +311,8 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
     } else if (initial &&
                (has_transactions ||
                 (has_registers && (!has_function("append") || *initial == history_value{""})))) {
-        detail::exchange_with_null(*initial, history, has_transactions);
-        auto outcome = checker.check(history, bounds);
-        detail::exchange_with_null(*initial, history, has_transactions);
-        if (outcome && outcome->verdict == verdict::violated)
-            outcome->explanation +=
-                " (null stands for the initial value, " + to_text(*initial) + ")";
-        return outcome;
+        return check_with([&](const history_value& /*key*/) { return *initial; },
+                          to_text(*initial));
     } else if (!initial &&
                (has_one_value ||
                 (is_linearizable && is_model(checker, {"lock", "mutex", "fenced-lock"})))) {
@@ -275,10 +321,17 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
         if (!choices) return tl::unexpected(choices.error());
         if (meter.spent()) return detail::gave_up(meter);
         prologue = std::move(*choices);
-    } else if (!initial &&
-               ((has_registers && !has_function("append") && !has_function("cas")) ||
-                is_model(checker, {"queue", "unordered-queue", "total-queue", "stack", "set",
-                                   "set-full", "broadcast", "list-append", "rw-register"}))) {
+    } else if (!initial && ((has_registers && !has_function("append") && !has_function("cas")) ||
+                            checker.model == "rw-register")) {
+        const auto values = detail::unexplained_values(checker, history);
+        return check_with(
+            [&](const history_value& key) {
+                return values.contains(key) ? values.at(key).front().value : history_value{};
+            },
+            "the first that is read but not written");
+    } else if (!initial && checker.consistency != "sequential" &&
+               is_model(checker, {"queue", "unordered-queue", "total-queue", "stack", "set",
+                                  "set-full", "broadcast", "list-append"})) {
         prologue = detail::missing_writes(checker, history);
     } else if (initial || !is_model(checker, {"bank", "long-fork", "unique-ids"})) {
         return fail(error_code::unsupported,
@@ -286,7 +339,10 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
                         " is not supported for " + checker.model + ", " + checker.consistency);
     }
     history.insert(history.begin(), prologue.begin(), prologue.end());
-    return checker.check(history, bounds);
+    auto outcome = checker.check(history, bounds);
+    if (!initial && has_one_value && outcome && outcome->verdict == verdict::violated)
+        outcome->explanation += " (any other initial value fails there or earlier)";
+    return outcome;
 }
 
 }  // namespace partita

@@ -264,6 +264,8 @@ class lock_model {
         if (each.function != "acquire" && each.function != "release") {
             return unknown_function(each, "acquire or release");
         }
+        if (each.outcome == response_kind::ok && each.result.text() != nullptr)
+            return wrong_result(each, "true, false or a fence");
         return needs_fence(each) && !fence_of(each) ? wrong_result(each, "a fence: a whole number")
                                                     : "";
     }

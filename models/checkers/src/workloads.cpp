@@ -193,9 +193,11 @@ result<check_outcome> check_long_fork(const client_history& history, const check
             if (micro->reads()) keys.push_back(*micro->key);
             if (micro->reads() && !micro->value->nothing()) read.written.push_back(*micro->key);
         }
+        for (history_values* list : {&keys, &read.written}) {
+            std::sort(list->begin(), list->end());
+            list->erase(std::unique(list->begin(), list->end()), list->end());
+        }
         if (keys.size() < 2) continue;
-        std::sort(keys.begin(), keys.end());
-        std::sort(read.written.begin(), read.written.end());
         auto& group = *groups.try_emplace(keys).first;
         group.second.push_back(std::move(read));
         for (const history_value& key : keys) {

@@ -217,7 +217,7 @@ response run_transfer(fiber_context& self, const command& asked) {
     return ask_leader(self, transfer{node_id(asked.arguments[0])});
 }
 response run_assign(fiber_context& self, const command& asked) {
-    const std::string& role = asked.choice(1, {"voter", "standby", "spare"});
+    const std::string& role = asked.choice(1, {"voter", "standby", "spare", "idle"});
     return ask_leader(self, assign{node_id(asked.arguments[0]), role == "voter"     ? RAFT_VOTER
                                                                 : role == "standby" ? RAFT_STANDBY
                                                                                     : RAFT_SPARE});

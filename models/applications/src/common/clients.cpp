@@ -27,7 +27,9 @@ command_definition idle_command(std::vector<std::string> durations) {
             .about = "nothing for so long, so that news can spread",
             .run =
                 [](fiber_context& self, const command& asked) {
-                    self.sleep(asked.duration(0));
+                    const auto time = parse_duration(asked.arguments[0]);
+                    if (!time) return response::fail("expected a duration, such as 20ms");
+                    self.sleep(*time);
                     return response::ok();
                 },
             .arguments = one_of(std::move(durations))};

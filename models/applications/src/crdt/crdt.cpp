@@ -48,7 +48,9 @@ std::function<response(fiber_context&, const command&)> of_value(update_kind wha
 /// Amounts are 1 to 1,000,000, so that no sum overflows.
 std::function<response(fiber_context&, const command&)> of_amount(update_kind what) {
     return [what](fiber_context& self, const command& asked) {
-        return update(self, {what, {}, asked.number(0, 1, 1'000'000)});
+        const auto amount = parse_number<std::int64_t>(asked.arguments[0], 1, 1'000'000);
+        if (!amount) return response::fail("expected 1 to 1000000");
+        return update(self, {what, {}, *amount});
     };
 }
 

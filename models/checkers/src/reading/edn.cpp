@@ -242,7 +242,7 @@ std::string_view without_leading(std::string_view text, std::string_view charact
 std::optional<std::string_view> log_event(std::string_view line) {
     for (const std::string_view logger : {"jepsen.util", "jepsen.print"}) {
         const std::size_t offset = line.find(logger);
-        if (offset != std::string_view::npos && offset < line.find_first_of("\"{"))
+        if (offset != std::string_view::npos && offset < line.find('"') && offset < line.find("{:"))
             line = without_leading(line.substr(offset + logger.size()), " \t-:");
     }
     std::string_view rest = without_leading(line, " \t");

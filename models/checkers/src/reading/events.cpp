@@ -3,17 +3,21 @@
 #include <algorithm>
 
 #include <partita/text/decimal.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::detail {
 namespace {
 
+constexpr std::size_t ignored_max = 20;  // names of entries
 const plain_names process_names{"process", "clientid", "client", "thread"};
 const plain_names function_names{"f", "op", "operation", "function"};
 const plain_names start_names{"start",  "call",       "starttime", "calltime",
                               "invoke", "invoketime", "begin",     "startns"};
-const plain_names end_names{"end",      "return",       "endtime", "returntime",
-                            "complete", "completetime", "finish",  "endns"};
+const plain_names end_names{"end",          "return", "endtime", "returntime", "complete",
+                            "completetime", "finish", "endns",   "stop",       "ret"};
+const std::string time_expectation =
+    "time: expected a number or a date such as 2026-01-31T12:00:00.5Z";
 
 bool is_among(std::string_view word, plain_names words) {
     return std::ranges::find(words, word) != words.end();
@@ -51,7 +55,7 @@ std::optional<event_type> type_named(const std::string& word) {
     if (is_among(word, {"invoke", "call"})) return event_type::invoke;
     if (is_among(word, {"ok", "return", "success"})) return event_type::ok;
     if (is_among(word, {"fail", "failed"})) return event_type::fail;
-    if (is_among(word, {"info", "unknown", "timeout"})) return event_type::info;
+    if (is_among(word, {"info", "unknown", "timeout", "error"})) return event_type::info;
     return std::nullopt;
 }
 
@@ -73,9 +77,7 @@ std::optional<long double> timestamp(const history_value& value, std::size_t lin
     if (value.nothing()) return std::nullopt;
     if (value.number() != nullptr) return static_cast<long double>(*value.number());
     const auto time = value.text() != nullptr ? parse_timestamp(*value.text()) : std::nullopt;
-    if (!time)
-        refuse_entry(line, "time: expected a number or a date such as 2026-01-31T12:00:00.5Z",
-                     value);
+    if (!time) refuse_entry(line, time_expectation, value);
     return time;
 }
 
@@ -152,7 +154,10 @@ event_type outcome_of(history_record& record, const history_value& output) {
     for (const char* name :
          {"error", "err", "unknown", "timeout", "partialresponse", "persisted"}) {
         for (const history_value& sign : {member(output, {name}), take_entry(record, {name})}) {
-            if (!is_zero(sign) && word_of(sign) != "ok") return event_type::info;
+            const bool is_setting =
+                std::string_view(name) == "timeout" && sign != history_value{true};
+            if (!is_zero(sign) && !is_setting && !is_among(word_of(sign), {"ok", "errnokey"}))
+                return event_type::info;
         }
     }
     return event_type::ok;
@@ -182,7 +187,9 @@ void event_reader::add(history_record& record) {
     const history_value function = take_entry(record, function_names);
     const bool has_work = is_model_function(word_of(function)) ||
                           is_model_function(word_of(type_name)) ||
-                          entry(record, {"input"}) != nullptr;
+                          entry(record, {"input"}) != nullptr ||
+                          (entry(record, start_names) != nullptr &&
+                           (!function.nothing() || entry(record, {"value"}) != nullptr));
     const bool is_marker = !type && !has_work &&
                            (event.process.nothing() ||
                             is_among(word_of(type_name), {"log", "sleep", "phase", "marker"}));
@@ -205,12 +212,61 @@ void event_reader::add(history_record& record) {
                               "expected a type (invoke, ok, fail, info), or start and end"};
     event.value = take_entry(record, {"value"});
     if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
+    history_value time = take_entry(record, {"time", "timestamp", "timens"});
+    const history_value index = unquoted(take_entry(record, {"index"}));
     if (!options_.line_order) {
-        event.time = timestamp(take_entry(record, {"time", "timestamp"}), event.line);
-        const history_value index = unquoted(take_entry(record, {"index"}));
+        event.time = event_time(std::move(time), event.line);
         if (index.number() != nullptr) event.index = *index.number();
     }
+    count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
     push(std::move(event));
+}
+
+/// Times in another notation do no harm as long as they ascend.
+std::optional<long double> event_reader::event_time(history_value time, std::size_t line) {
+    if (time.nothing() || time.number() != nullptr) return timestamp(time, line);
+    if (const auto date = time.text() ? parse_timestamp(*time.text()) : std::nullopt) return date;
+    if (time < other_time_) refuse_entry(line, time_expectation + " (or use --line-order)", time);
+    other_time_ = std::move(time);
+    return std::nullopt;
+}
+
+/// Writers may leave out null values, but if all are missing they are under another name.
+void event_reader::count_value(const history_record& record, const history_event& event,
+                               bool has_value) {
+    const bool is_result = event.type == event_type::ok && is_query(event.function);
+    const bool is_argument =
+        event.type == event_type::invoke &&
+        is_among(event.function, {"write", "put", "append", "enqueue", "push", "add", "broadcast"});
+    for (const auto& [name, value] : record.entries) {
+        if (!value.nothing() && ignored.size() < ignored_max) ignored.insert(name);
+    }
+    if (!is_result && !is_argument) return;
+    value_entries& values = is_result ? results_ : arguments_;
+    values.exist = values.exist || has_value;
+    if (values.exist || values.error) return;
+    std::vector<std::string> others;
+    for (const auto& [name, value] : record.entries) {
+        if (!value.nothing()) others.push_back(name);
+    }
+    if (!others.empty())
+        values.error = {event.line,
+                        event.function + ": expected an entry \"value\", found " + joined(others)};
+}
+
+std::vector<std::string> event_reader::finish() const {
+    for (const value_entries* each : {&ends_, &arguments_, &results_}) {
+        if (!each->exist && each->error) throw history_refusal{*each->error};
+    }
+    std::vector<std::string> notes;
+    if (assumed_unknown_ != 0) {
+        notes.push_back("outcome unknown for " + counted(assumed_unknown_, "operation") +
+                        " with an error, \"ok\":false or no end (first on line " +
+                        std::to_string(first_assumed_unknown_) + "); `status` sets the outcome");
+    }
+    if (!other_time_.nothing())
+        notes.push_back("times such as " + to_text(other_time_) + " are ignored");
+    return notes;
 }
 
 void event_reader::add_operation(history_record& record, history_event invocation) {
@@ -219,6 +275,7 @@ void event_reader::add_operation(history_record& record, history_event invocatio
     invocation.time = timestamp(take_entry(record, start_names), record.line);
     if (!invocation.time) refuse_entry(record.line, "start: expected a time", {});
     const bool has_input = entry(record, {"input"}) != nullptr;
+    const bool has_value = entry(record, {"value"}) != nullptr;
     const bool has_output = entry(record, {"output", "result"}) != nullptr;
     invocation.value = take_entry(record, {"input", "value"});
     history_value output = take_entry(record, {"output", "result"});
@@ -248,6 +305,9 @@ void event_reader::add_operation(history_record& record, history_event invocatio
         response.result = history_value{false};
         if (response.function != "cas") response.type = event_type::info;
     }
+    ends_.exist = ends_.exist || entry(record, end_names) != nullptr;
+    if (!ends_.exist && !ends_.error && records_ > 1)
+        ends_.error = {record.line, "no operation has an entry \"end\""};
     response.time = timestamp(take_entry(record, end_names), record.line);
     if (response.time < invocation.time) {  // also if there is none
         if (response.time > 0)
@@ -255,6 +315,10 @@ void event_reader::add_operation(history_record& record, history_event invocatio
         if (response.type == event_type::ok) response.type = event_type::info;
         response.time = invocation.time;
     }
+    if (response.type == event_type::info && type != event_type::info && assumed_unknown_++ == 0)
+        first_assumed_unknown_ = record.line;
+    count_value(record, invocation, has_input || has_value);
+    count_value(record, response, has_output || has_value);
     push(std::move(invocation));
     push(std::move(response));
 }

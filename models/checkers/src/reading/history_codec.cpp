@@ -46,6 +46,28 @@ event_list client_events(std::deque<history_event>& all) {
     return events;
 }
 
+/// Among numbered clients, a named process that calls no function of theirs or of a model injects
+/// faults.
+void remove_fault_processes(event_list& events, history_file& file) {
+    std::set<std::string_view> functions;
+    for (const history_event* each : events) {
+        if (each->process.number() != nullptr) functions.insert(each->function);
+    }
+    if (functions.empty()) return;
+    std::map<history_value, bool> is_client;
+    for (const history_event* each : events) {
+        is_client[each->process] |= each->process.text() == nullptr || !each->key.nothing() ||
+                                    each->function.empty() || functions.contains(each->function) ||
+                                    is_model_function(each->function);
+    }
+    std::erase_if(events, [&](const auto* it) { return !is_client.at(it->process); });
+    for (const auto& [process, counts] : is_client) {
+        if (!counts)
+            file.notes.push_back("process " + to_text(process) +
+                                 " is skipped: it calls no function of a client");
+    }
+}
+
 /// The first event whose field is less than that of an event above it, as an error.
 template <typename Field>
 std::optional<history_refusal> find_descent(const event_list& events, Field field) {
@@ -77,7 +99,8 @@ std::string_view sort_events(event_list& events) {
         } else if (without_time != nullptr) {
             throw history_refusal{
                 descent->line,
-                descent->reason + ": expected a time or a unique index in every event"};
+                descent->reason +
+                    ": expected a time or a unique index in every event (or use --line-order)"};
         }
     }
     const auto descent = find_descent(events, &history_event::time);
@@ -85,9 +108,9 @@ std::string_view sort_events(event_list& events) {
         if (!descent ||
             std::ranges::all_of(events, [](const auto* it) { return it->index.has_value(); }))
             return order;
-        throw history_refusal{descent->line, descent->reason + ", and line " +
-                                                 std::to_string(without_time->line) +
-                                                 " has no time to sort it by"};
+        throw history_refusal{descent->line,
+                              descent->reason + ", and line " + std::to_string(without_time->line) +
+                                  " has no time to sort it by (or use --line-order)"};
     }
     if (!descent && std::ranges::none_of(events, &history_event::is_whole)) return order;
     std::ranges::stable_sort(events, {}, &history_event::time);
@@ -310,12 +333,18 @@ history_file read_file(std::string_view text, const history_options& options) {
     read_records(without_mark(text), options.bounds, [&](history_record& it) { reader.add(it); });
     event_list events = client_events(reader.events);
     history_file file;
+    file.notes = reader.finish();
+    file.ignored.assign(reader.ignored.begin(), reader.ignored.end());
+    remove_fault_processes(events, file);
     file.skipped = reader.skipped + reader.events.size() - events.size();
     if (events.size() > 2 && events.back()->line == 1) {
         for (history_event* each : events) each->line = each->record;
         file.notes.emplace_back("the file is one line: line N means its Nth record");
     }
     file.order = sort_events(events);
+    if (file.order != "line" && !events.front()->is_whole)
+        file.notes.push_back("events were sorted by " + std::string(file.order) +
+                             "; --line-order keeps the order of lines");
     history_builder(std::move(events), file).build();
     return file;
 }

@@ -4,6 +4,8 @@
 
 #include "version_search.hpp"
 
+#include <array>
+#include <map>
 #include <queue>
 
 namespace partita::detail {
@@ -26,16 +28,16 @@ class version_search {
             link({.edge = {each, each, 0}, .from = start(each), .to = commit(each)});
         for (const graph_edge& each : dependencies) link(arc_of(each, none));
         sort_nodes();
-        for (std::uint32_t key = 0; key < view_.versions.size(); ++key) unchecked_.insert(key);
-        // Earlier keys first: decisions about one part of the history then stay together.
+        index_versions();
+        // Earlier versions first: decisions about one part of the history then stay together.
         while (!unchecked_.empty() && !meter_.spent()) {
-            const std::uint32_t key = unchecked_.extract(unchecked_.begin()).value();
-            for (const version_pair& pair : misordered(key)) {
-                if (meter_.spent()) break;
-                if (fits(pair) || (pair.earlier != 0 && fits(pair.reversed()))) continue;
-                unchecked_.insert(pair.key);
-                if (auto reason = decide(pair)) return std::move(reason->proof);
-            }
+            const auto [old_rank, key, version] = unchecked_.extract(unchecked_.begin()).value();
+            const auto next = orders_[key].upper_bound(rank(key, version));
+            if (next == orders_[key].end()) continue;
+            const version_pair pair{key, version, next->second};
+            if (fits(pair)) continue;
+            unchecked_.insert({old_rank, key, version});
+            if (auto reason = decide(pair)) return std::move(reason->proof);
         }
         return std::nullopt;
     }
@@ -60,6 +62,11 @@ class version_search {
         std::uint32_t earlier = 0;
         std::uint32_t later = 0;
         [[nodiscard]] version_pair reversed() const { return {key, later, earlier}; }
+    };
+    struct version_use {
+        std::uint32_t key = 0;
+        std::uint32_t version = 0;
+        bool writes = false;
     };
     struct conflict {
         std::set<std::uint32_t> decisions;  ///< that could be reversed to avoid it
@@ -163,21 +170,13 @@ class version_search {
         std::vector<std::uint32_t> positions(moved.size());
         std::ranges::transform(moved, positions.begin(), by_position);
         std::ranges::sort(positions);
+        for (const std::uint32_t each : moved) remove_versions(each / width_);
         for (std::size_t index = 0; index < moved.size(); ++index) {
             nodes_[moved[index]].position = positions[index];
             nodes_[moved[index]].reached_by = none;
-            check_again(moved[index] / width_);
         }
+        for (const std::uint32_t each : moved) add_versions(each / width_);
         return std::nullopt;
-    }
-
-    void check_again(std::uint32_t transaction) {
-        for (auto each = view_.first_append[transaction];
-             each < view_.first_append[transaction + 1]; ++each)
-            unchecked_.insert(view_.appends[each].key);
-        for (auto each = view_.first_read[transaction]; each < view_.first_read[transaction + 1];
-             ++each)
-            unchecked_.insert(view_.reads[each].key);
     }
 
     conflict trace_cycle(std::uint32_t last) {
@@ -231,19 +230,41 @@ class version_search {
         });
     }
 
-    /// The versions that are neighbours in the present order and do not fit it.
-    std::vector<version_pair> misordered(std::uint32_t key) {
-        std::vector<std::pair<std::uint32_t, std::uint32_t>> order;
-        for (std::uint32_t each = 1; each < view_.versions[key].size(); ++each)
-            order.emplace_back(position(commit(writer(key, each))), each);
-        std::ranges::sort(order);
-        std::vector<version_pair> pairs;
-        std::uint32_t previous = 0;
-        for (const auto& each : order) {
-            const version_pair pair{key, std::exchange(previous, each.second), each.second};
-            if (!fits(pair)) pairs.push_back(pair);
+    /// The initial version has rank 0.
+    [[nodiscard]] std::uint32_t rank(std::uint32_t key, std::uint32_t version) const {
+        return version == 0 ? 0 : position(commit(writer(key, version))) + 1;
+    }
+
+    void index_versions() {
+        uses_.resize(view_.committed.size());
+        orders_.assign(view_.versions.size(), {{0, 0}});
+        for (std::uint32_t key = 0; key < view_.versions.size(); ++key) {
+            for (std::uint32_t each = 0; each < view_.versions[key].size(); ++each) {
+                if (each != 0) uses_[writer(key, each)].push_back({key, each, true});
+                for (const std::uint32_t reader : view_.versions[key][each].readers)
+                    uses_[reader].push_back({key, each, false});
+            }
         }
-        return pairs;
+        for (std::uint32_t each = 0; each < uses_.size(); ++each) add_versions(each);
+    }
+
+    void check_predecessor(const version_use& use) {
+        const auto before = std::prev(orders_[use.key].lower_bound(rank(use.key, use.version)));
+        unchecked_.insert({before->first, use.key, before->second});
+    }
+    void remove_versions(std::uint32_t transaction) {
+        for (const version_use& each : uses_[transaction]) {
+            if (each.writes && orders_[each.key].erase(rank(each.key, each.version)) != 0)
+                check_predecessor(each);
+        }
+    }
+    void add_versions(std::uint32_t transaction) {
+        for (const version_use& each : uses_[transaction]) {
+            const std::uint32_t place = rank(each.key, each.version);
+            unchecked_.insert({place, each.key, each.version});
+            if (each.writes && orders_[each.key].emplace(place, each.version).second)
+                check_predecessor(each);
+        }
     }
 
     /// Orders the pair, or reverses an earlier decision. Returns a conflict that none can avoid.
@@ -278,7 +299,10 @@ class version_search {
     std::vector<node> nodes_;
     std::vector<arc> arcs_;
     std::vector<decision> decisions_;
-    std::set<std::uint32_t> unchecked_;  // keys
+    std::vector<std::vector<version_use>> uses_;                  // by transaction
+    std::vector<std::map<std::uint32_t, std::uint32_t>> orders_;  // by key: versions by rank
+    // Rank, key and version: those that may not fit the next version of their key.
+    std::set<std::array<std::uint32_t, 3>> unchecked_;
 };
 
 }  // namespace

@@ -38,6 +38,7 @@ struct history_file {
     std::size_t skipped = 0;          ///< records that are no events of clients
     /// Assumptions that the file made necessary and that affect the verdict, a sentence each.
     std::vector<std::string> notes;
+    std::vector<std::string> ignored;  ///< names of entries that mean nothing to the reader
 };
 
 /// Reads a history in UTF-8 (see decode_text); docs/histories.md describes the forms. A keyword

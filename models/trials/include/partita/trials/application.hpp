@@ -115,6 +115,10 @@ class command_function : public std::function<response(fiber_context&, const com
             function::operator=(std::move(body));
         } else {
             with_settings_ = std::move(body);
+            function::operator=
+                ([call = with_settings_](fiber_context& self, const command& request) {
+                    return call(self, request, settings{});
+                });
         }
     }
     using function::operator();
