@@ -29,6 +29,10 @@ if(TARGET partita_program)
     add_test(NAME deploy.a_campaign_on_kubernetes_comes_home
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_kubernetes.py
                      ${PROJECT_SOURCE_DIR} $<TARGET_FILE:partita_program>)
+    add_test(NAME deploy.discovery_trusts_only_the_authority_of_the_account
+             COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_authority.py
+                     $<TARGET_FILE:partita_program>)
     set_tests_properties(deploy.a_campaign_on_kubernetes_comes_home
+                         deploy.discovery_trusts_only_the_authority_of_the_account
                          PROPERTIES LABELS deploy SKIP_RETURN_CODE 77 TIMEOUT 120)
 endif()
