@@ -9,7 +9,6 @@
 #include <functional>
 #include <mutex>
 
-
 #include "reserved_port.hpp"
 #include "socket_cluster.hpp"
 

@@ -3,9 +3,10 @@ const data = JSON.parse(document.getElementById("data").textContent);
 const { snapshots, drawn } = data;
 const total = snapshots[0].parents.length;
 const unreached = -1, absent = -2;  // in the place of a parent
-const name = (place) => `n${place + 1}`;
+const nodeName = (place) => `n${place + 1}`;
 const many = d3.format(",");
 const at = (id) => document.getElementById(id);
+const slider = /** @type {HTMLInputElement} */ (at("slider"));
 const placeInView = new Map(drawn.map((place, index) => [place, index]));
 
 // ---- what follows from the data ---------------------------------------------------------------
@@ -59,7 +60,8 @@ function readColours() {
 
 /// A square from -1 to 1 in both directions, sharp on every screen.
 function paper(id) {
-  const canvas = at(id), side = canvas.clientWidth, ratio = window.devicePixelRatio || 1;
+  const canvas = /** @type {HTMLCanvasElement} */ (at(id));
+  const side = canvas.clientWidth, ratio = window.devicePixelRatio || 1;
   canvas.width = canvas.height = Math.round(side * ratio);
   const pen = canvas.getContext("2d"), unit = canvas.width / 2;
   pen.setTransform(unit, 0, 0, unit, unit, unit);
@@ -270,10 +272,10 @@ function tellChosen() {
   const index = placeInView.get(chosen), parent = moment.parents[chosen];
   const way = parent === absent ? "is not there" : parent === unreached ? "was not reached"
     : parent === chosen ? "sent the broadcast"
-    : `has the broadcast from ${name(parent)}, after ${moment.hops[chosen]} hops`;
+    : `has the broadcast from ${nodeName(parent)}, after ${moment.hops[chosen]} hops`;
   const view = index === undefined ? null : moment.views[index].filter((each) => each !== chosen);
-  at("chosen").textContent = `${name(chosen)} ${way}. `
-    + (view ? `${many(view.length)} neighbours${view.length ? ": " : "."}${view.slice(0, 40).map(name).join(", ")}${view.length > 40 ? ", ..." : ""}` : "");
+  at("chosen").textContent = `${nodeName(chosen)} ${way}. `
+    + (view ? `${many(view.length)} neighbours${view.length ? ": " : "."}${view.slice(0, 40).map(nodeName).join(", ")}${view.length > 40 ? ", ..." : ""}` : "");
 }
 
 // ---- what the reader does ---------------------------------------------------------------------
@@ -293,10 +295,10 @@ function draw() {
 function show(moment) {
   now = Math.max(0, Math.min(snapshots.length - 1, moment));
   const { label, at: time, root } = snapshots[now];
-  at("slider").value = now;
+  slider.valueAsNumber = now;
   at("slider").setAttribute("aria-valuetext", label);
   at("moment").textContent = `${label} (${many(Math.round(time * 10) / 10)} s)`;
-  at("root").textContent = `from ${name(root)}`;
+  at("root").textContent = `from ${nodeName(root)}`;
   draw();
 }
 function listen(id, all) {
@@ -311,7 +313,7 @@ function listen(id, all) {
     const place = near(event);
     at("tip").hidden = place === null;
     if (place === null) return;
-    at("tip").textContent = name(place);
+    at("tip").textContent = nodeName(place);
     Object.assign(at("tip").style, { left: `${event.clientX + 12}px`, top: `${event.clientY + 12}px` });
   });
   at(id).addEventListener("pointerleave", () => { at("tip").hidden = true; });
@@ -322,8 +324,8 @@ document.title = at("about").previousElementSibling.textContent =
   `${data.overlay}: ${many(total)} nodes of ${data.application}`;
 at("about").textContent = `Latency ${data.latency}, seed ${data.seed}; times are virtual.`;
 at("sample").textContent = drawn.length < total ? `${many(drawn.length)} of ${many(total)} nodes drawn` : "";
-at("slider").max = snapshots.length - 1;
-at("slider").addEventListener("input", (event) => show(Number(event.target.value)));
+slider.max = String(snapshots.length - 1);
+slider.addEventListener("input", () => show(slider.valueAsNumber));
 document.addEventListener("keydown", (event) => {
   const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
   if (step && event.target !== at("slider")) show(now + step);
