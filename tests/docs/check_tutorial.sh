@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs this build and does the pages of docs/ with it that say what they print.
+# Installs this build, runs the examples in docs/ with it, and compares their output.
 #     check_tutorial.sh PYTHON SOURCE BUILD WORK NAME=VALUE...
 set -euo pipefail
 
@@ -8,7 +8,8 @@ shift 4
 rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
-for page in tutorial/README tutorial/own-property properties searches campaigns; do
+pages=(tutorial/README tutorial/own-property properties model-state workloads searches campaigns)
+for page in "${pages[@]}"; do
     "$python" "$source/tests/docs/run_tutorial.py" "$source/docs/$page.md" "$work/$page" \
         "CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH" "$@"
 done
