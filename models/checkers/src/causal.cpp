@@ -9,17 +9,17 @@
 namespace partita::detail {
 namespace {
 
-/// The last of the writer's writes that are among the first `seen` events of its chain; none.
+/// Returns the writer's last write among the first `count` events of its chain, or none.
 std::uint32_t last_write(const register_view& view, const register_view::writer& writer,
-                         std::uint32_t seen) {
-    const auto past = std::partition_point(
+                         std::uint32_t count) {
+    const auto end = std::partition_point(
         writer.writes.begin(), writer.writes.end(),
-        [&](std::uint32_t write) { return view.events[write].position < seen; });
-    return past == writer.writes.begin() ? none : *(past - 1);
+        [&](std::uint32_t write) { return view.events[write].position < count; });
+    return end == writer.writes.begin() ? none : *(end - 1);
 }
 
-/// For each event, how many events of each chain are in its causal past, with itself. Complete
-/// unless the causal order has a cycle, or the meter is spent.
+/// A vector clock for each event: the number of events per chain in its causal past, including
+/// itself. Complete unless the causal order has a cycle or the meter is spent.
 class causal_clocks {
    public:
     causal_clocks(const register_view& view, step_meter& meter) : width_(view.chains.size()) {
@@ -68,18 +68,19 @@ check_outcome overwritten_read(const register_view& view, std::uint32_t read, st
                     {operation(read), operation(newer), operation(source)}, meter);
 }
 
-/// The first thing wrong with a read: a write of its causal past that it should have returned.
+/// Checks that no write in the causal past of `read` overwrote the value that it returned.
 check_outcome check_read(const register_view& view, const causal_clocks& clocks, std::uint32_t read,
                          step_meter& meter) {
     const register_event& event = view.events[read];
     for (const register_view::writer& writer : view.writers[event.key]) {
         meter.spend();
-        const std::uint32_t known = last_write(view, writer, clocks[read][writer.chain]);
-        if (known == none || known == event.source) continue;
-        if (event.source == none) return initial_read(view, read, known, causal_edges(view), meter);
+        const std::uint32_t visible_write = last_write(view, writer, clocks[read][writer.chain]);
+        if (visible_write == none || visible_write == event.source) continue;
+        if (event.source == none)
+            return initial_read(view, read, visible_write, causal_edges(view), meter);
         const register_event& source = view.events[event.source];
-        if (clocks[known][source.chain] > source.position) {
-            return overwritten_read(view, read, known, meter);
+        if (clocks[visible_write][source.chain] > source.position) {
+            return overwritten_read(view, read, visible_write, meter);
         }
     }
     return holds(meter);
@@ -89,8 +90,8 @@ check_outcome check_weak(const register_view& view, const causal_clocks& clocks,
                          step_meter& meter) {
     for (std::uint32_t event = 0; event < view.events.size(); ++event) {
         if (view.events[event].write) continue;
-        check_outcome found = check_read(view, clocks, event, meter);
-        if (found.verdict == verdict::violated) return found;
+        check_outcome outcome = check_read(view, clocks, event, meter);
+        if (outcome.verdict == verdict::violated) return outcome;
         if (meter.spent()) return gave_up(meter);
     }
     return holds(meter);
@@ -104,9 +105,10 @@ check_outcome check_convergence(const register_view& view, const causal_clocks& 
         if (event.source == none) continue;
         for (const register_view::writer& writer : view.writers[event.key]) {
             meter.spend();
-            const std::uint32_t known = last_write(view, writer, clocks[number][writer.chain]);
-            if (known == none || known == event.source) continue;
-            edges.push_back({known, event.source, overwritten, number});
+            const std::uint32_t visible_write =
+                last_write(view, writer, clocks[number][writer.chain]);
+            if (visible_write == none || visible_write == event.source) continue;
+            edges.push_back({visible_write, event.source, overwritten, number});
         }
     }
     if (!meter.reserve(edges.size() * 2 * sizeof(graph_edge))) return gave_up(meter);
@@ -153,7 +155,7 @@ class process_memory {
     }
 
    private:
-    /// The newest write of a chain that must come before a later one, and who says so.
+    /// The newest write of a chain that must precede another write, and the read that proves it.
     struct predecessor {
         std::uint32_t write = none;
         std::uint32_t read = none;
@@ -161,8 +163,8 @@ class process_memory {
 
     std::uint32_t* past(std::size_t own) { return past_.data() + own * width_; }
 
-    /// Goes through the own operations in order: the past grows along it, and reads order writes.
-    /// Before the first whose past grew since, nothing is new.
+    /// Propagates clocks along the process and orders writes by its reads. Starts at the first
+    /// operation whose clock grew since the last call.
     bool observe() {
         bool changed = false;
         std::size_t own = std::exchange(first_grown_, own_.size());
@@ -179,25 +181,25 @@ class process_memory {
         bool changed = false;
         for (const register_view::writer& writer : view_.writers[read.key]) {
             meter_.spend();
-            const std::uint32_t known = last_write(view_, writer, past(own)[writer.chain]);
-            if (known == none || known == read.source) continue;
+            const std::uint32_t visible_write = last_write(view_, writer, past(own)[writer.chain]);
+            if (visible_write == none || visible_write == read.source) continue;
             if (read.source == none) {
-                initial_after_write_ = known;
+                initial_after_write_ = visible_write;
                 initial_read_ = own_[own];
                 return true;
             }
             predecessor& newest = predecessors_[{read.source, writer.chain}];
             if (newest.write != none &&
-                view_.events[newest.write].position >= view_.events[known].position) {
+                view_.events[newest.write].position >= view_.events[visible_write].position) {
                 continue;
             }
-            newest = {known, own_[own]};
+            newest = {visible_write, own_[own]};
             changed = true;
         }
         return changed;
     }
 
-    /// Whoever knows of a write knows of what comes before it.
+    /// Adds the predecessors of each write to the first clock that includes the write.
     bool spread() {
         bool changed = false;
         for (const auto& [later, earlier] : predecessors_) {
@@ -261,8 +263,8 @@ check_outcome check_memory(const register_view& view, const causal_clocks& clock
         const bool reads = std::any_of(
             own.begin(), own.end(), [&](std::uint32_t event) { return !view.events[event].write; });
         if (!reads) continue;
-        check_outcome found = process_memory(view, clocks, own, meter).check();
-        if (found.verdict != verdict::holds) return found;
+        check_outcome outcome = process_memory(view, clocks, own, meter).check();
+        if (outcome.verdict != verdict::holds) return outcome;
     }
     return holds(meter);
 }
@@ -273,8 +275,8 @@ check_outcome check_level(const register_view& view, causal_level level, step_me
     if (!clocks.complete()) {
         return check_acyclic(view, causal_edges(view), {"causal cycle", "", reads_from}, meter);
     }
-    check_outcome found = check_weak(view, clocks, meter);
-    if (found.verdict != verdict::holds || level == causal_level::weak) return found;
+    check_outcome outcome = check_weak(view, clocks, meter);
+    if (outcome.verdict != verdict::holds || level == causal_level::weak) return outcome;
     return level == causal_level::memory ? check_memory(view, clocks, meter)
                                          : check_convergence(view, clocks, meter);
 }

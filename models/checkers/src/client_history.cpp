@@ -10,7 +10,7 @@
 namespace partita {
 namespace {
 
-/// A name needs no quotation marks, unless it would do something to a terminal.
+/// Quotes a name only if it is empty or contains a space or a control character.
 std::string name_text(const std::string& name) {
     const bool plain = !name.empty() && name.find(' ') == std::string::npos &&
                        std::none_of(name.begin(), name.end(), is_control);

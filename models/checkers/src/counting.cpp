@@ -13,27 +13,26 @@ namespace {
 
 // ---- sets ----
 
-constexpr std::size_t nobody = SIZE_MAX;
+constexpr std::size_t absent = SIZE_MAX;
 
 bool is_add(const client_operation& operation) {
     return operation.function == "add" || operation.function == "broadcast";
 }
 
-/// What the history tells of one element.
 struct element_facts {
-    std::size_t add = nobody;  ///< the first that did not fail
-    std::size_t failed_add = nobody;
+    std::size_t add = absent;  ///< the first that did not fail
+    std::size_t failed_add = absent;
     std::uint64_t begun = client_operation::never;
     std::uint64_t acknowledged = client_operation::never;
-    std::uint64_t known = client_operation::never;  ///< since when
-    std::size_t known_by = nobody;
-    std::vector<std::size_t> reads;  ///< that returned it, by when they began
+    std::uint64_t known = client_operation::never;  ///< first acknowledged or read
+    std::size_t known_by = absent;
+    std::vector<std::size_t> reads;  ///< that returned it, in invocation order
 };
 
 class one_set {
    public:
-    one_set(const client_history& history, freshness wanted, step_meter& meter)
-        : history_(history), wanted_(wanted), meter_(meter) {}
+    one_set(const client_history& history, freshness level, step_meter& meter)
+        : history_(history), level_(level), meter_(meter) {}
 
     void add(std::size_t index) {
         const client_operation& operation = history_[index];
@@ -42,7 +41,7 @@ class one_set {
             facts.failed_add = index;
             return;
         }
-        if (facts.add == nobody) facts.add = index;
+        if (facts.add == absent) facts.add = index;
         facts.begun = std::min(facts.begun, operation.invoked);
         if (operation.outcome != response_kind::ok) return;
         facts.acknowledged = std::min(facts.acknowledged, operation.responded);
@@ -55,12 +54,12 @@ class one_set {
             return history_[one].invoked < history_[other].invoked;
         });
         for (const std::size_t read : reads_) {
-            check_outcome found = see(read);
-            if (found.verdict != verdict::holds) return found;
+            check_outcome outcome = see(read);
+            if (outcome.verdict != verdict::holds) return outcome;
         }
         for (std::uint32_t number = 0; number < facts_.size(); ++number) {
-            check_outcome found = check_element(number);
-            if (found.verdict != verdict::holds) return found;
+            check_outcome outcome = check_element(number);
+            if (outcome.verdict != verdict::holds) return outcome;
         }
         return holds(meter_);
     }
@@ -108,11 +107,11 @@ class one_set {
 
     check_outcome unexpected(std::size_t read, const history_value& element,
                              const element_facts& facts) {
-        const std::size_t add = facts.add == nobody ? facts.failed_add : facts.add;
+        const std::size_t add = facts.add == absent ? facts.failed_add : facts.add;
         return violated("unexpected element", read, {add}, [&](quotation& quote) {
             const std::string text = quote(read) + " returned " + to_text(element) + ", which ";
-            if (add == nobody) return text + "nobody added";
-            if (facts.add == nobody) return text + quote(add) + " failed to add";
+            if (add == absent) return text + "nobody added";
+            if (facts.add == absent) return text + quote(add) + " failed to add";
             return text + quote(add) + " began to add only afterwards";
         });
     }
@@ -128,10 +127,10 @@ class one_set {
         if (history_[reads_.back()].invoked > seen_until) {
             return lost(number, *begun_after(reads_, seen_until));
         }
-        return wanted_ == freshness::immediate ? check_fresh(number) : holds(meter_);
+        return level_ == freshness::immediate ? check_fresh(number) : holds(meter_);
     }
 
-    /// The first of the reads that began after that time.
+    /// Returns the first read invoked after `time`.
     [[nodiscard]] read_list::const_iterator begun_after(const read_list& reads,
                                                         std::uint64_t time) const {
         return std::partition_point(reads.begin(), reads.end(), [&](std::size_t read) {
@@ -148,35 +147,35 @@ class one_set {
         });
     }
 
-    /// Reads that began once it was known return it: as many as there are, or one does not.
+    /// Checks that every read invoked after the element was known returns it.
     check_outcome check_fresh(std::uint32_t number) {
         const element_facts& facts = facts_[number];
         auto read = begun_after(reads_, facts.known);
-        auto seen = begun_after(facts.reads, facts.known);
-        if (reads_.end() - read == facts.reads.end() - seen) return holds(meter_);
-        for (; seen != facts.reads.end() && *seen == *read; ++seen) ++read;
+        auto hit = begun_after(facts.reads, facts.known);
+        if (reads_.end() - read == facts.reads.end() - hit) return holds(meter_);
+        for (; hit != facts.reads.end() && *hit == *read; ++hit) ++read;
         return violated("stale read", *read, {facts.known_by},
                         [&](quotation& quote) { return missing(number, *read, quote); });
     }
 
     std::string missing(std::uint32_t number, std::size_t read, quotation& quote) {
         const std::size_t known_by = facts_[number].known_by;
-        const char* had = is_add(history_[known_by]) ? " had added" : " had returned";
+        const char* verb = is_add(history_[known_by]) ? " had added" : " had returned";
         const std::string text = quote(read) + " lacks " + to_text(elements_[number]) + ", which ";
-        return text + quote(known_by) + had + " before it began";
+        return text + quote(known_by) + verb + " before it began";
     }
 
     template <typename Words>
     check_outcome violated(const char* kind, std::size_t read, std::vector<std::size_t> others,
-                           Words words) {
+                           Words explain) {
         quotation quote(history_);
         others.insert(others.begin(), read);
-        std::erase(others, nobody);
-        return detail::violated(kind, words(quote), others, meter_);
+        std::erase(others, absent);
+        return detail::violated(kind, explain(quote), others, meter_);
     }
 
     const client_history& history_;
-    freshness wanted_;
+    freshness level_;
     step_meter& meter_;
     value_numbers elements_;
     std::vector<element_facts> facts_;  // by element
@@ -199,10 +198,10 @@ result<void> readable_by_sets(const client_history& history, std::size_t index) 
 
 // ---- counters ----
 
-/// How many possible final values are told apart; with more, only the least and the greatest.
+/// Limit on the final values tracked exactly. Above it, only their range is checked.
 constexpr std::size_t values_max = 10'000;
 
-/// Sums of adds by when something happened to them.
+/// Prefix sums of adds, ordered by time.
 class sums_over_time {
    public:
     struct totals {
@@ -220,11 +219,11 @@ class sums_over_time {
             each.sum = sum;
         }
     }
-    /// Of what came before that time, or at it.
+    /// Returns the totals up to and including `time`.
     [[nodiscard]] totals until(std::uint64_t time) const {
-        const auto past = std::partition_point(
-            entries_.begin(), entries_.end(), [&](const entry& each) { return each.time <= time; });
-        return past == entries_.begin() ? totals{} : (past - 1)->sum;
+        const auto end = std::partition_point(entries_.begin(), entries_.end(),
+                                              [&](const entry& each) { return each.time <= time; });
+        return end == entries_.begin() ? totals{} : (end - 1)->sum;
     }
 
    private:
@@ -238,10 +237,10 @@ class sums_over_time {
 
 class one_counter {
    public:
-    one_counter(const client_history& history, freshness wanted, step_meter& meter)
-        : history_(history), wanted_(wanted), meter_(meter) {}
+    one_counter(const client_history& history, freshness level, step_meter& meter)
+        : history_(history), level_(level), meter_(meter) {}
 
-    /// False where sums no longer fit.
+    /// Returns false if the sums overflow.
     bool add(const client_operation& operation) {
         const std::int64_t amount = *operation.argument.number();
         using limits = std::numeric_limits<std::int64_t>;
@@ -268,8 +267,8 @@ class one_counter {
         acknowledged_.finish();
         for (const std::size_t read : reads_) {
             if (!meter_.spend()) return gave_up(meter_);
-            check_outcome found = check_bounds_of(read);
-            if (found.verdict != verdict::holds) return found;
+            check_outcome outcome = check_bounds_of(read);
+            if (outcome.verdict != verdict::holds) return outcome;
         }
         return check_final_values();
     }
@@ -279,7 +278,7 @@ class one_counter {
         const client_operation& operation = history_[read];
         const auto possible = begun_.until(operation.responded);
         sums_over_time::totals certain;
-        if (wanted_ == freshness::immediate && operation.invoked > 0) {
+        if (level_ == freshness::immediate && operation.invoked > 0) {
             certain = acknowledged_.until(operation.invoked - 1);
         }
         const std::int64_t least = certain.gains + possible.losses;
@@ -297,29 +296,29 @@ class one_counter {
     check_outcome check_final_values() {
         std::map<std::int64_t, std::size_t> last;
         for (const std::size_t read : reads_) last[history_[read].process] = read;
-        bool any = false;
+        bool has_final_read = false;
         const std::set<std::int64_t> values = final_values();
         for (const auto& [process, read] : last) {
             if (history_[read].invoked <= last_add_) continue;
-            any = true;
+            has_final_read = true;
             const std::int64_t value = *history_[read].result.number();
             const bool exact = values.size() <= values_max;
             const bool within = *values.begin() <= value && value <= *values.rbegin();
             if (exact ? !values.contains(value) : !within) return wrong(read, values);
         }
-        return any_acknowledged_ && !any ? never_read(meter_) : holds(meter_);
+        return any_acknowledged_ && !has_final_read ? never_read(meter_) : holds(meter_);
     }
 
-    /// The acknowledged sum with each choice of unknown adds; of too many, the ends of their range.
+    /// The acknowledged sum plus each subset of unknown adds. Above values_max, only the range.
     std::set<std::int64_t> final_values() {
         std::set<std::int64_t> values{sum_};
         for (const std::int64_t amount : unknown_) {
-            const std::vector<std::int64_t> before(values.begin(), values.end());
-            meter_.spend(before.size());
-            if (before.size() <= values_max) {
-                for (const std::int64_t value : before) values.insert(value + amount);
+            const std::vector<std::int64_t> sums(values.begin(), values.end());
+            meter_.spend(sums.size());
+            if (sums.size() <= values_max) {
+                for (const std::int64_t value : sums) values.insert(value + amount);
             } else {
-                values.insert((amount > 0 ? before.back() : before.front()) + amount);
+                values.insert((amount > 0 ? sums.back() : sums.front()) + amount);
             }
         }
         return values;
@@ -337,15 +336,15 @@ class one_counter {
     }
 
     const client_history& history_;
-    freshness wanted_;
+    freshness level_;
     step_meter& meter_;
     sums_over_time begun_;
     sums_over_time acknowledged_;
     std::vector<std::int64_t> unknown_;
     std::vector<std::size_t> reads_;
-    std::int64_t sum_ = 0;          // of what was acknowledged
-    std::int64_t size_of_all_ = 0;  // with all signs made positive
-    std::uint64_t last_add_ = 0;    // when it began or was acknowledged
+    std::int64_t sum_ = 0;          // of acknowledged adds
+    std::int64_t size_of_all_ = 0;  // sum of absolute values
+    std::uint64_t last_add_ = 0;    // latest invocation or acknowledgement
     bool any_acknowledged_ = false;
 };
 
@@ -370,15 +369,15 @@ result<void> readable_by_counters(const client_history& history, std::size_t ind
 
 namespace partita {
 
-result<check_outcome> check_set(const client_history& operations, freshness wanted,
+result<check_outcome> check_set(const client_history& operations, freshness level,
                                 const check_bounds& bounds) {
     detail::step_meter meter(bounds);
     std::map<history_value, detail::one_set> sets;
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
-        const auto fine = detail::readable_by_sets(operations, index);
-        if (!fine) return tl::unexpected(fine.error());
-        auto& set = sets.try_emplace(operation.key, operations, wanted, meter).first->second;
+        const auto status = detail::readable_by_sets(operations, index);
+        if (!status) return tl::unexpected(status.error());
+        auto& set = sets.try_emplace(operation.key, operations, level, meter).first->second;
         if (detail::is_add(operation)) {
             set.add(index);
         } else if (operation.outcome == response_kind::ok) {
@@ -386,21 +385,21 @@ result<check_outcome> check_set(const client_history& operations, freshness want
         }
     }
     bool acknowledged = false;
-    bool looked_at = false;
+    bool was_read = false;
     for (auto& [key, set] : sets) {
-        check_outcome found = set.check();
-        if (found.verdict != verdict::holds) return found;
+        check_outcome outcome = set.check();
+        if (outcome.verdict != verdict::holds) return outcome;
         acknowledged = acknowledged || set.any_acknowledged();
-        looked_at = looked_at || set.any_read_afterwards();
+        was_read = was_read || set.any_read_afterwards();
     }
-    return acknowledged && !looked_at ? detail::never_read(meter) : detail::holds(meter);
+    return acknowledged && !was_read ? detail::never_read(meter) : detail::holds(meter);
 }
 
 result<check_outcome> check_unique_ids(const client_history& operations,
                                        const check_bounds& bounds) {
     detail::step_meter meter(bounds);
     detail::value_numbers identifiers;
-    std::vector<std::size_t> given;  // by whom, first
+    std::vector<std::size_t> first_use;  // operation index, by identifier
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
         if (operation.function != "generate") {
@@ -413,14 +412,14 @@ result<check_outcome> check_unique_ids(const client_history& operations,
         }
         if (!meter.spend()) return detail::gave_up(meter);
         const std::uint32_t number = identifiers(operation.result);
-        if (number == given.size()) {
-            given.push_back(index);
+        if (number == first_use.size()) {
+            first_use.push_back(index);
             continue;
         }
         detail::quotation quote(operations);
         std::string text = quote(index) + " returned an identifier that ";
-        text += quote(given[number]) + " had returned";
-        return detail::violated("duplicate identifier", text, {index, given[number]}, meter);
+        text += quote(first_use[number]) + " had returned";
+        return detail::violated("duplicate identifier", text, {index, first_use[number]}, meter);
     }
     return detail::holds(meter);
 }
@@ -431,8 +430,8 @@ result<check_outcome> check_counter(const client_history& operations, const coun
     std::map<history_value, detail::one_counter> counters;
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
-        const auto fine = detail::readable_by_counters(operations, index, rules.grows_only);
-        if (!fine) return tl::unexpected(fine.error());
+        const auto status = detail::readable_by_counters(operations, index, rules.grows_only);
+        if (!status) return tl::unexpected(status.error());
         if (operation.outcome == response_kind::fail) continue;
         auto& counter =
             counters.try_emplace(operation.key, operations, rules.freshness, meter).first->second;
@@ -444,14 +443,14 @@ result<check_outcome> check_counter(const client_history& operations, const coun
             counter.read(index);
         }
     }
-    check_outcome all = detail::holds(meter);
+    check_outcome overall = detail::holds(meter);
     for (auto& [key, counter] : counters) {
-        check_outcome found = counter.check();
-        if (found.verdict == verdict::violated || found.kind == "step bound") return found;
-        if (found.verdict == verdict::inconclusive) all = std::move(found);
+        check_outcome outcome = counter.check();
+        if (outcome.verdict == verdict::violated || outcome.kind == "step bound") return outcome;
+        if (outcome.verdict == verdict::inconclusive) overall = std::move(outcome);
     }
-    all.steps = meter.steps();
-    return all;
+    overall.steps = meter.steps();
+    return overall;
 }
 
 }  // namespace partita

@@ -5,10 +5,10 @@
 namespace partita::detail {
 namespace {
 
-/// How many cycles are made to choose the shortest of.
+/// Number of cycles from which the shortest is chosen.
 constexpr std::size_t cycles_max = 256;
 
-/// Tarjan's algorithm with a stack of its own: histories are longer than call stacks are deep.
+/// Tarjan's algorithm with an explicit stack: long histories would overflow the call stack.
 class component_finder {
    public:
     component_finder(const relation_graph& graph, step_meter& meter)
@@ -17,14 +17,14 @@ class component_finder {
           number_(graph.nodes(), none),
           low_(graph.nodes(), 0),
           followed_(graph.nodes(), 0) {
-        found_.component.assign(graph.nodes(), none);
+        result_.component.assign(graph.nodes(), none);
     }
 
     strong_components run() {
         for (std::uint32_t node = 0; node < graph_.nodes() && !meter_.spent(); ++node) {
             if (number_[node] == none) visit(node);
         }
-        return std::move(found_);
+        return std::move(result_);
     }
 
    private:
@@ -49,7 +49,7 @@ class component_finder {
     void follow(const graph_edge& edge) {
         if (number_[edge.later] == none) {
             enter(edge.later);
-        } else if (found_.component[edge.later] == none) {
+        } else if (result_.component[edge.later] == none) {
             low_[edge.earlier] = std::min(low_[edge.earlier], number_[edge.later]);
         }
     }
@@ -59,12 +59,12 @@ class component_finder {
         if (low_[node] == number_[node]) close(node);
     }
     void close(std::uint32_t root) {
-        const auto component = static_cast<std::uint32_t>(found_.size.size());
-        found_.size.push_back(0);
-        for (std::uint32_t node = none; node != root; ++found_.size.back()) {
+        const auto component = static_cast<std::uint32_t>(result_.size.size());
+        result_.size.push_back(0);
+        for (std::uint32_t node = none; node != root; ++result_.size.back()) {
             node = open_.back();
             open_.pop_back();
-            found_.component[node] = component;
+            result_.component[node] = component;
         }
     }
 
@@ -76,7 +76,7 @@ class component_finder {
     std::vector<std::uint32_t> calls_;
     std::vector<std::uint32_t> open_;
     std::uint32_t next_number_ = 0;
-    strong_components found_;
+    strong_components result_;
 };
 
 }  // namespace
@@ -133,11 +133,11 @@ graph_edges short_cycle(const relation_graph& graph, edge_kinds preferred, step_
     const strong_components parts = components_of(graph, meter);
     if (meter.spent() || parts.acyclic()) return {};
     graph_edges best;
-    std::size_t tried = 0;
-    for (const edge_kinds wanted : {preferred, ~preferred}) {
+    std::size_t attempts = 0;
+    for (const edge_kinds kinds : {preferred, ~preferred}) {
         for (const graph_edge& edge : graph.edges()) {
-            if ((edge.kind & wanted) == 0 || !parts.cyclic(edge)) continue;
-            if (tried++ == cycles_max || (!best.empty() && !meter.spend())) return best;
+            if ((edge.kind & kinds) == 0 || !parts.cyclic(edge)) continue;
+            if (attempts++ == cycles_max || (!best.empty() && !meter.spend())) return best;
             graph_edges cycle = shortest_path(graph, edge.later, edge.earlier, meter);
             cycle.insert(cycle.begin(), edge);
             if (cycle.size() > 1 && (best.empty() || cycle.size() < best.size())) best = cycle;

@@ -12,7 +12,7 @@ namespace partita::detail {
 /// A set of edge kinds, a bit each.
 using edge_kinds = std::uint32_t;
 
-/// One node comes before another. What `kind` and `reason` mean is the builder's.
+/// `earlier` precedes `later`. The caller defines the meaning of `kind` and `reason`.
 struct graph_edge {
     std::uint32_t earlier = 0;
     std::uint32_t later = 0;
@@ -36,13 +36,13 @@ class relation_graph {
 
    private:
     std::vector<std::uint32_t> first_;
-    graph_edges edges_;  // by earlier node, otherwise as they were given
+    graph_edges edges_;  // stably sorted by earlier node
 };
 
 /// The strongly connected components (Tarjan 1972).
 struct strong_components {
     std::vector<std::uint32_t> component;  ///< by node
-    std::vector<std::uint32_t> size;       ///< by component: of how many nodes
+    std::vector<std::uint32_t> size;       ///< number of nodes, by component
 
     [[nodiscard]] bool acyclic() const { return size.size() == component.size(); }
     [[nodiscard]] bool cyclic(const graph_edge& edge) const {
@@ -50,17 +50,17 @@ struct strong_components {
                size[component[edge.earlier]] > 1;
     }
 };
-/// Means nothing once the meter is spent.
+/// The result is invalid if the meter is spent.
 [[nodiscard]] strong_components components_of(const relation_graph&, step_meter&);
 
-/// Each node behind all that come before it (Kahn 1962); fewer than all if there is a cycle.
+/// Returns a topological order (Kahn 1962), which is incomplete if there is a cycle.
 [[nodiscard]] std::vector<std::uint32_t> sequence_of(const relation_graph&, step_meter&);
 
-/// A shortest path; empty where there is none, or both nodes are one.
+/// Returns an empty path if there is none or `first == last`.
 [[nodiscard]] graph_edges shortest_path(const relation_graph&, std::uint32_t first,
                                         std::uint32_t last, step_meter&);
 
-/// A short cycle; empty where there is none. One that has an edge of a preferred kind if any does.
+/// Returns a short cycle, with an edge of a `preferred` kind if possible. Empty if there is none.
 [[nodiscard]] graph_edges short_cycle(const relation_graph&, edge_kinds preferred, step_meter&);
 
 }  // namespace partita::detail

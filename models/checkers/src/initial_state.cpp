@@ -105,8 +105,8 @@ std::map<history_value, std::vector<observed_value>> unexplained_values(
     return values;
 }
 
-/// Moves the history back to make room. A search would try all orders of concurrent writes, so
-/// they overlap only where the order matters and their observers leave it open.
+/// Also shifts the history to later positions. A search would try all orders of concurrent writes,
+/// so they overlap only where the order matters and their observers leave it open.
 client_history missing_writes(const history_checker& checker, client_history& history) {
     std::string function = "enqueue";
     if (checker.model == "stack") function = "push";
@@ -136,10 +136,10 @@ client_history missing_writes(const history_checker& checker, client_history& hi
         }
     }
     std::ranges::stable_sort(writes, {}, &client_operation::invoked);
-    const std::uint64_t room = std::max<std::uint64_t>(end, 2 * writes.size());
+    const std::uint64_t shift = std::max<std::uint64_t>(end, 2 * writes.size());
     for (client_operation& each : history) {
-        each.invoked += room;
-        if (each.responded != client_operation::never) each.responded += room;
+        each.invoked += shift;
+        if (each.responded != client_operation::never) each.responded += shift;
     }
     return writes;
 }

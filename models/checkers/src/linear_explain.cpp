@@ -31,13 +31,13 @@ check_outcome order_explainer::explain() {
             " have no order; the search for the first wrong response reached its bound.";
         return outcome;
     }
-    const search_claims whole = claims_;
+    const search_claims original = claims_;
     if (misfit_ == SIZE_MAX) relax_others();  // chooses it
-    claims_ = whole;
+    claims_ = original;
     find_unmade();
     if (unmade_.empty() && claims_.size() <= claims_with_alternatives_max) find_alternatives();
     if (unmade_.empty()) relax_others();
-    claims_ = whole;
+    claims_ = original;
     add_causes();
     if (failure_ != SIZE_MAX) others_.push_back(failure_);
 
@@ -55,22 +55,22 @@ linear_search order_explainer::search_for(const search_claims& claims) const {
 search_end order_explainer::decide(const search_claims& claims, std::uint64_t steps_max) {
     if (steps_ >= steps_max_) return search_end::going;
     linear_search search = search_for(claims);
-    const std::uint64_t left = steps_max_ - std::min(steps_max_, steps_);
+    const std::uint64_t budget = steps_max_ - std::min(steps_max_, steps_);
     const search_end end =
-        search.run(std::min(steps_max + 4 * claims.size(), left), context_.bytes_max);
+        search.run(std::min(steps_max + 4 * claims.size(), budget), context_.bytes_max);
     steps_ += search.steps() + claims.size() / 2;
     if (end == search_end::found) last_order_ = search.order();
     return end;
 }
 
-/// Whose response is not to be had: it may have had any, or not have happened.
+/// Returns the claim with an unknown outcome: it may have any result, or no effect.
 search_claim order_explainer::unknown(search_claim claim) {
     const auto [number, fresh] = unknown_numbers_.try_emplace(claim.index, 0);
     if (fresh) {
-        client_operation asked = context_.history[claim.index];
-        asked.outcome = response_kind::unknown;
-        asked.result = {};
-        number->second = context_.objects[claim.object]->add(asked);
+        client_operation request = context_.history[claim.index];
+        request.outcome = response_kind::unknown;
+        request.result = {};
+        number->second = context_.objects[claim.object]->add(request);
     }
     claim.number = number->second;
     claim.required = false;
@@ -79,7 +79,7 @@ search_claim order_explainer::unknown(search_claim claim) {
     return claim;
 }
 
-/// The events up to and with `end`.
+/// Returns the prefix up to and including position `end`.
 search_claims order_explainer::cut(std::uint64_t end) {
     search_claims prefix;
     for (const search_claim& each : claims_) {
@@ -111,8 +111,8 @@ std::uint64_t order_explainer::shorten() {
     return end_;
 }
 
-/// A prefix of a history that has an order has one, so the shortest that has none is found by
-/// halving. Finding an order is quick and refuting all is slow, so only the result is refuted.
+/// Prefixes of a legal history are legal, so binary search finds the shortest illegal one. Finding
+/// an order is fast and refuting all orders is slow, so only the result is refuted.
 std::uint64_t order_explainer::cut_to_first_illegal() {
     std::vector<std::uint64_t> ends;
     for (const search_claim& each : claims_) {
@@ -172,20 +172,20 @@ void order_explainer::add_causes() {
 }
 
 search_claims order_explainer::relaxed(const std::vector<std::size_t>& indices) {
-    search_claims left;
+    search_claims subset;
     for (const search_claim& each : claims_) {
-        const bool chosen = std::binary_search(indices.begin(), indices.end(), each.index);
-        if (!chosen) {
-            left.push_back(each);
+        const bool is_relaxed = std::binary_search(indices.begin(), indices.end(), each.index);
+        if (!is_relaxed) {
+            subset.push_back(each);
         } else if (!context_.objects[each.object]->read_only(each.number)) {
-            left.push_back(unknown(each));
+            subset.push_back(unknown(each));
         }
     }
-    return left;
+    return subset;
 }
 
-/// Forgets the responses that are not needed to see that there is no order, many at a time, then
-/// one at a time. What is left of `claims_` still has none.
+/// Drops the responses that the proof does not need, in batches of decreasing size. `claims_`
+/// remains illegal.
 void order_explainer::relax_others() {
     others_.clear();
     for (const search_claim& each : claims_) {
@@ -195,49 +195,49 @@ void order_explainer::relax_others() {
     // In a long history the latest operations usually suffice.
     for (std::ptrdiff_t latest = 32; latest <= 2'048 && 2 * latest < std::ssize(others_);
          latest *= 2) {
-        search_claims fewer = relaxed({others_.begin(), others_.end() - latest});
-        if (!is_proved_by(fewer, 200'000)) continue;
-        claims_ = std::move(fewer);
+        search_claims subset = relaxed({others_.begin(), others_.end() - latest});
+        if (!is_proved_by(subset, 200'000)) continue;
+        claims_ = std::move(subset);
         others_.erase(others_.begin(), others_.end() - latest);
     }
     for (std::size_t size = std::max<std::size_t>(1, others_.size() / 2);; size /= 2) {
-        for (std::size_t kept = 0; kept < others_.size() && steps_ < steps_max_;) {
-            const std::size_t count = std::min(size, others_.size() - kept);
-            const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(kept);
+        for (std::size_t offset = 0; offset < others_.size() && steps_ < steps_max_;) {
+            const std::size_t count = std::min(size, others_.size() - offset);
+            const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(offset);
             const auto end = begin + static_cast<std::ptrdiff_t>(count);
-            search_claims fewer = relaxed({begin, end});
-            if (is_proved_by(fewer, 20'000)) {
-                claims_ = std::move(fewer);
+            search_claims subset = relaxed({begin, end});
+            if (is_proved_by(subset, 20'000)) {
+                claims_ = std::move(subset);
                 others_.erase(begin, end);
             } else {
-                kept += count;
+                offset += count;
             }
         }
         if (size == 1) break;
     }
-    if (misfit_ == SIZE_MAX) {  // the last to be invoked stands for all
+    if (misfit_ == SIZE_MAX) {  // blame the last operation invoked
         misfit_ = others_.back();
         others_.pop_back();
     }
 }
 
-/// The states in which the misfit could be tried at all, without its having an effect.
+/// Returns the states in which the search can try the misfit, without applying it.
 std::vector<std::uint32_t> order_explainer::states_tried() {
     search_claims claims = claims_;
     for (search_claim& each : claims) {
         if (each.index != misfit_) continue;
-        each.number = unknown(each).number;  // what it answered must not steer the search
+        each.number = unknown(each).number;  // its result must not steer the search
         each.blocked = true;
     }
     linear_search search = search_for(claims);
     search.run(std::min<std::uint64_t>(200'000, steps_max_ / 4), context_.bytes_max);
     steps_ += search.steps();
-    std::vector<std::uint32_t> tried = search.tried_in();
-    if (tried.size() > states_tried_max) tried.resize(states_tried_max);
-    return tried;
+    std::vector<std::uint32_t> states = search.tried_in();
+    if (states.size() > states_tried_max) states.resize(states_tried_max);
+    return states;
 }
 
-/// The claims with the misfit in that state, answering as the model does there.
+/// Returns the claims with the misfit pinned to `state` and given the model's result there.
 search_claims order_explainer::answered_in(std::uint32_t state, search_claims claims) {
     search_claim& misfit = *std::ranges::find(claims, misfit_, &search_claim::index);
     numbered_object& object = *context_.objects[misfit.object];
@@ -268,41 +268,42 @@ void order_explainer::find_alternatives() {
     alternative_states_.clear();
 }
 
-/// The state that the misfit needs, where no operation could have led to it.
+/// Sets `unmade_` if the misfit needs a state that no operation can produce.
 void order_explainer::find_unmade() {
     const linear_search search = search_for(claims_);
     const search_problem& problem = search.problem();
     for (const search_operation& each : problem.operations) {
         if (each.claim.index != misfit_ || each.needs == none) continue;
-        const bool made = problem.watched[each.needs].makers > 0 ||
-                          problem.anywhere[each.object] > 0 ||
-                          each.before == numbered_object::initial;
-        if (!made) unmade_ = each.states->describe(each.before);
+        const bool is_reachable = problem.watched[each.needs].makers > 0 ||
+                                  problem.anywhere[each.object] > 0 ||
+                                  each.before == numbered_object::initial;
+        if (!is_reachable) unmade_ = each.states->describe(each.before);
     }
 }
 
-// ---- words ----
+// ---- formatting ----
 
 /// `process 3 read x = 1 (lines 4 and 9)`.
 std::string order_explainer::quote(std::size_t index) const {
-    const client_operation& told = context_.history[index];
-    client_operation asked = told;
-    asked.outcome = response_kind::fail;  // its text is short and always the same
-    std::string text = to_text(asked);
+    const client_operation& operation = context_.history[index];
+    client_operation request = operation;
+    request.outcome = response_kind::fail;  // its text is short and always the same
+    std::string text = to_text(request);
     text = shortened(text.substr(0, text.size() - std::string_view(" : fail").size()));
-    const bool only_looks =  // nothing is an answer to these
-        told.function == "read" || told.function == "get" || told.function == "dequeue";
-    if (told.outcome == response_kind::ok && (!told.result.nothing() || only_looks)) {
-        text += " = " + shortened(to_text(told.result));
+    const bool shows_null =  // null is a result of these functions
+        operation.function == "read" || operation.function == "get" ||
+        operation.function == "dequeue";
+    if (operation.outcome == response_kind::ok && (!operation.result.nothing() || shows_null)) {
+        text += " = " + shortened(to_text(operation.result));
     }
-    if (told.outcome == response_kind::fail) text += ", which failed";
-    if (told.response_line == 0 || told.response_line == told.line)
+    if (operation.outcome == response_kind::fail) text += ", which failed";
+    if (operation.response_line == 0 || operation.response_line == operation.line)
         return text + " (" + place(context_.history, index) + ")";
-    return text + " (lines " + std::to_string(told.line) + " and " +
-           std::to_string(told.response_line) + ")";
+    return text + " (lines " + std::to_string(operation.line) + " and " +
+           std::to_string(operation.response_line) + ")";
 }
 
-/// What it says against what it could have said.
+/// Contrasts the misfit's result with the possible ones.
 std::string order_explainer::contrast() const {
     const bool real_time = context_.order == kept_order::real_time;
     const history_value& key = context_.history[misfit_].key;
@@ -340,9 +341,9 @@ std::string order_explainer::others_in_words() const {
 
 std::string enumerated(const std::vector<std::string>& parts, const std::string& last) {
     std::string text;
-    for (std::size_t place = 0; place < parts.size(); ++place) {
-        if (place > 0) text += place + 1 == parts.size() ? " " + last + " " : ", ";
-        text += parts[place];
+    for (std::size_t index = 0; index < parts.size(); ++index) {
+        if (index > 0) text += index + 1 == parts.size() ? " " + last + " " : ", ";
+        text += parts[index];
     }
     return text;
 }

@@ -10,19 +10,19 @@
 
 namespace partita::detail {
 
-/// Finds out why claims have no order: the shortest prefix (of real time), the operation that does
-/// not fit, the states it would have fitted, and which other operations are needed to see that.
+/// Explains why claims have no legal order. Finds the shortest illegal prefix in real time, the
+/// illegal operation (the misfit), the states it could meet, and the operations the proof needs.
 class order_explainer {
    public:
-    /// `reached` is what the search that failed says. Takes about `steps_max` steps.
+    /// `reached` is linear_search::reached() of the failed search. Takes about `steps_max` steps.
     order_explainer(const search_context&, search_claims, std::uint64_t reached,
                     std::uint64_t steps_max);
 
-    /// Whether what happened before `end` has no order. Then the rest is forgotten.
+    /// Whether the prefix before `end` is illegal. If so, drops the rest.
     [[nodiscard]] bool breaks_before(std::uint64_t end);
-    /// Cuts to the shortest prefix; gives where it ends.
+    /// Truncates to the shortest illegal prefix and returns its end.
     std::uint64_t shorten();
-    /// A verdict `violated` with all but its kind and steps.
+    /// Returns a `violated` outcome. The caller sets `kind` and `steps`.
     [[nodiscard]] check_outcome explain();
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
 
@@ -56,20 +56,20 @@ class order_explainer {
     std::map<std::size_t, std::uint32_t> unknown_numbers_;  // by index in the history
 
     std::size_t misfit_ = SIZE_MAX;    // its index in the history
-    std::vector<std::size_t> others_;  // indices that are needed besides
-    std::set<std::pair<history_value, std::string>> alternatives_;  // answers, and in words
+    std::vector<std::size_t> others_;  // other indices that the proof needs
+    std::set<std::pair<history_value, std::string>> alternatives_;  // results, descriptions
     std::vector<std::uint32_t> alternative_states_;
     std::vector<std::size_t> last_order_;  // that decide() found
     std::size_t failure_ = SIZE_MAX;       // the operation whose failure ends the prefix
     bool is_shortest_ = true;              // false: a bound ended the search for the prefix
     bool states_described_ = true;
-    std::string unmade_;  // the state that it needs, where nothing makes it
+    std::string unmade_;  // an unreachable state that the misfit needs
 };
 
 /// "1", "1 or 2", "1, 2 or 3".
 [[nodiscard]] std::string enumerated(const std::vector<std::string>&, const std::string& last);
 
-/// `x`, or a key that is no text as a value.
+/// Formats a key, without quotes if it is a string.
 [[nodiscard]] std::string name_of_key(const history_value&);
 
 }  // namespace partita::detail

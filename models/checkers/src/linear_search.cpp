@@ -42,8 +42,8 @@ class problem_maker {
 
     /// What equal operations of unknown outcome have in common.
     [[nodiscard]] auto kind_of(const search_operation& each) const {
-        const client_operation& told = context_.history[each.claim.index];
-        return std::tie(told.function, told.key, told.argument);
+        const client_operation& operation = context_.history[each.claim.index];
+        return std::tie(operation.function, operation.key, operation.argument);
     }
     [[nodiscard]] auto place_of(const search_operation& each) const {
         const std::int64_t process = context_.history[each.claim.index].process;
@@ -64,26 +64,27 @@ class problem_maker {
     }
 
     void sort_operations() {
-        auto& all = problem_.operations;
+        auto& operations = problem_.operations;
         const auto in_order = [this](const auto& one, const auto& other) {
             return less(one, other);
         };
-        if (!std::is_sorted(all.begin(), all.end(), in_order)) {
-            std::sort(all.begin(), all.end(), in_order);
+        if (!std::is_sorted(operations.begin(), operations.end(), in_order)) {
+            std::sort(operations.begin(), operations.end(), in_order);
         }
-        for (std::size_t place = 0; place < all.size(); ++place) all[place].mark = mixed(place + 1);
+        for (std::size_t index = 0; index < operations.size(); ++index)
+            operations[index].mark = mixed(index + 1);
     }
 
     void number_groups() {
-        auto& all = problem_.operations;
-        for (std::size_t place = problem_.required; place < all.size(); ++place) {
-            const bool goes_on = place > problem_.required && reductions_.equal_in_order &&
-                                 equal(all[place - 1], all[place]);
-            if (!goes_on) problem_.groups.push_back(static_cast<std::uint32_t>(place));
-            all[place].group = static_cast<std::uint32_t>(problem_.groups.size() - 1);
-            if (reductions_.fewer_unknown) all[place].mark = 0;
+        auto& operations = problem_.operations;
+        for (std::size_t index = problem_.required; index < operations.size(); ++index) {
+            const bool same_group = index > problem_.required && reductions_.equal_in_order &&
+                                    equal(operations[index - 1], operations[index]);
+            if (!same_group) problem_.groups.push_back(static_cast<std::uint32_t>(index));
+            operations[index].group = static_cast<std::uint32_t>(problem_.groups.size() - 1);
+            if (reductions_.fewer_unknown) operations[index].mark = 0;
         }
-        problem_.groups.push_back(static_cast<std::uint32_t>(all.size()));
+        problem_.groups.push_back(static_cast<std::uint32_t>(operations.size()));
     }
 
     void observe() {
@@ -95,38 +96,40 @@ class problem_maker {
             std::vector<std::uint32_t> numbers;
             numbers.reserve(operations[object].size());
             for (const auto* each : operations[object]) numbers.push_back(each->claim.number);
-            const auto all = problem_.objects[object]->observe(numbers);
-            for (std::size_t i = 0; i < all.size(); ++i) need(*operations[object][i], all[i]);
-            for (std::size_t i = 0; i < all.size(); ++i) lead(*operations[object][i], all[i]);
+            const auto observations = problem_.objects[object]->observe(numbers);
+            for (std::size_t i = 0; i < observations.size(); ++i)
+                need(*operations[object][i], observations[i]);
+            for (std::size_t i = 0; i < observations.size(); ++i)
+                lead(*operations[object][i], observations[i]);
         }
     }
 
-    void need(search_operation& operation, const numbered_object::observed& seen) {
-        operation.before = seen.before;
-        operation.after = seen.after;
-        // A blocked operation is asked for all states that it could have met.
-        operation.unseen = seen.unseen && !operation.claim.required && !any_blocked_;
-        if (seen.before == none || !operation.claim.required || operation.claim.blocked) return;
+    void need(search_operation& operation, const numbered_object::observed& facts) {
+        operation.before = facts.before;
+        operation.after = facts.after;
+        // A blocked operation must be tried in every reachable state.
+        operation.unseen = facts.unseen && !operation.claim.required && !any_blocked_;
+        if (facts.before == none || !operation.claim.required || operation.claim.blocked) return;
         auto& watches = problem_.watch_of_state[operation.object];
-        if (watches.size() <= seen.before) watches.resize(seen.before + 1, none);
-        if (watches[seen.before] == none) {
-            watches[seen.before] = static_cast<std::uint32_t>(problem_.watched.size());
-            problem_.watched.push_back({operation.object, seen.before, 0, 0});
+        if (watches.size() <= facts.before) watches.resize(facts.before + 1, none);
+        if (watches[facts.before] == none) {
+            watches[facts.before] = static_cast<std::uint32_t>(problem_.watched.size());
+            problem_.watched.push_back({operation.object, facts.before, 0, 0});
         }
-        operation.needs = watches[seen.before];
+        operation.needs = watches[facts.before];
         ++problem_.watched[operation.needs].needed;
     }
 
-    void lead(search_operation& operation, const numbered_object::observed& seen) {
+    void lead(search_operation& operation, const numbered_object::observed& facts) {
         operation.makes_begin = static_cast<std::uint32_t>(problem_.makes.size());
         operation.makes_end = operation.makes_begin;
         if (operation.read_only) return;
-        if (seen.after != none) {
-            lead_to(operation, seen.after);
+        if (facts.after != none) {
+            lead_to(operation, facts.after);
         } else {
-            for (const std::uint32_t each : seen.perhaps) lead_to(operation, each);
-            operation.leads_anywhere = seen.leads_anywhere;
-            if (seen.leads_anywhere) ++problem_.anywhere[operation.object];
+            for (const std::uint32_t each : facts.perhaps) lead_to(operation, each);
+            operation.leads_anywhere = facts.leads_anywhere;
+            if (facts.leads_anywhere) ++problem_.anywhere[operation.object];
         }
     }
     void lead_to(search_operation& operation, std::uint32_t state) {
@@ -150,62 +153,64 @@ std::uint64_t mark_of(std::size_t object, std::uint32_t state) {
 
 }  // namespace
 
-// ---- memory ----
+// ---- memoization ----
 
 search_memo::answer search_memo::add(std::uint64_t hash, const std::vector<std::uint32_t>& entry,
                                      std::size_t counts, bool fewer, std::size_t bytes_max,
                                      std::uint64_t& steps) {
     if (!make_room(entry.size() + 2, bytes_max)) return answer::full;
-    slot& place = slot_of(hash);
-    if (place.first != 0 && listed(place, entry, counts, fewer, steps)) return answer::known;
-    if (place.first == 0) {
+    slot& bucket = slot_of(hash);
+    if (bucket.first != 0 && listed(bucket, entry, counts, fewer, steps)) return answer::known;
+    if (bucket.first == 0) {
         ++used_;
-        place.hash = hash;
+        bucket.hash = hash;
     }
     const auto first = static_cast<std::uint32_t>(words_.size() + 1);
-    words_.push_back(place.first);
+    words_.push_back(bucket.first);
     words_.push_back(static_cast<std::uint32_t>(entry.size()));
     words_.insert(words_.end(), entry.begin(), entry.end());
-    place.first = first;
+    bucket.first = first;
     return answer::fresh;
 }
 
 search_memo::slot& search_memo::slot_of(std::uint64_t hash) {
-    std::size_t place = hash & (slots_.size() - 1);
-    while (slots_[place].first != 0 && slots_[place].hash != hash) {
-        place = (place + 1) & (slots_.size() - 1);
+    std::size_t index = hash & (slots_.size() - 1);
+    while (slots_[index].first != 0 && slots_[index].hash != hash) {
+        index = (index + 1) & (slots_.size() - 1);
     }
-    return slots_[place];
+    return slots_[index];
 }
 
-bool search_memo::listed(const slot& place, const std::vector<std::uint32_t>& entry,
+bool search_memo::listed(const slot& bucket, const std::vector<std::uint32_t>& entry,
                          std::size_t counts, bool fewer, std::uint64_t& steps) const {
     const std::size_t exact = fewer ? entry.size() - counts : entry.size();
-    for (std::uint32_t at = place.first; at != 0; at = words_[at - 1]) {
+    for (std::uint32_t index = bucket.first; index != 0; index = words_[index - 1]) {
         ++steps;
-        if (words_[at] != entry.size()) continue;
-        const auto there = words_.begin() + at + 1;
+        if (words_[index] != entry.size()) continue;
+        const auto old_entry = words_.begin() + index + 1;
         const auto rest = entry.begin() + static_cast<std::ptrdiff_t>(exact);
-        if (std::equal(entry.begin(), rest, there) &&
-            std::equal(rest, entry.end(), there + static_cast<std::ptrdiff_t>(exact),
-                       [](std::uint32_t mine, std::uint32_t known) { return known <= mine; })) {
+        if (std::equal(entry.begin(), rest, old_entry) &&
+            std::equal(rest, entry.end(), old_entry + static_cast<std::ptrdiff_t>(exact),
+                       [](std::uint32_t new_count, std::uint32_t old_count) {
+                           return old_count <= new_count;
+                       })) {
             return true;
         }
     }
     return false;
 }
 
-/// Counts what is there twice for as long as it is copied.
+/// Old and new buffers both count against `bytes_max`, because they coexist during the copy.
 bool search_memo::make_room(std::size_t words, std::size_t bytes_max) {
-    std::size_t more = 0;
+    std::size_t extra_bytes = 0;
     const bool more_words = words_.size() + words > words_.capacity();
     const std::size_t capacity = std::max(words_.capacity() * 2, words_.size() + words + 1'024);
-    if (more_words) more += capacity * sizeof(std::uint32_t);
+    if (more_words) extra_bytes += capacity * sizeof(std::uint32_t);
     const bool more_slots = used_ * 2 >= slots_.size();
     const std::size_t slots = std::max<std::size_t>(64, slots_.size() * 2);
-    if (more_slots) more += slots * sizeof(slot);
-    if (more == 0) return true;
-    if (bytes() + more > bytes_max || capacity > UINT32_MAX) return false;
+    if (more_slots) extra_bytes += slots * sizeof(slot);
+    if (extra_bytes == 0) return true;
+    if (bytes() + extra_bytes > bytes_max || capacity > UINT32_MAX) return false;
     if (more_words) words_.reserve(capacity);
     if (!more_slots) return true;
     std::vector<slot> old(slots);
@@ -255,7 +260,7 @@ void linear_search::link_lanes() {
     link(by_response_, order);
 }
 
-/// What is invoked later may not be taken: an operation that responded comes first.
+/// The earliest response among the lane's remaining operations. Those invoked later must wait.
 std::uint64_t linear_search::bound(std::uint32_t lane) const {
     const std::uint32_t first = by_response_[problem_.required + lane].after;
     if (first >= problem_.required) return client_operation::never;
@@ -294,16 +299,15 @@ std::vector<std::size_t> linear_search::order() const {
     return indices;
 }
 
-/// A new node, after what was taken last: takes the reads that fit, and unless it has been here,
-/// finds the candidates.
+/// Enters a search node: applies the legal reads and, if the node is new, collects its candidates.
 search_end linear_search::enter(std::size_t taken_before) {
     const std::size_t first = candidates_.size();
     for (std::uint32_t lane = 0; lane < problem_.lanes; ++lane) scan(lane);
     if (remaining_ == 0) return search_end::found;
     if (problem_.lanes == 1) reached_ = std::max(reached_, bound(0));
-    const search_memo::answer been_here = remember();
-    if (been_here == search_memo::answer::full) return search_end::no_memory;
-    if (been_here == search_memo::answer::known) {
+    const search_memo::answer lookup = remember();
+    if (lookup == search_memo::answer::full) return search_end::no_memory;
+    if (lookup == search_memo::answer::known) {
         candidates_.resize(first);
         undo_to(taken_before);
         return search_end::going;
@@ -319,19 +323,19 @@ void linear_search::leave() {
     frames_.pop_back();
 }
 
-/// Taking reads leaves the state as it is: one that did not fit before does not fit after.
+/// One pass suffices: reads do not change the state, so an illegal read stays illegal.
 void linear_search::scan(std::uint32_t lane) {
     const auto head = static_cast<std::uint32_t>(problem_.required + lane);
-    for (std::uint32_t at = by_invocation_[head].after; at != head;) {
-        const search_operation& each = problem_.operations[at];
+    for (std::uint32_t index = by_invocation_[head].after; index != head;) {
+        const search_operation& each = problem_.operations[index];
         if (each.claim.invoked > bound(lane)) return;
-        const std::uint32_t following = by_invocation_[at].after;
+        const std::uint32_t next = by_invocation_[index].after;
         if (each.read_only && reductions_.reads_at_once) {
-            take(at);
+            take(index);
         } else {
-            candidates_.push_back(at);
+            candidates_.push_back(index);
         }
-        at = following;
+        index = next;
     }
 }
 
@@ -340,8 +344,8 @@ void linear_search::sort_candidates(std::size_t first) {
         std::sort(candidates_.begin() + static_cast<std::ptrdiff_t>(first), candidates_.end(),
                   [&](std::uint32_t one, std::uint32_t other) {
                       const std::uint64_t time = time_of(problem_.operations[one].claim);
-                      const std::uint64_t others = time_of(problem_.operations[other].claim);
-                      return time != others ? time < others : one < other;
+                      const std::uint64_t other_time = time_of(problem_.operations[other].claim);
+                      return time != other_time ? time < other_time : one < other;
                   });
     };
     if (reductions_.first_responded) sort_by([](const auto& claim) { return claim.responded; });
@@ -349,7 +353,7 @@ void linear_search::sort_candidates(std::size_t first) {
     if (!reductions_.unknown_last) sort_by([](const auto& claim) { return claim.invoked; });
 }
 
-/// The next of each group that may be taken.
+/// Adds the next operation of each group as a candidate, if it is eligible.
 void linear_search::add_unknown() {
     for (std::size_t group = 0; group < used_.size(); ++group) {
         const std::uint32_t next = problem_.groups[group] + used_[group];
@@ -359,7 +363,7 @@ void linear_search::add_unknown() {
     }
 }
 
-/// The set as its words from the first that is not full to the last that is not empty.
+/// The entry omits the leading full words and trailing empty words of the bit set.
 search_memo::answer linear_search::remember() {
     std::uint32_t first = none;
     for (std::uint32_t lane = 0; lane < problem_.lanes; ++lane) {
@@ -377,70 +381,71 @@ search_memo::answer linear_search::remember() {
 }
 
 bool linear_search::take(std::uint32_t operation) {
-    const search_operation& chosen = problem_.operations[operation];
-    const std::uint32_t now = states_[chosen.object];
+    const search_operation& entry = problem_.operations[operation];
+    const std::uint32_t state = states_[entry.object];
     ++steps_;
-    if (chosen.claim.blocked) {
-        const bool noted = std::find(tried_in_.begin(), tried_in_.end(), now) != tried_in_.end();
-        if (!noted) tried_in_.push_back(now);
+    if (entry.claim.blocked) {
+        const bool is_listed =
+            std::find(tried_in_.begin(), tried_in_.end(), state) != tried_in_.end();
+        if (!is_listed) tried_in_.push_back(state);
         return false;
     }
-    if (chosen.before != none && chosen.before != now) return false;
-    if (chosen.claim.only_at != none && chosen.claim.only_at != now) return false;
-    if (chosen.claim.never_at != nullptr && std::ranges::count(*chosen.claim.never_at, now) != 0)
+    if (entry.before != none && entry.before != state) return false;
+    if (entry.claim.only_at != none && entry.claim.only_at != state) return false;
+    if (entry.claim.never_at != nullptr && std::ranges::count(*entry.claim.never_at, state) != 0)
         return false;
-    const std::size_t bytes = chosen.states->bytes();
-    const std::uint32_t next = chosen.states->step(now, chosen.claim.number);
-    object_bytes_ += chosen.states->bytes() - bytes;
+    const std::size_t bytes = entry.states->bytes();
+    const std::uint32_t next = entry.states->step(state, entry.claim.number);
+    object_bytes_ += entry.states->bytes() - bytes;
     if (next == none) return false;
-    if (next != now && chosen.after != none && chosen.after != next) return false;
-    if (next == now && !chosen.claim.required && reductions_.unknown_last) return false;
+    if (next != state && entry.after != none && entry.after != next) return false;
+    if (next == state && !entry.claim.required && reductions_.unknown_last) return false;
     apply(operation, next);
-    if (!reductions_.observations || chosen.read_only || !strands(chosen, now)) return true;
+    if (!reductions_.observations || entry.read_only || !strands(entry, state)) return true;
     undo_to(order_.size() - 1);
     return false;
 }
 
 void linear_search::apply(std::uint32_t operation, std::uint32_t next) {
-    const search_operation& chosen = problem_.operations[operation];
-    std::uint32_t& state = states_[chosen.object];
+    const search_operation& entry = problem_.operations[operation];
+    std::uint32_t& state = states_[entry.object];
     order_.push_back({operation, state, last_});
-    if (next != state) hash_ ^= mark_of(chosen.object, state) ^ mark_of(chosen.object, next);
-    hash_ ^= chosen.mark;
+    if (next != state) hash_ ^= mark_of(entry.object, state) ^ mark_of(entry.object, next);
+    hash_ ^= entry.mark;
     state = next;
-    if (chosen.claim.required) {
+    if (entry.claim.required) {
         unlink(operation);
     } else {
-        ++used_[chosen.group];
+        ++used_[entry.group];
     }
-    if (reductions_.observations) count(chosen, UINT32_MAX);
+    if (reductions_.observations) count(entry, UINT32_MAX);
 }
 
 void linear_search::undo_to(std::size_t count_left) {
     for (; order_.size() > count_left; order_.pop_back()) {
         const taken& last = order_.back();
-        const search_operation& chosen = problem_.operations[last.operation];
-        std::uint32_t& state = states_[chosen.object];
+        const search_operation& entry = problem_.operations[last.operation];
+        std::uint32_t& state = states_[entry.object];
         if (last.state != state) {
-            hash_ ^= mark_of(chosen.object, state) ^ mark_of(chosen.object, last.state);
+            hash_ ^= mark_of(entry.object, state) ^ mark_of(entry.object, last.state);
         }
-        hash_ ^= chosen.mark;
+        hash_ ^= entry.mark;
         state = last.state;
         last_ = last.last;
-        if (chosen.claim.required) {
+        if (entry.claim.required) {
             relink(last.operation);
         } else {
-            --used_[chosen.group];
+            --used_[entry.group];
         }
-        if (reductions_.observations) count(chosen, 1);
+        if (reductions_.observations) count(entry, 1);
     }
 }
 
 void linear_search::unlink(std::uint32_t operation) {
     for (auto* ring : {&by_invocation_, &by_response_}) {
-        const links& own = (*ring)[operation];
-        (*ring)[own.before].after = own.after;
-        (*ring)[own.after].before = own.before;
+        const links& link = (*ring)[operation];
+        (*ring)[link.before].after = link.after;
+        (*ring)[link.after].before = link.before;
     }
     set_[operation / 32] |= 1U << (operation % 32);
     last_ = std::max(last_, operation + 1);
@@ -450,32 +455,32 @@ void linear_search::unlink(std::uint32_t operation) {
 /// In the reverse order of unlink().
 void linear_search::relink(std::uint32_t operation) {
     for (auto* ring : {&by_invocation_, &by_response_}) {
-        const links& own = (*ring)[operation];
-        (*ring)[own.before].after = operation;
-        (*ring)[own.after].before = operation;
+        const links& link = (*ring)[operation];
+        (*ring)[link.before].after = operation;
+        (*ring)[link.after].before = operation;
     }
     set_[operation / 32] &= ~(1U << (operation % 32));
     ++remaining_;
 }
 
-/// `by` is 1, or UINT32_MAX for -1.
-void linear_search::count(const search_operation& operation, std::uint32_t by) {
-    if (operation.needs != none) problem_.watched[operation.needs].needed += by;
-    for (std::uint32_t at = operation.makes_begin; at < operation.makes_end; ++at) {
-        problem_.watched[problem_.makes[at]].makers += by;
+/// `delta` is 1, or UINT32_MAX for -1.
+void linear_search::count(const search_operation& operation, std::uint32_t delta) {
+    if (operation.needs != none) problem_.watched[operation.needs].needed += delta;
+    for (std::uint32_t index = operation.makes_begin; index < operation.makes_end; ++index) {
+        problem_.watched[problem_.makes[index]].makers += delta;
     }
-    if (operation.leads_anywhere) problem_.anywhere[operation.object] += by;
+    if (operation.leads_anywhere) problem_.anywhere[operation.object] += delta;
 }
 
-/// Whether a state that is needed can no longer come: the one just left, or one that the operation
-/// could have led to.
-bool linear_search::strands(const search_operation& operation, std::uint32_t left) const {
-    if (const std::uint32_t watch = problem_.watch_of(operation.object, left);
+/// Whether a needed state became unreachable: `old_state`, or one that the operation could have
+/// produced.
+bool linear_search::strands(const search_operation& operation, std::uint32_t old_state) const {
+    if (const std::uint32_t watch = problem_.watch_of(operation.object, old_state);
         watch != none && stranded(watch)) {
         return true;
     }
-    for (std::uint32_t at = operation.makes_begin; at < operation.makes_end; ++at) {
-        if (stranded(problem_.makes[at])) return true;
+    for (std::uint32_t index = operation.makes_begin; index < operation.makes_end; ++index) {
+        if (stranded(problem_.makes[index])) return true;
     }
     return false;
 }

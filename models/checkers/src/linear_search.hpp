@@ -12,7 +12,7 @@ namespace partita::detail {
 
 using numbered_objects = std::vector<std::unique_ptr<numbered_object>>;
 
-/// What the searches of one check have in common.
+/// State shared by the searches of one check.
 struct search_context {
     const model_family& family;
     kept_order order = kept_order::real_time;
@@ -22,7 +22,7 @@ struct search_context {
     std::size_t bytes_max = 0;
 };
 
-/// One operation as it goes into a search.
+/// One operation as input to a search.
 struct search_claim {
     std::size_t index = 0;     ///< in the history
     std::uint32_t object = 0;  ///< of all objects
@@ -32,7 +32,7 @@ struct search_claim {
     std::uint64_t responded = client_operation::never;
     bool required = true;          ///< false: of unknown outcome
     std::uint32_t only_at = none;  ///< takes effect only in this state, if there is one
-    /// Takes effect nowhere; the search notes the states in which it was tried.
+    /// Never takes effect; the search records the states in which it was tried.
     bool blocked = false;
     /// Left out of the search. In a prefix that ends before its response, its outcome is unknown.
     bool failed = false;
@@ -44,10 +44,10 @@ struct search_operation {
     search_claim claim;
     numbered_object* states = nullptr;
     std::uint32_t object = 0;  ///< of those in this problem
-    std::uint32_t group = 0;   ///< not required: its group
+    std::uint32_t group = 0;   ///< valid unless required
     bool read_only = false;
     bool leads_anywhere = false;
-    bool unseen = false;  ///< never taken: nobody needs it
+    bool unseen = false;  ///< skipped: no operation needs its effect
     std::uint32_t before = none;
     std::uint32_t after = none;
     std::uint32_t needs = none;     ///< the watch of `before`
@@ -78,7 +78,7 @@ struct search_problem {
     std::vector<watched_state> watched;
     std::vector<std::uint32_t> makes;                        ///< indices into `watched`
     std::vector<std::vector<std::uint32_t>> watch_of_state;  ///< by object and state
-    std::vector<std::uint32_t> anywhere;                     ///< by object: that lead anywhere
+    std::vector<std::uint32_t> anywhere;                     ///< leads_anywhere count, by object
 
     [[nodiscard]] std::uint32_t watch_of(std::uint32_t object, std::uint32_t state) const {
         const auto& watches = watch_of_state[object];
@@ -86,14 +86,14 @@ struct search_problem {
     }
 };
 
-/// Where a search has been: sets of operations with the states they led to, told apart exactly.
-/// An entry ends with counts of operations of unknown outcome.
+/// The visited configurations: sets of operations with the resulting states, compared exactly. An
+/// entry ends with counts of operations of unknown outcome.
 class search_memo {
    public:
     enum class answer : std::uint8_t { fresh, known, full };
 
-    /// `fewer`: an entry that is equal but for counts that are no larger is the same or better; its
-    /// hash must not depend on the counts. Adds the number of entries compared to `steps`.
+    /// With `fewer`, a stored entry that differs only by smaller counts also matches, and `hash`
+    /// must not depend on the counts. Adds the number of entries compared to `steps`.
     answer add(std::uint64_t hash, const std::vector<std::uint32_t>& entry, std::size_t counts,
                bool fewer, std::size_t bytes_max, std::uint64_t& steps);
 
@@ -105,7 +105,7 @@ class search_memo {
     /// The entries of one hash: a list through `words_`.
     struct slot {
         std::uint64_t hash = 0;
-        std::uint32_t first = 0;  // one more than its place in words_; 0: free
+        std::uint32_t first = 0;  // 1 + index in words_; 0: free
     };
 
     slot& slot_of(std::uint64_t hash);
@@ -118,7 +118,6 @@ class search_memo {
     std::vector<std::uint32_t> words_;  // next entry, size, the entry's words
 };
 
-/// How far a search has come.
 enum class search_end : std::uint8_t { going, found, impossible, no_memory };
 
 /// Looks for an order of operations that the model allows, depth first. It can be run in slices.
@@ -126,22 +125,22 @@ class linear_search {
    public:
     linear_search(const search_context&, const search_claims&, const search_reductions&);
 
-    /// Goes on for about so many steps of the model.
+    /// Continues the search for about `steps` model steps.
     search_end run(std::uint64_t steps, std::size_t bytes_max);
 
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
     [[nodiscard]] std::size_t bytes() const { return memo_.bytes() + object_bytes_; }
     /// After `found`: indices into the history.
     [[nodiscard]] std::vector<std::size_t> order() const;
-    /// The latest response that no order tried could reach, or lay at the end of one: whatever was
-    /// answered earlier has an order. For problems of one lane.
+    /// The latest response position that the search reached. The prefix before it has a legal
+    /// order. Valid for problems with one lane.
     [[nodiscard]] std::uint64_t reached() const { return reached_; }
     /// In which states a blocked operation was tried, in order of their first occurrence.
     [[nodiscard]] const std::vector<std::uint32_t>& tried_in() const { return tried_in_; }
     [[nodiscard]] const search_problem& problem() const { return problem_; }
 
    private:
-    /// An operation taken, and what was there before.
+    /// Undo record of an applied operation.
     struct taken {
         std::uint32_t operation = 0;
         std::uint32_t state = 0;
@@ -168,11 +167,11 @@ class linear_search {
 
     bool take(std::uint32_t operation);
     void apply(std::uint32_t operation, std::uint32_t next);
-    void undo_to(std::size_t count);
+    void undo_to(std::size_t count_left);
     void unlink(std::uint32_t operation);
     void relink(std::uint32_t operation);
-    void count(const search_operation&, std::uint32_t by);
-    [[nodiscard]] bool strands(const search_operation&, std::uint32_t left) const;
+    void count(const search_operation&, std::uint32_t delta);
+    [[nodiscard]] bool strands(const search_operation&, std::uint32_t old_state) const;
     [[nodiscard]] bool stranded(std::uint32_t watch) const;
 
     search_problem problem_;
@@ -202,7 +201,7 @@ class linear_search {
     std::vector<taken> order_;
     std::vector<frame> frames_;
     std::vector<std::uint32_t> candidates_;  // of all frames
-    std::vector<std::uint32_t> entry_;       // made here, to be compared
+    std::vector<std::uint32_t> entry_;       // scratch buffer for memo lookups
     search_memo memo_;
 };
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t explanation_steps_max = 4'000'000;
 
-/// What is searched on its own.
+/// A part of the history that is searched independently.
 struct search_part {
     search_claims claims;
     bool prepared = false;
@@ -74,25 +74,25 @@ class order_check {
     }
 
     search_claim claim_of(std::size_t index) {
-        const client_operation& told = context_.history[index];
+        const client_operation& operation = context_.history[index];
         search_claim claim;
         claim.index = index;
-        claim.object = object_of(told);
+        claim.object = object_of(operation);
         if (context_.order == kept_order::process) {
             const auto lanes = static_cast<std::uint32_t>(lanes_.size());
-            claim.lane = lanes_.try_emplace(told.process, lanes).first->second;
+            claim.lane = lanes_.try_emplace(operation.process, lanes).first->second;
         }
-        claim.invoked = told.invoked;
-        claim.required = told.outcome == response_kind::ok;
-        claim.failed = told.outcome == response_kind::fail;
-        if (claim.required || claim.failed) claim.responded = told.responded;
+        claim.invoked = operation.invoked;
+        claim.required = operation.outcome == response_kind::ok;
+        claim.failed = operation.outcome == response_kind::fail;
+        if (claim.required || claim.failed) claim.responded = operation.responded;
         return claim;
     }
 
-    std::uint32_t object_of(const client_operation& told) {
+    std::uint32_t object_of(const client_operation& operation) {
         const model_family& family = context_.family;
         const std::uint32_t number =
-            numbers_(family.partition ? family.partition(told) : history_value());
+            numbers_(family.partition ? family.partition(operation) : history_value());
         if (number == objects_.size()) {
             objects_.push_back(family.make());
             if (alone()) parts_.emplace_back();
@@ -100,7 +100,7 @@ class order_check {
         return number;
     }
 
-    /// A part that is never searched is never read.
+    /// Called lazily, so a part that is never searched costs nothing.
     void prepare(search_part& part) {
         if (part.prepared) return;
         part.prepared = true;
@@ -110,17 +110,17 @@ class order_check {
         }
     }
 
-    /// Searches the parts in turn, each time for twice as long, until one has no order: a part that
-    /// takes for ever does not keep that from being found.
+    /// Searches the parts round robin with doubling slices, so a hard part cannot hide a violation
+    /// in another. Returns the first illegal part found, or null.
     const search_part* search_all() {
-        bool going = true;
-        for (std::uint64_t slice = 1'024; going && steps_ < bounds_.steps_max; slice *= 2) {
-            going = false;
+        bool has_work = true;
+        for (std::uint64_t slice = 1'024; has_work && steps_ < bounds_.steps_max; slice *= 2) {
+            has_work = false;
             for (search_part& each : parts_) {
                 if (each.end != search_end::going) continue;
                 search_on(each, slice);
                 if (each.end == search_end::impossible) return &each;
-                going = going || each.end == search_end::going;
+                has_work = has_work || each.end == search_end::going;
             }
         }
         return nullptr;
@@ -142,7 +142,7 @@ class order_check {
         }
     }
 
-    /// Most parts are decided without a detour: before anything is read off their values.
+    /// Runs a short search without observations, which decides most parts. True if it decided.
     bool search_unobserved(search_part& part) {
         search_reductions reductions = context_.options.reductions;
         if (!reductions.observations || !reductions.observe_late) return false;
@@ -159,11 +159,11 @@ class order_check {
     }
 
     void run_search(search_part& part, std::uint64_t slice) {
-        const std::uint64_t before = part.search->steps();
+        const std::uint64_t old_steps = part.search->steps();
         part.end = part.search->run(
             std::min(slice, bounds_.steps_max - std::min(bounds_.steps_max, steps_)),
             bounds_.memory_bytes_max - std::min(bounds_.memory_bytes_max, bytes_));
-        steps_ += part.search->steps() - before;
+        steps_ += part.search->steps() - old_steps;
         reached_ = part.search->reached();
     }
 
@@ -182,7 +182,7 @@ class order_check {
         return outcome;
     }
 
-    /// Of several parts without an order, that which shows it first.
+    /// If several parts are illegal, explains the one whose illegal prefix ends first.
     check_outcome explained(const search_part& illegal) {
         auto first = explainer_of(illegal, reached_);
         if (context_.order == kept_order::real_time) {
@@ -203,14 +203,14 @@ class order_check {
         return outcome;
     }
     std::unique_ptr<order_explainer> explainer_of(const search_part& part, std::uint64_t reached) {
-        const std::uint64_t left = bounds_.steps_max - std::min(bounds_.steps_max, steps_);
+        const std::uint64_t budget = bounds_.steps_max - std::min(bounds_.steps_max, steps_);
         return std::make_unique<order_explainer>(
             context_, part.claims, reached,
-            std::min(left, explanation_steps_max + 2 * steps_ + 64 * part.claims.size()));
+            std::min(budget, explanation_steps_max + 2 * steps_ + 64 * part.claims.size()));
     }
 
-    /// Orders of parts as one. An operation may be placed at the latest invocation of those that
-    /// come before it in its part, and its own: none has responded by then.
+    /// Merges the orders of the parts. Each operation is placed at the latest invocation among
+    /// itself and its predecessors in the part, which is never after its response.
     [[nodiscard]] std::vector<std::size_t> merged() const {
         if (parts_.size() == 1) return parts_.front().order;
         std::vector<std::tuple<std::uint64_t, std::size_t, std::size_t>> points;
@@ -267,7 +267,7 @@ class order_check {
     std::map<std::int64_t, std::uint32_t> lanes_;
     std::vector<std::size_t> last_of_lane_;
     std::uint64_t steps_ = 0;
-    std::size_t bytes_ = 0;      // of searches that go on
+    std::size_t bytes_ = 0;      // of unfinished searches
     std::uint64_t reached_ = 0;  // of the last search
 };
 
@@ -303,9 +303,10 @@ bool keeps_order(const client_history& operations, kept_order order,
         present[index] = true;
         const client_operation& each = operations[index];
         const bool ok = each.outcome == response_kind::ok;
-        std::uint64_t& seen = latest[order == kept_order::process ? each.process : 0];
-        if (each.outcome == response_kind::fail || (ok && each.responded < seen)) return false;
-        seen = std::max(seen, each.invoked);
+        std::uint64_t& last_invocation = latest[order == kept_order::process ? each.process : 0];
+        if (each.outcome == response_kind::fail || (ok && each.responded < last_invocation))
+            return false;
+        last_invocation = std::max(last_invocation, each.invoked);
     }
     for (std::size_t index = 0; index < operations.size(); ++index) {
         if (operations[index].outcome == response_kind::ok && !present[index]) return false;

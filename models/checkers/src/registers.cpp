@@ -6,7 +6,7 @@
 namespace partita::detail {
 namespace {
 
-/// Builds the view in three passes: who wrote what, who read what, and in which order.
+/// Builds the view in three passes: writes, the sources of reads, and process order.
 class register_reader {
    public:
     register_reader(const client_history& history, step_meter& meter)
@@ -16,7 +16,7 @@ class register_reader {
 
     result<register_view> run() {
         for (std::size_t index = 0; index < history_.size(); ++index) {
-            if (auto taken = take(index); !taken) return tl::unexpected(taken.error());
+            if (auto status = take(index); !status) return tl::unexpected(status.error());
         }
         find_sources();
         if (view_.impossible_read) return std::move(view_);
@@ -35,7 +35,7 @@ class register_reader {
         std::uint32_t key = 0;
         bool write = false;
         std::size_t source = SIZE_MAX;  ///< of a read: the write operation
-        bool read = false;              ///< of a write: by anyone
+        bool read = false;              ///< of a write: some read returned it
     };
 
     result<void> take(std::size_t index) {
@@ -71,14 +71,14 @@ class register_reader {
     void find_sources() {
         for (std::size_t index = 0; index < history_.size() && !view_.impossible_read; ++index) {
             const client_operation& operation = history_[index];
-            const bool answered = operation.outcome == response_kind::ok;
-            if (accesses_[index].write || !answered || operation.result.nothing()) continue;
-            const auto found = written_.find({accesses_[index].key, operation.result});
-            if (found == written_.end()) {
+            const bool succeeded = operation.outcome == response_kind::ok;
+            if (accesses_[index].write || !succeeded || operation.result.nothing()) continue;
+            const auto match = written_.find({accesses_[index].key, operation.result});
+            if (match == written_.end()) {
                 view_.impossible_read = impossible(index);
             } else {
-                accesses_[index].source = found->second;
-                accesses_[found->second].read = true;
+                accesses_[index].source = match->second;
+                accesses_[match->second].read = true;
             }
         }
     }
@@ -122,8 +122,8 @@ class register_reader {
         link(number);
     }
 
-    /// A read may stand before what it read, in a broken history: so sources are linked from both
-    /// ends, whichever comes last.
+    /// Links reads to their sources. A read may precede its source in the history, so the later of
+    /// the two events makes the link.
     void link(std::uint32_t number) {
         register_event& event = view_.events[number];
         const std::size_t source = accesses_[event.operation].source;
@@ -138,10 +138,10 @@ class register_reader {
 
     void add_write(const register_event& event, std::uint32_t number) {
         auto& writers = view_.writers[event.key];
-        const auto [place, fresh] =
+        const auto [entry, fresh] =
             writer_places_.try_emplace({event.key, event.chain}, writers.size());
         if (fresh) writers.push_back({event.chain, {}});
-        writers[place->second].writes.push_back(number);
+        writers[entry->second].writes.push_back(number);
     }
 
     std::uint32_t new_chain() {
@@ -149,8 +149,8 @@ class register_reader {
         return static_cast<std::uint32_t>(view_.chains.size()) - 1;
     }
     std::uint32_t chain_of(std::int64_t process) {
-        const auto found = chains_.find(process);
-        return found != chains_.end() ? found->second : chains_[process] = new_chain();
+        const auto match = chains_.find(process);
+        return match != chains_.end() ? match->second : chains_[process] = new_chain();
     }
 
     const client_history& history_;
@@ -240,16 +240,17 @@ check_outcome check_acyclic(const register_view& view, const graph_edges& edges,
                     cycle_evidence(view, cycle), meter);
 }
 
-check_outcome initial_read(const register_view& view, std::uint32_t read, std::uint32_t known,
+check_outcome initial_read(const register_view& view, std::uint32_t read, std::uint32_t write,
                            const graph_edges& edges, step_meter& meter) {
     const relation_graph graph(view.events.size(), edges);
-    const std::size_t reading = view.events[read].operation;
-    const std::size_t writing = view.events[known].operation;
+    const std::size_t read_index = view.events[read].operation;
+    const std::size_t write_index = view.events[write].operation;
     quotation quote(*view.history);
-    std::string text = quote(reading) + " returned the initial value, although it knew of ";
-    text += quote(writing) + ". ";
-    text += explained_path(view, shortest_path(graph, known, read, meter), quote);
-    return violated("read of the initial value after a write", text, {reading, writing}, meter);
+    std::string text = quote(read_index) + " returned the initial value, although it knew of ";
+    text += quote(write_index) + ". ";
+    text += explained_path(view, shortest_path(graph, write, read, meter), quote);
+    return violated("read of the initial value after a write", text, {read_index, write_index},
+                    meter);
 }
 
 }  // namespace partita::detail

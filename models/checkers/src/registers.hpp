@@ -9,8 +9,8 @@
 
 namespace partita::detail {
 
-/// An operation on a register that happened as far as clients can tell: a write that was answered
-/// or read, or a read that was answered.
+/// A register operation known to have happened: a successful read, or a write that was acknowledged
+/// or read.
 struct register_event {
     std::size_t operation = 0;
     std::uint32_t key = 0;
@@ -37,12 +37,12 @@ struct register_view {
     };
     std::vector<std::vector<writer>> writers;  ///< by key
 
-    /// A read of what was never written, if there is one: then there are no events.
+    /// Set if a read returned a value that was never written. `events` is then empty.
     std::optional<check_outcome> impossible_read;
 };
 
-/// `read` or `get`, `write` or `put`; by key; each value written once. Nothing is the value of a
-/// register that was not written.
+/// Accepts `read`/`get` and `write`/`put` by key, with each value written once. An unwritten
+/// register holds null.
 [[nodiscard]] result<register_view> view_registers(const client_history&, step_meter&);
 
 // The kinds of edges between register events.
@@ -55,25 +55,25 @@ constexpr edge_kinds overwritten = 4;
 /// The edges of process order and reads-from.
 [[nodiscard]] graph_edges causal_edges(const register_view&);
 
-/// What it costs to join two clocks: they are joined many entries at a time.
+/// The cost of joining two clocks. One step covers 16 entries.
 constexpr std::uint64_t clock_steps(std::size_t entries) { return 1 + entries / 16; }
 
 /// `A comes before B, because ...`, for each edge of a path, `. ` between.
 [[nodiscard]] std::string explained_path(const register_view&, const graph_edges&, quotation&);
 
-/// What is said of a cycle.
+/// How to report a cycle.
 struct cycle_words {
     const char* kind;
     std::string preface;                 ///< of the explanation
-    edge_kinds preferred = overwritten;  ///< one of these is in the cycle that is told, if in any
+    edge_kinds preferred = overwritten;  ///< report a cycle with such an edge if possible
 };
-/// Violated, where the edges have a cycle: it is told edge by edge, the last of which contradicts
-/// the others. The evidence begins with the latest read that is a reason, if any.
+/// Returns `violated` if the edges have a cycle. The explanation lists its edges; the last one
+/// contradicts the others. The evidence begins with the latest read that is a reason, if any.
 [[nodiscard]] check_outcome check_acyclic(const register_view&, const graph_edges&,
                                           const cycle_words&, step_meter&);
 
-/// Violated: a read of the initial value by one who knew of the write `known`.
+/// Returns `violated` for a read of the initial value although `write` was visible to it.
 [[nodiscard]] check_outcome initial_read(const register_view&, std::uint32_t read,
-                                         std::uint32_t known, const graph_edges&, step_meter&);
+                                         std::uint32_t write, const graph_edges&, step_meter&);
 
 }  // namespace partita::detail

@@ -15,37 +15,37 @@ bool step_meter::reserve(std::uint64_t bytes) {
 }
 
 check_outcome holds(const step_meter& meter) {
-    check_outcome found;
-    found.steps = meter.steps();
-    return found;
+    check_outcome outcome;
+    outcome.steps = meter.steps();
+    return outcome;
 }
 
 check_outcome gave_up(const step_meter& meter) {
-    check_outcome found;
-    found.verdict = verdict::inconclusive;
-    found.kind = meter.no_memory() ? "memory bound" : "step bound";
-    found.explanation = meter.no_memory() ? "the check needs more memory than it may use"
-                                          : "the check needs more steps than it may take";
-    found.steps = meter.steps();
-    return found;
+    check_outcome outcome;
+    outcome.verdict = verdict::inconclusive;
+    outcome.kind = meter.no_memory() ? "memory bound" : "step bound";
+    outcome.explanation = meter.no_memory() ? "the check needs more memory than it may use"
+                                            : "the check needs more steps than it may take";
+    outcome.steps = meter.steps();
+    return outcome;
 }
 
 check_outcome never_read(const step_meter& meter) {
-    check_outcome found = gave_up(meter);
-    found.kind = "never read";
-    found.explanation = "no read came after what was acknowledged, so nothing is known of it";
-    return found;
+    check_outcome outcome = gave_up(meter);
+    outcome.kind = "never read";
+    outcome.explanation = "no read came after what was acknowledged, so nothing is known of it";
+    return outcome;
 }
 
 check_outcome violated(std::string kind, std::string explanation, std::vector<std::size_t> evidence,
                        const step_meter& meter) {
-    check_outcome found;
-    found.verdict = verdict::violated;
-    found.kind = std::move(kind);
-    found.explanation = std::move(explanation);
-    found.evidence = without_repeats(evidence);
-    found.steps = meter.steps();
-    return found;
+    check_outcome outcome;
+    outcome.verdict = verdict::violated;
+    outcome.kind = std::move(kind);
+    outcome.explanation = std::move(explanation);
+    outcome.evidence = without_repeats(evidence);
+    outcome.steps = meter.steps();
+    return outcome;
 }
 
 std::string place(const client_history& history, std::size_t operation) {
@@ -56,9 +56,9 @@ std::string place(const client_history& history, std::size_t operation) {
 }
 
 tl::unexpected<error> unreadable(const client_history& history, std::size_t operation,
-                                 const std::string& what) {
+                                 const std::string& reason) {
     return fail(error_code::bad_input,
-                place(history, operation) + ": " + without_controls(what, 600));
+                place(history, operation) + ": " + without_controls(reason, 600));
 }
 
 bool is_plain_read(const client_operation& read) {
@@ -76,17 +76,17 @@ std::string quotation::operator()(std::size_t operation) {
 std::string shortened(std::string text) {
     constexpr std::size_t quoted_max = 240;
     if (text.size() <= quoted_max) return text;
-    constexpr std::size_t kept = (quoted_max - 5) / 2;
-    return text.substr(0, kept) + " ... " + text.substr(text.size() - kept);
+    constexpr std::size_t half = (quoted_max - 5) / 2;
+    return text.substr(0, half) + " ... " + text.substr(text.size() - half);
 }
 
 std::vector<std::size_t> without_repeats(const std::vector<std::size_t>& indices) {
-    std::vector<std::size_t> kept;
-    std::set<std::size_t> seen;
+    std::vector<std::size_t> unique;
+    std::set<std::size_t> members;
     for (const std::size_t index : indices) {
-        if (seen.insert(index).second) kept.push_back(index);
+        if (members.insert(index).second) unique.push_back(index);
     }
-    return kept;
+    return unique;
 }
 
 }  // namespace partita::detail

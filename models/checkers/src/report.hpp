@@ -9,18 +9,17 @@
 
 namespace partita::detail {
 
-/// Counts the steps of one check and says when the bound is passed.
+/// Tracks the steps and memory of one check against its bounds.
 class step_meter {
    public:
     explicit step_meter(const check_bounds& bounds) : bounds_(bounds) {}
 
-    /// False once more than the bound was spent.
+    /// Returns false once a bound is exceeded.
     bool spend(std::uint64_t steps = 1) {
         steps_ += steps;
         return !spent();
     }
-    /// False where `bytes` more than the check may use are asked for; what it asked for is not
-    /// given back.
+    /// Returns false if the total exceeds the memory bound. Reservations are never released.
     bool reserve(std::uint64_t bytes);
     /// A new meter with half of the remaining steps. Requires: not spent.
     [[nodiscard]] step_meter half() const {
@@ -39,23 +38,23 @@ class step_meter {
 
 [[nodiscard]] check_outcome holds(const step_meter&);
 [[nodiscard]] check_outcome gave_up(const step_meter&);
-/// Inconclusive: no read followed what was acknowledged.
+/// Inconclusive: no read followed the acknowledged updates.
 [[nodiscard]] check_outcome never_read(const step_meter&);
 [[nodiscard]] check_outcome violated(std::string kind, std::string explanation,
                                      std::vector<std::size_t> evidence, const step_meter&);
 
-/// `line 12`, or `operation 3` where the history comes from no file.
+/// Returns `line 12`, `step 2`, or `operation 3` for a history from neither file nor schedule.
 [[nodiscard]] std::string place(const client_history&, std::size_t operation);
 
 /// The error of an operation that a check cannot read.
 [[nodiscard]] tl::unexpected<error> unreadable(const client_history&, std::size_t operation,
-                                               const std::string& what);
+                                               const std::string& reason);
 
 /// Whether a read has no argument. Knossos copies the result into the invocation; `[key, nil]` is
 /// a keyed value instead.
 [[nodiscard]] bool is_plain_read(const client_operation&);
 
-/// Quotes operations in a text: in full where one is first named, by its place from then on.
+/// Quotes an operation in full the first time, and by its location afterwards.
 class quotation {
    public:
     explicit quotation(const client_history& history) : history_(history) {}
@@ -66,7 +65,7 @@ class quotation {
     std::set<std::size_t> named_;
 };
 
-/// `a text`, cut in the middle where it is too long to be read.
+/// Replaces the middle of a long text with an ellipsis.
 [[nodiscard]] std::string shortened(std::string text);
 
 /// Each index once, in the order given.

@@ -15,7 +15,7 @@ check_outcome check_write_order(const register_view& view, const graph_edges& ed
     return check_acyclic(view, edges, {"no order of writes", "", overwritten | reads_from}, meter);
 }
 
-/// Read your writes alone: who reads its own key knows of its own writes, and of nothing else.
+/// Checks read-your-writes alone: a read needs to see only the writes of its own process.
 class own_writes_check {
    public:
     own_writes_check(const register_view& view, step_meter& meter) : view_(view), meter_(meter) {}
@@ -41,17 +41,17 @@ class own_writes_check {
     }
 
    private:
-    /// The own writes of one process to one key, up to where it is now.
+    /// The writes of one process to one key so far.
     struct own_writes {
         std::vector<std::uint32_t> writes;
-        /// The own write that an own read returned last: of all before that read it is the newest.
+        /// The own write that the process read last. It supersedes all own writes before that read.
         std::uint32_t newest = none;
         std::size_t before_newest = 0;
         /// How many of the writes are known to come before another's write.
         std::map<std::uint32_t, std::size_t> before_other;
     };
 
-    /// Edges to what the read returned from the own writes that need one still.
+    /// Adds the missing edges from the process's writes to `source`.
     void order(own_writes& own, std::uint32_t read, std::uint32_t source) {
         std::size_t& done = own.before_other[source];
         std::size_t next = done;
@@ -64,9 +64,9 @@ class own_writes_check {
             edges_.push_back({own.writes[next], source, overwritten, read});
         }
         done = own.writes.size();
-        const register_event& written = view_.events[source];
+        const register_event& write = view_.events[source];
         const register_event& event = view_.events[read];
-        if (written.chain != event.chain || written.position > event.position) return;
+        if (write.chain != event.chain || write.position > event.position) return;
         own.newest = source;
         own.before_newest = own.writes.size();
     }
@@ -76,17 +76,17 @@ class own_writes_check {
     graph_edges edges_;
 };
 
-/// Which guarantees are asked for at once, besides monotonic reads. Read your writes only with
-/// monotonic writes.
+/// The guarantees to check in addition to monotonic reads. `read_your_writes` requires
+/// `monotonic_writes`.
 struct session_demands {
     bool read_your_writes = false;
     bool monotonic_writes = false;
     bool writes_follow_reads = false;
 };
 
-/// What each event must know of, as the least sets that the demands allow: each process has its
-/// reads in order and, with monotonic writes, its writes in order; either part is known up to some
-/// number. A write that is known without its predecessors is known through the reads of it.
+/// Computes the smallest set of events that each event must see. The set holds a prefix of the
+/// reads of each process and, with monotonic writes, a prefix of its writes. A write that is
+/// visible without its predecessors is represented by the reads that returned it.
 class session_order {
    public:
     session_order(const register_view& view, const session_demands& demands, step_meter& meter)
@@ -98,8 +98,8 @@ class session_order {
         }
         number_parts();
         join();
-        const check_outcome circular = check_write_order(view_, edges_, meter_);
-        if (circular.verdict != verdict::holds) return circular;
+        const check_outcome outcome = check_write_order(view_, edges_, meter_);
+        if (outcome.verdict != verdict::holds) return outcome;
         know();
         for (std::uint32_t event = 0; event < view_.events.size(); ++event) {
             if (view_.events[event].write) continue;
@@ -116,7 +116,7 @@ class session_order {
     /// Reads of one process of one key, by their number among its reads.
     using numbered = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
 
-    /// The last read and write before each event in its process, and its number among its like.
+    /// Finds each event's preceding read and write, and numbers reads and writes per chain.
     void number_parts() {
         const std::size_t events = view_.events.size();
         last_read_.assign(events, none);
@@ -130,18 +130,18 @@ class session_order {
                 last_read_[index] = after_write ? last_read_[event.previous] : event.previous;
                 last_write_[index] = after_write ? event.previous : last_write_[event.previous];
             }
-            const std::uint32_t like = event.write ? last_write_[index] : last_read_[index];
-            const bool same_chain = like != none && view_.events[like].chain == event.chain;
-            number_[index] = same_chain ? number_[like] + 1 : 0;
+            const std::uint32_t previous = event.write ? last_write_[index] : last_read_[index];
+            const bool same_chain = previous != none && view_.events[previous].chain == event.chain;
+            number_[index] = same_chain ? number_[previous] + 1 : 0;
             if (!event.write) reads_[event.key][event.chain].emplace_back(number_[index], index);
         }
     }
 
-    /// The edges along which knowledge goes.
+    /// Adds the edges that propagate visibility.
     void join() {
-        const auto join_if = [&](bool demanded, std::uint32_t earlier, std::uint32_t later,
+        const auto join_if = [&](bool applies, std::uint32_t earlier, std::uint32_t later,
                                  edge_kinds kind) {
-            if (demanded && earlier != none) edges_.push_back({earlier, later, kind});
+            if (applies && earlier != none) edges_.push_back({earlier, later, kind});
         };
         for (std::uint32_t index = 0; index < view_.events.size(); ++index) {
             const register_event& event = view_.events[index];
@@ -155,9 +155,9 @@ class session_order {
 
     void know() {
         const relation_graph graph(view_.events.size(), edges_);
-        known_.assign(view_.events.size() * width_, 0);
+        clocks_.assign(view_.events.size() * width_, 0);
         for (const std::uint32_t index : sequence_of(graph, meter_)) {
-            if (!meter_.spend(clock_steps(width_) - 1)) return;  // one is in the sequence
+            if (!meter_.spend(clock_steps(width_) - 1)) return;  // sequence_of spent one
             const register_event& event = view_.events[index];
             if (!event.write || demands_.monotonic_writes) {
                 const std::size_t part = event.write ? view_.chains.size() : 0;
@@ -172,26 +172,26 @@ class session_order {
         }
     }
     std::uint32_t* known(std::uint32_t event) {
-        return known_.data() + std::size_t{event} * width_;
+        return clocks_.data() + std::size_t{event} * width_;
     }
 
-    /// What the read knows of comes before what it returned.
+    /// Orders the writes visible to `read` before its source.
     void order_writes(std::uint32_t read) {
         const register_event& event = view_.events[read];
         for (const auto& [chain, reads] : reads_[event.key]) {
             const bool own = chain == event.chain;
-            const std::uint32_t seen = own ? number_[read] : known(read)[chain];
-            const auto past = std::lower_bound(reads.begin(), reads.end(), std::pair{seen, 0U});
+            const std::uint32_t count = own ? number_[read] : known(read)[chain];
+            const auto end = std::lower_bound(reads.begin(), reads.end(), std::pair{count, 0U});
             meter_.spend();
-            if (past != reads.begin()) put_before(view_.events[(past - 1)->second].source, read);
+            if (end != reads.begin()) put_before(view_.events[(end - 1)->second].source, read);
         }
         for (const register_view::writer& writer : view_.writers[event.key]) {
-            const std::uint32_t seen = known(read)[view_.chains.size() + writer.chain];
-            const auto past =
+            const std::uint32_t count = known(read)[view_.chains.size() + writer.chain];
+            const auto end =
                 std::partition_point(writer.writes.begin(), writer.writes.end(),
-                                     [&](std::uint32_t write) { return number_[write] < seen; });
+                                     [&](std::uint32_t write) { return number_[write] < count; });
             meter_.spend();
-            if (past != writer.writes.begin()) put_before(*(past - 1), read);
+            if (end != writer.writes.begin()) put_before(*(end - 1), read);
         }
     }
     void put_before(std::uint32_t write, std::uint32_t read) {
@@ -213,22 +213,22 @@ class session_order {
     std::vector<std::uint32_t> number_;
     std::vector<std::map<std::uint32_t, numbered>> reads_;  // by key, then chain
     graph_edges edges_;
-    std::vector<std::uint32_t> known_;
+    std::vector<std::uint32_t> clocks_;
     std::uint32_t initial_after_write_ = none;
 };
 
-/// What is checked in turn for a guarantee: the first that fails gives its name to the finding.
-std::vector<session_guarantee> parts_of(session_guarantee wanted) {
-    switch (wanted) {
+/// The checks for a guarantee, in order. The first that fails names the violation.
+std::vector<session_guarantee> parts_of(session_guarantee guarantee) {
+    switch (guarantee) {
         case session_guarantee::monotonic_writes:
         case session_guarantee::writes_follow_reads:
-            return {session_guarantee::monotonic_reads, wanted};
+            return {session_guarantee::monotonic_reads, guarantee};
         case session_guarantee::all:
             return {session_guarantee::read_your_writes, session_guarantee::monotonic_reads,
                     session_guarantee::monotonic_writes, session_guarantee::writes_follow_reads,
-                    wanted};
+                    guarantee};
         default:
-            return {wanted};
+            return {guarantee};
     }
 }
 
@@ -263,16 +263,16 @@ std::string_view to_text(session_guarantee guarantee) {
     return "session";
 }
 
-result<check_outcome> check_sessions(const client_history& operations, session_guarantee wanted,
+result<check_outcome> check_sessions(const client_history& operations, session_guarantee guarantee,
                                      const check_bounds& bounds) {
     detail::step_meter meter(bounds);
     const auto view = detail::view_registers(operations, meter);
     if (!view) return tl::unexpected(view.error());
     if (view->impossible_read) return *view->impossible_read;
-    for (const session_guarantee part : detail::parts_of(wanted)) {
-        check_outcome found = detail::check_part(*view, part, meter);
-        if (found.verdict == verdict::violated) found.kind = to_text(part);
-        if (found.verdict != verdict::holds) return found;
+    for (const session_guarantee part : detail::parts_of(guarantee)) {
+        check_outcome outcome = detail::check_part(*view, part, meter);
+        if (outcome.verdict == verdict::violated) outcome.kind = to_text(part);
+        if (outcome.verdict != verdict::holds) return outcome;
     }
     return detail::holds(meter);
 }

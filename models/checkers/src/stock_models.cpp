@@ -13,13 +13,13 @@ namespace {
 using value_list = std::vector<std::uint32_t>;  // numbers of values
 
 history_value values_of(const value_list& list, const value_numbers& numbers) {
-    history_values all;
-    for (const std::uint32_t each : list) all.push_back(numbers[each]);
-    return {all};
+    history_values values;
+    for (const std::uint32_t each : list) values.push_back(numbers[each]);
+    return {values};
 }
 
-/// A queue (`enqueue v`, and `dequeue`, which gives the oldest) or a stack (`push v`, and `pop`,
-/// which gives the newest). From an empty one both give nothing.
+/// A queue (`enqueue v`, `dequeue`) or a stack (`push v`, `pop`). Removing from an empty one
+/// returns null.
 template <bool is_stack>
 class line_model {
    public:
@@ -42,45 +42,46 @@ class line_model {
     }
 
     operation prepare(const client_operation& each) {
-        operation coded;
-        coded.known = each.outcome == response_kind::ok;
-        coded.puts = each.function == put;
-        if (coded.puts) coded.value = numbers_(each.argument);
-        if (!coded.puts && coded.known) coded.value = numbers_(each.result);
-        return coded;
+        operation result;
+        result.known = each.outcome == response_kind::ok;
+        result.puts = each.function == put;
+        if (result.puts) result.value = numbers_(each.argument);
+        if (!result.puts && result.known) result.value = numbers_(each.result);
+        return result;
     }
     static history_value partition(const client_operation& each) { return each.key; }
 
     [[nodiscard]] state initial() const { return {}; }
-    [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
+    [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.puts) {
-            state longer;
-            longer.reserve(now.size() + 1);
-            longer = now;
-            longer.push_back(next.value);
-            return longer;
+            state successor;
+            successor.reserve(current.size() + 1);
+            successor = current;
+            successor.push_back(next.value);
+            return successor;
         }
-        if (next.known && next.value != first(now)) return std::nullopt;
-        if (now.empty()) return now;
-        return is_stack ? state(now.begin(), now.end() - 1) : state(now.begin() + 1, now.end());
+        if (next.known && next.value != first(current)) return std::nullopt;
+        if (current.empty()) return current;
+        return is_stack ? state(current.begin(), current.end() - 1)
+                        : state(current.begin() + 1, current.end());
     }
-    /// From an empty queue nothing can be taken.
+    /// A removal that returned null changed nothing.
     [[nodiscard]] bool read_only(const operation& each) const {
         return !each.puts && each.known && each.value == 0;
     }
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
-        return numbers_[next.puts ? 0 : first(now)];
+        return numbers_[next.puts ? 0 : first(current)];
     }
-    [[nodiscard]] std::string describe(const state& now) const {
-        return shortened(to_text(values_of(now, numbers_)));
+    [[nodiscard]] std::string describe(const state& current) const {
+        return shortened(to_text(values_of(current, numbers_)));
     }
 
    private:
-    /// What is taken next; 0: nothing.
-    [[nodiscard]] static std::uint32_t first(const state& now) {
-        if (now.empty()) return 0;
-        return is_stack ? now.back() : now.front();
+    /// The next element to be removed, or 0 if there is none.
+    [[nodiscard]] static std::uint32_t first(const state& current) {
+        if (current.empty()) return 0;
+        return is_stack ? current.back() : current.front();
     }
 
     value_numbers numbers_;
@@ -122,21 +123,22 @@ class set_model {
     }
 
     operation prepare(const client_operation& each) {
-        operation coded;
-        coded.known = each.outcome == response_kind::ok;
+        operation result;
+        result.known = each.outcome == response_kind::ok;
         if (each.function == "read") {
-            if (!coded.known) return coded;
-            for (const history_value& one : *each.result.list()) coded.all.push_back(numbers_(one));
-            std::sort(coded.all.begin(), coded.all.end());
-            coded.all.erase(std::unique(coded.all.begin(), coded.all.end()), coded.all.end());
-            return coded;
+            if (!result.known) return result;
+            for (const history_value& element : *each.result.list())
+                result.all.push_back(numbers_(element));
+            std::sort(result.all.begin(), result.all.end());
+            result.all.erase(std::unique(result.all.begin(), result.all.end()), result.all.end());
+            return result;
         }
-        coded.function = each.function == "add"      ? functions::add
-                         : each.function == "remove" ? functions::remove
-                                                     : functions::contains;
-        coded.element = numbers_(each.argument);
-        if (coded.known && !each.result.nothing()) coded.answer = !says_no(each.result);
-        return coded;
+        result.function = each.function == "add"      ? functions::add
+                          : each.function == "remove" ? functions::remove
+                                                      : functions::contains;
+        result.element = numbers_(each.argument);
+        if (result.known && !each.result.nothing()) result.answer = !says_no(each.result);
+        return result;
     }
     [[nodiscard]] history_value partition(const client_operation& each) const {
         if (read_whole_->contains(each.key)) return {history_values{each.key}};
@@ -144,39 +146,40 @@ class set_model {
     }
 
     [[nodiscard]] state initial() const { return {}; }
-    [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
+    [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::read) {
-            return next.known && next.all != now ? std::nullopt : std::optional(now);
+            return next.known && next.all != current ? std::nullopt : std::optional(current);
         }
-        const auto place = std::lower_bound(now.begin(), now.end(), next.element);
-        const auto index = place - now.begin();
-        const bool there = place != now.end() && *place == next.element;
+        const auto position = std::lower_bound(current.begin(), current.end(), next.element);
+        const auto index = position - current.begin();
+        const bool is_member = position != current.end() && *position == next.element;
         const bool add = next.function == functions::add;
-        if (next.answer && *next.answer != (add ? !there : there)) return std::nullopt;
-        state changed = now;
-        if (add && !there) changed.insert(changed.begin() + index, next.element);
-        if (next.function == functions::remove && there) changed.erase(changed.begin() + index);
-        return changed;
+        if (next.answer && *next.answer != (add ? !is_member : is_member)) return std::nullopt;
+        state successor = current;
+        if (add && !is_member) successor.insert(successor.begin() + index, next.element);
+        if (next.function == functions::remove && is_member)
+            successor.erase(successor.begin() + index);
+        return successor;
     }
     [[nodiscard]] bool read_only(const operation& each) const {
         return each.function == functions::read || each.function == functions::contains ||
                (each.answer && !*each.answer);
     }
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
-        if (next.function == functions::read) return elements_of(now);
-        const bool there = std::binary_search(now.begin(), now.end(), next.element);
-        return history_value{next.function == functions::add ? !there : there};
+        if (next.function == functions::read) return elements_of(current);
+        const bool is_member = std::binary_search(current.begin(), current.end(), next.element);
+        return history_value{next.function == functions::add ? !is_member : is_member};
     }
-    [[nodiscard]] std::string describe(const state& now) const {
-        return shortened(to_text(elements_of(now)));
+    [[nodiscard]] std::string describe(const state& current) const {
+        return shortened(to_text(elements_of(current)));
     }
 
    private:
-    [[nodiscard]] history_value elements_of(const state& now) const {
-        history_value list = values_of(now, numbers_);
-        auto& all = std::get<history_values>(list.is);
-        std::sort(all.begin(), all.end());
+    [[nodiscard]] history_value elements_of(const state& current) const {
+        history_value list = values_of(current, numbers_);
+        auto& values = std::get<history_values>(list.is);
+        std::sort(values.begin(), values.end());
         return list;
     }
 
@@ -204,32 +207,34 @@ class counter_model {
             return each.argument.number() == nullptr ? wrong_argument(each, "a number") : "";
         }
         if (each.function != "read") return unknown_function(each, "add or read");
-        const bool shaped = each.outcome != response_kind::ok || each.result.number() != nullptr;
-        return shaped ? wrong_read(each) : wrong_result(each, "a number");
+        const bool is_valid = each.outcome != response_kind::ok || each.result.number() != nullptr;
+        return is_valid ? wrong_read(each) : wrong_result(each, "a number");
     }
 
     operation prepare(const client_operation& each) const {
         const bool add = each.function == "add";
-        const bool known = each.outcome == response_kind::ok;
-        if (!add && !known) return {};
-        return {add, known, add ? *each.argument.number() : *each.result.number()};
+        const bool succeeded = each.outcome == response_kind::ok;
+        if (!add && !succeeded) return {};
+        return {add, succeeded, add ? *each.argument.number() : *each.result.number()};
     }
     static history_value partition(const client_operation& each) { return each.key; }
 
     [[nodiscard]] state initial() const { return 0; }
-    [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
+    [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.add) {
-            return static_cast<state>(static_cast<std::uint64_t>(now) +
+            return static_cast<state>(static_cast<std::uint64_t>(current) +
                                       static_cast<std::uint64_t>(next.number));
         }
-        return next.known && next.number != now ? std::nullopt : std::optional(now);
+        return next.known && next.number != current ? std::nullopt : std::optional(current);
     }
     [[nodiscard]] bool read_only(const operation& each) const { return !each.add; }
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
-        return next.add ? history_value{} : history_value{now};
+        return next.add ? history_value{} : history_value{current};
     }
-    [[nodiscard]] std::string describe(const state& now) const { return std::to_string(now); }
+    [[nodiscard]] std::string describe(const state& current) const {
+        return std::to_string(current);
+    }
 };
 
 enum class lock_kind : std::uint8_t {
@@ -271,48 +276,51 @@ class lock_model {
     }
 
     operation prepare(const client_operation& each) {
-        operation coded;
-        coded.known = each.outcome == response_kind::ok;
-        coded.refused = coded.known && says_no(each.result);
+        operation result;
+        result.known = each.outcome == response_kind::ok;
+        result.refused = result.known && says_no(each.result);
         const std::string name =
             each.client.empty() ? "process " + std::to_string(each.process) : client_of(each);
-        (each.function == "acquire" ? coded.holder_after : coded.holder_before) =
+        (each.function == "acquire" ? result.holder_after : result.holder_before) =
             holders_({looks_at_process ? "held by " + name : "held"});
-        if (needs_fence(each)) coded.fence = *fence_of(each);
-        return coded;
+        if (needs_fence(each)) result.fence = *fence_of(each);
+        return result;
     }
     static history_value partition(const client_operation& each) { return each.key; }
 
     [[nodiscard]] state initial() const { return {}; }
-    [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
-        const bool done = now.holder == next.holder_before;
-        if ((next.known && next.refused == done) || (next.fence && *next.fence <= now.fence))
+    [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
+        const bool succeeds = current.holder == next.holder_before;
+        if ((next.known && next.refused == succeeds) ||
+            (next.fence && *next.fence <= current.fence))
             return std::nullopt;
-        return done ? state{next.holder_after, next.fence.value_or(now.fence)} : now;
+        return succeeds ? state{next.holder_after, next.fence.value_or(current.fence)} : current;
     }
     [[nodiscard]] bool read_only(const operation& each) const { return each.refused; }
-    [[nodiscard]] std::vector<observation<state>> observe(const std::vector<operation>& all) const {
-        std::vector<observation<state>> seen(all.size());
-        for (std::size_t i = 0; i < all.size() && kind != lock_kind::fenced; ++i) {
-            if (all[i].refused) continue;
-            seen[i].after = state{all[i].holder_after};
-            if (all[i].known) seen[i].before = state{all[i].holder_before};
+    [[nodiscard]] std::vector<observation<state>> observe(
+        const std::vector<operation>& operations) const {
+        std::vector<observation<state>> facts(operations.size());
+        for (std::size_t i = 0; i < operations.size() && kind != lock_kind::fenced; ++i) {
+            if (operations[i].refused) continue;
+            facts[i].after = state{operations[i].holder_after};
+            if (operations[i].known) facts[i].before = state{operations[i].holder_before};
         }
-        return seen;
+        return facts;
     }
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
-        const bool done = now.holder == next.holder_before;
-        if (done && kind == lock_kind::fenced && next.holder_after != 0)
+        const bool succeeds = current.holder == next.holder_before;
+        if (succeeds && kind == lock_kind::fenced && next.holder_after != 0)
             return history_value{std::int64_t{INT64_MAX}};
-        return history_value{done};
+        return history_value{succeeds};
     }
-    [[nodiscard]] std::string describe(const state& now) const {
-        const std::string text = now.holder == 0 ? "free" : *holders_[now.holder].text();
-        return now.fence == INT64_MIN ? text : text + " after fence " + std::to_string(now.fence);
+    [[nodiscard]] std::string describe(const state& current) const {
+        const std::string text = current.holder == 0 ? "free" : *holders_[current.holder].text();
+        return current.fence == INT64_MIN ? text
+                                          : text + " after fence " + std::to_string(current.fence);
     }
-    [[nodiscard]] std::uint64_t hash(const state& now) const {
-        return hash_of_state(now.fence) + now.holder;
+    [[nodiscard]] std::uint64_t hash(const state& current) const {
+        return hash_of_state(current.fence) + current.holder;
     }
 
    private:
@@ -332,8 +340,8 @@ template <typename Model, auto wrong = Model::wrong>
 result<check_outcome> check_model(kept_order order, const client_history& history,
                                   const check_bounds& bounds, const search_options& options) {
     for (std::size_t index = 0; index < history.size(); ++index) {
-        const std::string what = wrong(history[index]);
-        if (!what.empty()) return unreadable(history, index, what);
+        const std::string reason = wrong(history[index]);
+        if (!reason.empty()) return unreadable(history, index, reason);
     }
     // The search is exponential for queues, but it can say what the queue could have held.
     constexpr std::size_t searched_operations_max = 24;

@@ -28,9 +28,9 @@ struct stock_model {
 [[nodiscard]] result<check_outcome> check_etcd(kept_order, const client_history&,
                                                const check_bounds&, const search_options&);
 
-// Two of them are here, for the benchmarks, which search them in another way. `wrong` of each says
-// what an operation should look like, and is empty where it does; results are looked at where the
-// outcome is ok.
+// Two models are in this header because the benchmarks use them with another search. A model's
+// `wrong` returns an error message for a malformed operation, or an empty string. It checks the
+// result only if the outcome is ok.
 
 inline std::string unknown_function(const client_operation& each, const std::string& expected) {
     if (each.function == "etcd") return "a request of etcd needs the model etcd";
@@ -48,26 +48,26 @@ inline std::string wrong_result(const client_operation& each, const std::string&
 inline std::string wrong_read(const client_operation& each) {
     return is_plain_read(each) ? "" : wrong_argument(each, "no argument");
 }
-/// Whether it was done: a truth value, or nothing for true.
+/// The result must be a boolean, or null for true.
 inline std::string wrong_flag(const client_operation& each) {
-    const bool shaped = each.outcome != response_kind::ok || each.result.nothing() ||
-                        std::holds_alternative<bool>(each.result.is);
-    return shaped ? "" : wrong_result(each, "true, false or nothing");
+    const bool is_valid = each.outcome != response_kind::ok || each.result.nothing() ||
+                          std::holds_alternative<bool>(each.result.is);
+    return is_valid ? "" : wrong_result(each, "true, false or nothing");
 }
 inline bool says_no(const history_value& flag) { return flag == history_value{false}; }
 
-/// Registers by key: `read`, `write v`, and with `cas [from, to]` where `swaps`. A key that was not
-/// written yet holds nothing.
+/// Registers by key: `read`, `write v` and, with `swaps`, `cas [from, to]`. An unwritten key holds
+/// null.
 class register_model {
    public:
     using state = std::uint32_t;  // the number of a value
     enum class functions : std::uint8_t { read, write, swap };
     struct operation {
         functions function = functions::read;
-        bool known = false;          // how it ended
+        bool known = false;          // the outcome is ok
         bool refused = false;        // a swap
         std::uint32_t expected = 0;  // by a swap
-        std::uint32_t value = 0;     // a read: what it gave
+        std::uint32_t value = 0;     // read or written
     };
     static constexpr const char* noun = "the register";
 
@@ -85,72 +85,75 @@ class register_model {
     }
 
     operation prepare(const client_operation& each) {
-        operation coded;
-        coded.known = each.outcome == response_kind::ok;
+        operation result;
+        result.known = each.outcome == response_kind::ok;
         if (each.function == "read") {
-            if (coded.known) coded.value = numbers_(each.result);
+            if (result.known) result.value = numbers_(each.result);
         } else if (each.function == "write") {
-            coded.function = functions::write;
-            coded.value = numbers_(each.argument);
+            result.function = functions::write;
+            result.value = numbers_(each.argument);
         } else {
-            coded.function = functions::swap;
-            coded.expected = numbers_((*each.argument.list())[0]);
-            coded.value = numbers_((*each.argument.list())[1]);
-            coded.refused = coded.known && says_no(each.result);
+            result.function = functions::swap;
+            result.expected = numbers_((*each.argument.list())[0]);
+            result.value = numbers_((*each.argument.list())[1]);
+            result.refused = result.known && says_no(each.result);
         }
-        return coded;
+        return result;
     }
     static history_value partition(const client_operation& each) { return each.key; }
 
     [[nodiscard]] state initial() const { return 0; }
-    [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
+    [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::write) return next.value;
         if (next.function == functions::read) {
-            return next.known && next.value != now ? std::nullopt : std::optional(now);
+            return next.known && next.value != current ? std::nullopt : std::optional(current);
         }
-        const bool fits = next.expected == now;
+        const bool fits = next.expected == current;
         if (next.known && next.refused == fits) return std::nullopt;
-        return fits ? next.value : now;
+        return fits ? next.value : current;
     }
     [[nodiscard]] bool read_only(const operation& each) const {
         return each.function == functions::read || each.refused;
     }
-    [[nodiscard]] std::vector<observation<state>> observe(const std::vector<operation>& all) const {
-        std::vector<observation<state>> seen(all.size());
-        for (std::size_t i = 0; i < all.size(); ++i) {
-            const operation& each = all[i];
+    [[nodiscard]] std::vector<observation<state>> observe(
+        const std::vector<operation>& operations) const {
+        std::vector<observation<state>> facts(operations.size());
+        for (std::size_t i = 0; i < operations.size(); ++i) {
+            const operation& each = operations[i];
             if (each.function == functions::read) {
-                if (each.known) seen[i].before = each.value;
+                if (each.known) facts[i].before = each.value;
             } else if (!each.refused) {
-                seen[i].after = each.value;
-                if (each.function == functions::swap && each.known) seen[i].before = each.expected;
+                facts[i].after = each.value;
+                if (each.function == functions::swap && each.known) facts[i].before = each.expected;
             }
         }
-        note_unseen(all, seen);
-        return seen;
+        note_unseen(operations, facts);
+        return facts;
     }
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
-        if (next.function == functions::read) return numbers_[now];
-        if (next.function == functions::swap) return history_value{next.expected == now};
+        if (next.function == functions::read) return numbers_[current];
+        if (next.function == functions::swap) return history_value{next.expected == current};
         return history_value{};
     }
-    [[nodiscard]] std::string describe(const state& now) const { return to_text(numbers_[now]); }
+    [[nodiscard]] std::string describe(const state& current) const {
+        return to_text(numbers_[current]);
+    }
 
    private:
-    /// Writes of unknown outcome whose value was neither read nor waited for by a swap. Where a
-    /// swap was refused, any of them may have been the reason.
-    static void note_unseen(const std::vector<operation>& all,
-                            std::vector<observation<state>>& seen) {
-        std::set<std::uint32_t> wanted;
-        for (const operation& each : all) {
+    /// Marks writes of unknown outcome whose value was neither read nor expected by a swap. Marks
+    /// none if a swap was refused, because any of them may be the cause.
+    static void note_unseen(const std::vector<operation>& operations,
+                            std::vector<observation<state>>& facts) {
+        std::set<std::uint32_t> used_values;
+        for (const operation& each : operations) {
             if (each.refused) return;
-            if (each.function == functions::read && each.known) wanted.insert(each.value);
-            if (each.function == functions::swap) wanted.insert(each.expected);
+            if (each.function == functions::read && each.known) used_values.insert(each.value);
+            if (each.function == functions::swap) used_values.insert(each.expected);
         }
-        for (std::size_t i = 0; i < all.size(); ++i) {
-            seen[i].unseen = !all[i].known && all[i].function == functions::write &&
-                             !wanted.contains(all[i].value);
+        for (std::size_t i = 0; i < operations.size(); ++i) {
+            facts[i].unseen = !operations[i].known && operations[i].function == functions::write &&
+                              !used_values.contains(operations[i].value);
         }
     }
 
@@ -182,40 +185,40 @@ class kv_model {
     }
 
     operation prepare(const client_operation& each) {
-        operation coded;
-        coded.known = each.outcome == response_kind::ok;
+        operation result;
+        result.known = each.outcome == response_kind::ok;
         if (each.function == "append") {
-            coded.function = functions::append;
-            coded.value = *each.argument.text();
+            result.function = functions::append;
+            result.value = *each.argument.text();
         } else if (each.function == "put" || each.function == "write") {
-            coded.function = functions::put;
-            coded.value = encoded(each.argument);
-        } else if (coded.known) {
-            coded.value = encoded(each.result);
+            result.function = functions::put;
+            result.value = encoded(each.argument);
+        } else if (result.known) {
+            result.value = encoded(each.result);
         }
-        return coded;
+        return result;
     }
     static history_value partition(const client_operation& each) { return each.key; }
 
     [[nodiscard]] state initial() const { return {}; }
-    [[nodiscard]] std::optional<state> step(const state& now, const operation& next) const {
+    [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::put) return next.value;
         if (next.function == functions::get) {
-            return next.known && next.value != now ? std::nullopt : std::optional(now);
+            return next.known && next.value != current ? std::nullopt : std::optional(current);
         }
-        if (now.empty()) return text_state(next.value);
-        return is_text(now) ? std::optional(now + next.value) : std::nullopt;
+        if (current.empty()) return text_state(next.value);
+        return is_text(current) ? std::optional(current + next.value) : std::nullopt;
     }
     [[nodiscard]] bool read_only(const operation& each) const {
         return each.function == functions::get;
     }
     [[nodiscard]] std::vector<observation<state>> observe(const std::vector<operation>&) const;
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
-        return next.function == functions::get ? decoded(now) : history_value{};
+        return next.function == functions::get ? decoded(current) : history_value{};
     }
-    [[nodiscard]] std::string describe(const state& now) const {
-        return shortened(to_text(decoded(now)));
+    [[nodiscard]] std::string describe(const state& current) const {
+        return shortened(to_text(decoded(current)));
     }
 
     static state text_state(std::string_view text) { return std::string("s").append(text); }
@@ -241,20 +244,20 @@ class kv_model {
     value_numbers numbers_;
 };
 
-/// What reads tell of the states around appends: where a text that was read is made of the texts
-/// that were put and appended in one way only, each of these whose text is nobody else's was that
-/// piece of it.
+/// Infers the states before and after appends. If a string that was read splits into put and
+/// appended pieces in exactly one way, each piece that only one operation wrote locates that
+/// operation.
 class append_observer {
    public:
-    explicit append_observer(const std::vector<kv_model::operation>& all)
-        : all_(all), seen_(all.size()) {
-        const auto each_once = [](auto& list) {
+    explicit append_observer(const std::vector<kv_model::operation>& operations)
+        : operations_(operations), facts_(operations.size()) {
+        const auto deduplicate = [](auto& list) {
             std::sort(list.begin(), list.end());
             list.erase(std::unique(list.begin(), list.end()), list.end());
         };
-        for (std::size_t i = 0; i < all.size(); ++i) add(i);
-        each_once(lengths_);
-        each_once(reads_);
+        for (std::size_t i = 0; i < operations.size(); ++i) add(i);
+        deduplicate(lengths_);
+        deduplicate(reads_);
     }
 
     [[nodiscard]] std::vector<observation<kv_model::state>> observe() {
@@ -267,11 +270,11 @@ class append_observer {
             if (boundaries_.back().ways == 1) walk_back(read);
             previous = read;
         }
-        for (std::size_t i = 0; i < all_.size(); ++i) {
-            const bool append = all_[i].function == kv_model::functions::append;
-            if (append) seen_[i].leads_anywhere = ambiguous_ || all_[i].value.empty();
+        for (std::size_t i = 0; i < operations_.size(); ++i) {
+            const bool append = operations_[i].function == kv_model::functions::append;
+            if (append) facts_[i].leads_anywhere = ambiguous_ || operations_[i].value.empty();
         }
-        return std::move(seen_);
+        return std::move(facts_);
     }
 
    private:
@@ -283,8 +286,8 @@ class append_observer {
         std::vector<std::size_t> puts;
         std::vector<std::size_t> appends;
     };
-    /// A place in the text at hand: in how many ways (at most 2) what is before it is made of
-    /// pieces, and the last of them.
+    /// An offset in the current string: the number of ways (capped at 2) to split the prefix into
+    /// pieces, and the last piece.
     struct boundary {
         std::uint8_t ways = 0;
         bool walked = false;
@@ -293,50 +296,50 @@ class append_observer {
     };
 
     void add(std::size_t index) {
-        const kv_model::operation& each = all_[index];
+        const kv_model::operation& each = operations_[index];
         const bool text = kv_model::is_text(each.value);
         if (each.function == kv_model::functions::get) {
             if (!each.known) return;
-            seen_[index].before = each.value;
+            facts_[index].before = each.value;
             if (text) reads_.push_back(std::string_view(each.value).substr(1));
             return;
         }
         const bool append = each.function == kv_model::functions::append;
-        if (!append) seen_[index].after = each.value;
+        if (!append) facts_[index].after = each.value;
         if (!append && !text) return;
-        const std::string_view added = std::string_view(each.value).substr(append ? 0 : 1);
-        if (added.empty()) return;
-        piece& made = pieces_[added];
-        (append ? made.appends : made.puts).push_back(index);
-        lengths_.push_back(added.size());
+        const std::string_view fragment = std::string_view(each.value).substr(append ? 0 : 1);
+        if (fragment.empty()) return;
+        piece& entry = pieces_[fragment];
+        (append ? entry.appends : entry.puts).push_back(index);
+        lengths_.push_back(fragment.size());
     }
 
-    /// The boundaries of a text that begins with `kept` letters of the text before it.
-    void divide(std::string_view read, std::size_t kept) {
-        boundaries_.resize(boundaries_.empty() ? 0 : kept + 1);
+    /// Computes the boundaries of `read`, which shares `prefix` bytes with the previous string.
+    void divide(std::string_view read, std::size_t prefix) {
+        boundaries_.resize(boundaries_.empty() ? 0 : prefix + 1);
         boundaries_.resize(read.size() + 1);
         boundaries_[0].ways = 1;
         const std::size_t longest = lengths_.empty() ? 0 : lengths_.back();
-        for (std::size_t begin = kept - std::min(kept, longest); begin < read.size(); ++begin) {
-            if (boundaries_[begin].ways > 0) extend(read, begin, kept);
+        for (std::size_t begin = prefix - std::min(prefix, longest); begin < read.size(); ++begin) {
+            if (boundaries_[begin].ways > 0) extend(read, begin, prefix);
         }
     }
 
-    /// Adds the pieces that begin there and end after `kept`.
-    void extend(std::string_view read, std::size_t begin, std::size_t kept) {
+    /// Adds the pieces that start at `begin` and end after `prefix`.
+    void extend(std::string_view read, std::size_t begin, std::size_t prefix) {
         for (const std::size_t length : lengths_) {
             if (length > read.size() - begin) return;
-            if (begin + length <= kept) continue;
-            const auto found = pieces_.find(read.substr(begin, length));
-            if (found == pieces_.end() || (begin > 0 && found->second.appends.empty())) continue;
+            if (begin + length <= prefix) continue;
+            const auto match = pieces_.find(read.substr(begin, length));
+            if (match == pieces_.end() || (begin > 0 && match->second.appends.empty())) continue;
             boundary& end = boundaries_[begin + length];
             end.ways = static_cast<std::uint8_t>(std::min(2, end.ways + boundaries_[begin].ways));
             end.length = length;
-            end.last = &found->second;
+            end.last = &match->second;
         }
     }
 
-    /// Tells of the pieces of a text that is made of them in one way, but those told of before.
+    /// Records observations for the unvisited pieces of a string that has a unique split.
     void walk_back(std::string_view read) {
         for (std::size_t end = read.size(); end > 0 && !boundaries_[end].walked;
              end -= boundaries_[end].length) {
@@ -350,17 +353,17 @@ class append_observer {
         const std::size_t begin = end - boundaries_[end].length;
         const kv_model::state after = kv_model::text_state(read.substr(0, end));
         if (!last.puts.empty() || last.appends.size() > 1) {
-            for (const std::size_t each : last.appends) seen_[each].perhaps.push_back(after);
+            for (const std::size_t each : last.appends) facts_[each].perhaps.push_back(after);
             return;
         }
-        observation<kv_model::state>& only = seen_[last.appends.front()];
-        if (only.after) return;
-        only.after = after;
-        if (begin > 0) only.before = kv_model::text_state(read.substr(0, begin));
+        observation<kv_model::state>& facts = facts_[last.appends.front()];
+        if (facts.after) return;
+        facts.after = after;
+        if (begin > 0) facts.before = kv_model::text_state(read.substr(0, begin));
     }
 
-    const std::vector<kv_model::operation>& all_;
-    std::vector<observation<kv_model::state>> seen_;
+    const std::vector<kv_model::operation>& operations_;
+    std::vector<observation<kv_model::state>> facts_;
     std::unordered_map<std::string_view, piece, text_hash> pieces_;  // order: looked up only
     std::vector<std::size_t> lengths_;                               // of pieces, ascending
     std::vector<std::string_view> reads_;                            // each once, in order
@@ -369,8 +372,8 @@ class append_observer {
 };
 
 inline std::vector<observation<kv_model::state>> kv_model::observe(
-    const std::vector<operation>& all) const {
-    return append_observer(all).observe();
+    const std::vector<operation>& operations) const {
+    return append_observer(operations).observe();
 }
 
 }  // namespace partita::detail

@@ -9,7 +9,7 @@
 
 namespace partita::detail {
 
-/// Where there is no number.
+/// Marks an absent number.
 constexpr std::uint32_t none = UINT32_MAX;
 
 struct value_hash {
@@ -46,7 +46,7 @@ struct keyed_value_hash {
         return mixed(hash_of_state(each.value) ^ each.key);
     }
 };
-/// What is known of each value of each key.
+/// A map from (key, value) to T.
 template <typename T>
 using keyed_values = std::unordered_map<keyed_value, T, keyed_value_hash>;  // order: looked up only
 

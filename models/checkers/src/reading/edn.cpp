@@ -140,7 +140,7 @@ class edn_reader {
     }
 
     void read_escape(std::string& text) {
-        constexpr std::string_view letters = "ntrbf\"\\";
+        constexpr std::string_view escapes = "ntrbf\"\\";
         constexpr std::string_view meanings = "\n\t\r\b\f\"\\";
         ++offset_;
         if (peek() == 'u') {
@@ -151,7 +151,7 @@ class edn_reader {
             offset_ += 4;
             return;
         }
-        const std::size_t index = letters.find(peek());
+        const std::size_t index = escapes.find(peek());
         if (index == std::string_view::npos)
             refuse("\\ in a text: expected one of n, t, r, b, f, u, \" and \\ after it");
         text += meanings[index];

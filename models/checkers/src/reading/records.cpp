@@ -9,7 +9,7 @@
 namespace partita::detail {
 namespace {
 
-bool is_separator(char it) { return it == '_' || it == '-' || it == ' ' || it == ':'; }
+bool is_separator(char byte) { return byte == '_' || byte == '-' || byte == ' ' || byte == ':'; }
 
 /// The same as comparing with plain_name, without an allocation.
 bool has_plain_name(std::string_view name, std::string_view plain) {

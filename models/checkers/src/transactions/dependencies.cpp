@@ -26,7 +26,7 @@ class dependency_finder {
     }
 
    private:
-    /// Of readers and the appends that they missed, per key. The version search covers the rest.
+    /// Limit per key on edges from readers to missed appends. The version search covers the rest.
     static constexpr std::size_t pairs_max = 64;
 
     void add(std::uint32_t earlier, std::uint32_t later, edge_kinds kind,
@@ -53,13 +53,13 @@ class dependency_finder {
     void order_reads() {
         for (const transaction_read& read : view_.reads) {
             const std::vector<std::uint32_t>& order = view_.orders[read.key];
-            const std::size_t seen = read.list->size();
+            const std::size_t length = read.list->size();
             if (view_.unusable[read.key]) continue;
-            if (seen > 0 && committed(order[seen - 1])) {
-                add(writer(order[seen - 1]), read.transaction, write_read, order[seen - 1]);
+            if (length > 0 && committed(order[length - 1])) {
+                add(writer(order[length - 1]), read.transaction, write_read, order[length - 1]);
             }
             const auto missed =
-                std::find_if(order.begin() + static_cast<std::ptrdiff_t>(seen), order.end(),
+                std::find_if(order.begin() + static_cast<std::ptrdiff_t>(length), order.end(),
                              [&](std::uint32_t append) { return committed(append); });
             if (missed != order.end()) add(read.transaction, writer(*missed), read_write, *missed);
         }
@@ -94,28 +94,29 @@ class dependency_finder {
         }
     }
 
-    /// Each transaction follows those that ended last before it began: what these follow it follows
-    /// through them. There are never more of them than processes.
+    /// Adds edges to each transaction from those that ended last before it began, at most one per
+    /// process. The rest of the real-time order follows by transitivity.
     void order_times() {
         const client_history& history = *view_.history;
-        std::vector<std::uint32_t> begun;
-        std::vector<std::uint32_t> ended;
+        std::vector<std::uint32_t> by_start;
+        std::vector<std::uint32_t> by_end;
         for (std::uint32_t each = 0; each < view_.committed.size(); ++each) {
             if (!view_.committed[each]) continue;
-            begun.push_back(each);
-            if (view_.outcome(each) == response_kind::ok) ended.push_back(each);
+            by_start.push_back(each);
+            if (view_.outcome(each) == response_kind::ok) by_end.push_back(each);
         }
-        std::stable_sort(begun.begin(), begun.end(), [&](std::uint32_t one, std::uint32_t other) {
-            return history[one].invoked < history[other].invoked;
-        });
-        std::stable_sort(ended.begin(), ended.end(), [&](std::uint32_t one, std::uint32_t other) {
+        std::stable_sort(by_start.begin(), by_start.end(),
+                         [&](std::uint32_t one, std::uint32_t other) {
+                             return history[one].invoked < history[other].invoked;
+                         });
+        std::stable_sort(by_end.begin(), by_end.end(), [&](std::uint32_t one, std::uint32_t other) {
             return history[one].responded < history[other].responded;
         });
         std::vector<std::uint32_t> latest;
-        auto next = ended.begin();
-        for (const std::uint32_t begins : begun) {
+        auto next = by_end.begin();
+        for (const std::uint32_t transaction : by_start) {
             if (meter_.spent()) return;
-            for (; next != ended.end() && history[*next].responded < history[begins].invoked;
+            for (; next != by_end.end() && history[*next].responded < history[transaction].invoked;
                  ++next) {
                 if (!meter_.spend(latest.size() / 16)) return;
                 std::erase_if(latest, [&](std::uint32_t each) {
@@ -123,7 +124,7 @@ class dependency_finder {
                 });
                 latest.push_back(*next);
             }
-            for (const std::uint32_t previous : latest) add(previous, begins, time_order);
+            for (const std::uint32_t previous : latest) add(previous, transaction, time_order);
         }
     }
 

@@ -11,7 +11,7 @@ namespace {
 
 const history_values empty_list;
 
-/// Reads the operations: who appended and read what.
+/// Extracts the appends and reads of each transaction.
 class transaction_reader {
    public:
     transaction_reader(const client_history& history, stored_type type, step_meter& meter)
@@ -23,7 +23,7 @@ class transaction_reader {
     result<transaction_view> run() {
         begin_transaction();
         for (std::size_t index = 0; index < history_.size(); ++index) {
-            if (auto taken = take(index); !taken) return tl::unexpected(taken.error());
+            if (auto status = take(index); !status) return tl::unexpected(status.error());
             view_.committed.push_back(history_[index].outcome == response_kind::ok);
             begin_transaction();
         }
@@ -38,41 +38,42 @@ class transaction_reader {
 
     result<void> take(std::size_t index) {
         const client_operation& operation = history_[index];
-        const history_values* given = micro_operations_of(operation);
-        if (!given && operation.function != "txn") {
+        const history_values* responses = micro_operations_of(operation);
+        if (!responses && operation.function != "txn") {
             return unreadable(history_, index, "no function `" + operation.function + "`; txn");
         }
-        const history_values* asked =
-            operation.argument.nothing() ? given : operation.argument.list();
-        if (!asked) return unreadable(history_, index, "a txn takes a list of micro-operations");
-        if (!given || given->size() != asked->size()) {
+        const history_values* requests =
+            operation.argument.nothing() ? responses : operation.argument.list();
+        if (!requests) return unreadable(history_, index, "a txn takes a list of micro-operations");
+        if (!responses || responses->size() != requests->size()) {
             return unreadable(history_, index,
                               "the result is not the list of its micro-operations");
         }
-        for (std::uint32_t micro = 0; micro < asked->size(); ++micro) {
-            auto taken = take_micro(index, micro, (*asked)[micro], (*given)[micro]);
-            if (!taken) return taken;
+        for (std::uint32_t micro = 0; micro < requests->size(); ++micro) {
+            auto status = take_micro(index, micro, (*requests)[micro], (*responses)[micro]);
+            if (!status) return status;
         }
         mark_last_appends(index);
         return {};
     }
 
-    result<void> take_micro(std::size_t index, std::uint32_t micro, const history_value& asked,
-                            const history_value& given) {
+    result<void> take_micro(std::size_t index, std::uint32_t micro, const history_value& request,
+                            const history_value& response) {
         using enum micro_operation::functions;
         const bool has_lists = view_.type == stored_type::lists;
-        const auto question = parse_micro_operation(asked);
-        const auto answer = parse_micro_operation(given);
+        const auto question = parse_micro_operation(request);
+        const auto answer = parse_micro_operation(response);
         meter_.spend();
         if (!question || !answer) {
             return unreadable(history_, index,
-                              "`" + shortened(to_text(answer ? asked : given)) + "` is neither " +
+                              "`" + shortened(to_text(answer ? request : response)) +
+                                  "` is neither " +
                                   (has_lists ? R"(["append", key, element] nor ["r", key, list])"
                                              : R"(["w", key, value] nor ["r", key, value])"));
         }
         if (question->function == (has_lists ? write : append)) {
             return unreadable(history_, index,
-                              "`" + shortened(to_text(asked)) + "` needs the model " +
+                              "`" + shortened(to_text(request)) + "` needs the model " +
                                   (has_lists ? "rw-register" : "list-append"));
         }
         if (question->function == write && question->value->nothing())
@@ -80,8 +81,8 @@ class transaction_reader {
         if (question->function != answer->function || *question->key != *answer->key ||
             (!question->reads() && *question->value != *answer->value)) {
             return unreadable(history_, index,
-                              "the result `" + to_text(given) +
-                                  "` answers another question than `" + to_text(asked) + "`");
+                              "the result `" + to_text(response) +
+                                  "` answers another question than `" + to_text(request) + "`");
         }
         return question->reads() ? take_read(index, micro, *answer)
                                  : take_append(index, micro, *question);
@@ -139,7 +140,7 @@ class transaction_reader {
     transaction_view view_;
 };
 
-/// Finds the orders of appends, then what single reads tell.
+/// Infers the order of appends, then finds the anomalies that single reads show.
 class read_checker {
    public:
     read_checker(transaction_view& view, step_meter& meter)
@@ -206,7 +207,7 @@ class read_checker {
         return shortened(to_text({*read.list})) + " in " + key_text(read);
     }
 
-    /// Marks which reads are compatible, which transactions committed, and where appends stand.
+    /// Marks compatible reads and committed transactions, and sets the positions of appends.
     void find_orders() {
         for (const transaction_read& read : view_.reads) {
             const transaction_read*& longest = longest_[read.key];
@@ -224,21 +225,21 @@ class read_checker {
         const bool usable = known_elements(read);
         view_.unusable[read.key] = !usable;
         for (const history_value& element : *read.list) {
-            const auto found = view_.append_of.find({read.key, element});
-            if (found == view_.append_of.end()) continue;
-            transaction_append& append = view_.appends[found->second];
+            const auto match = view_.append_of.find({read.key, element});
+            if (match == view_.append_of.end()) continue;
+            transaction_append& append = view_.appends[match->second];
             if (view_.outcome(append.transaction) == response_kind::unknown) {
                 view_.committed[append.transaction] = true;
             }
             if (!usable) continue;
             append.position = static_cast<std::uint32_t>(order.size());
-            order.push_back(found->second);
+            order.push_back(match->second);
         }
     }
 
-    /// Each element was appended, and is there once.
+    /// Whether every element was appended and appears once. Reports an anomaly if not.
     bool known_elements(const transaction_read& read) {
-        std::vector<std::uint32_t> seen;
+        std::vector<std::uint32_t> appends;
         for (const history_value& element : *read.list) {
             const auto append = view_.append_of.find({read.key, element});
             if (append == view_.append_of.end()) {
@@ -248,14 +249,15 @@ class read_checker {
                 });
                 return false;
             }
-            seen.push_back(append->second);
+            appends.push_back(append->second);
         }
-        std::sort(seen.begin(), seen.end());
-        const auto twice = std::adjacent_find(seen.begin(), seen.end());
-        if (twice == seen.end()) return true;
+        std::sort(appends.begin(), appends.end());
+        const auto duplicate = std::adjacent_find(appends.begin(), appends.end());
+        if (duplicate == appends.end()) return true;
         view_.report("duplicate elements", {read.transaction}, [&](quotation& quote) {
-            return quote(read.transaction) + " observed " + to_text(*view_.appends[*twice].value) +
-                   " more than once in " + key_text(read);
+            return quote(read.transaction) + " observed " +
+                   to_text(*view_.appends[*duplicate].value) + " more than once in " +
+                   key_text(read);
         });
         return false;
     }
@@ -275,7 +277,7 @@ class read_checker {
                      });
     }
 
-    /// The first append of a failed transaction that was seen, and whether others built upon it.
+    /// Finds the first observed append of a failed transaction, and any dirty update after it.
     void find_failed(std::uint32_t key) {
         const std::vector<std::uint32_t>& order = view_.orders[key];
         for (std::uint32_t position = 0; position < order.size(); ++position) {
@@ -319,7 +321,7 @@ class read_checker {
                " by " + quote(append.transaction);
     }
 
-    /// Plays one transaction: what it read and appended itself must be in what it reads next.
+    /// Checks that each read of a transaction reflects its earlier reads and appends.
     void check_inside(std::uint32_t transaction) {
         std::map<std::uint32_t, const history_values*> lists;  // as last read, by key
         std::map<std::uint32_t, history_values> own;           // appended since then, by key
@@ -340,12 +342,12 @@ class read_checker {
 
     void check_own_past(const transaction_read& read, const history_values* list,
                         const history_values& own) {
-        const history_values& seen = *read.list;
+        const history_values& elements = *read.list;
         meter_.spend(1 + own.size());
-        const bool ends =
-            seen.size() >= own.size() && std::equal(own.rbegin(), own.rend(), seen.rbegin());
-        const bool begins = !list || (seen.size() == list->size() + own.size() &&
-                                      std::equal(list->begin(), list->end(), seen.begin()));
+        const bool ends = elements.size() >= own.size() &&
+                          std::equal(own.rbegin(), own.rend(), elements.rbegin());
+        const bool begins = !list || (elements.size() == list->size() + own.size() &&
+                                      std::equal(list->begin(), list->end(), elements.begin()));
         if (ends && begins) return;
         view_.report("internal", {read.transaction}, [&](quotation& quote) {
             return quote(read.transaction) + " observed " + list_text(read) +
@@ -365,7 +367,7 @@ class read_checker {
         }
     }
 
-    /// Two that read the same version of a key and then append to it: neither saw the other.
+    /// Finds two transactions that read the same version of a key and then append to it.
     void find_lost_updates() {
         std::map<std::pair<std::uint32_t, std::size_t>, std::uint32_t> updates;
         for (const transaction_read& read : view_.reads) {

@@ -31,7 +31,7 @@ struct micro_operation {
     [[nodiscard]] bool reads() const { return function == functions::read; }
 };
 [[nodiscard]] std::optional<micro_operation> parse_micro_operation(const history_value&);
-/// The result of a transaction if it has one, otherwise its argument. Null if that is no list.
+/// The result of a transaction if it has one, otherwise its argument. Null if that is not a list.
 [[nodiscard]] const history_values* micro_operations_of(const client_operation&);
 
 enum class stored_type : std::uint8_t { lists, registers };
@@ -43,10 +43,10 @@ struct transaction_append {
     std::uint32_t micro = 0;  ///< its number in the transaction
     const history_value* value = nullptr;
     bool last = false;              ///< of the transaction to its key
-    std::uint32_t position = none;  ///< in the order of its key; none: unknown, or nobody saw it
+    std::uint32_t position = none;  ///< in the order of its key; none: unknown or never read
 };
 
-/// One `["r", key, list]` of a transaction with an answer.
+/// One `["r", key, list]` of a successful transaction.
 struct transaction_read {
     std::uint32_t transaction = 0;
     std::uint32_t key = 0;
@@ -62,25 +62,24 @@ struct key_version {
     std::vector<std::uint32_t> readers;  ///< transactions
 };
 
-/// A history of transactions: numbered keys, appends and reads, and what these tell
-/// without looking for cycles. Transactions have the numbers of their operations.
+/// A history of transactions: numbered keys, appends and reads, and the facts that need no cycle
+/// search. A transaction's number is its index in the history.
 struct transaction_view {
     const client_history* history = nullptr;
     stored_type type = stored_type::lists;
     value_numbers keys;
-    std::vector<transaction_append> appends;  ///< a transaction's together, in order
+    std::vector<transaction_append> appends;  ///< grouped by transaction, in order
     std::vector<transaction_read> reads;      ///< likewise
-    std::vector<std::uint32_t> first_append;  ///< by transaction, and one more
+    std::vector<std::uint32_t> first_append;  ///< by transaction, plus an end marker
     std::vector<std::uint32_t> first_read;    ///< likewise
     keyed_values<std::uint32_t> append_of;
 
-    /// Known to have happened: answered, or an append of it was read.
+    /// By transaction: it succeeded, or one of its appends was read.
     std::vector<bool> committed;
 
-    /// By key, in which order the appends came, as far as reads tell: the longest list that a read
-    /// returned.
+    /// By key: the known order of appends, from the longest list that a read returned.
     std::vector<std::vector<std::uint32_t>> orders;
-    /// By key, whether that list tells no order, or incompatible reads make it uncertain.
+    /// By key: that list is malformed, or another read is incompatible with it.
     std::vector<bool> unusable;
 
     /// By key: the last version whose position is known (for a register the initial one), without
@@ -89,9 +88,9 @@ struct transaction_view {
     /// Of registers: the dependencies that follow from reads.
     graph_edges read_edges;
 
-    /// What is seen in one read, or in two of the same version: elements never appended or there
-    /// twice, incompatible orders, internal, future read, G1a, G1b, dirty update, lost update. At
-    /// most one a kind.
+    /// Anomalies shown by one read, or two of the same version: unknown or duplicate elements,
+    /// incompatible orders, internal, future read, G1a, G1b, dirty update, lost update. At most one
+    /// per kind.
     std::vector<transaction_anomaly> anomalies;
 
     [[nodiscard]] response_kind outcome(std::uint32_t transaction) const {
@@ -99,10 +98,10 @@ struct transaction_view {
     }
     /// Keeps the first anomaly of each kind.
     template <typename Words>
-    void report(const char* kind, const std::vector<std::size_t>& evidence, Words words) {
+    void report(const char* kind, const std::vector<std::size_t>& evidence, Words explain) {
         if (std::ranges::any_of(anomalies, [&](const auto& it) { return it.kind == kind; })) return;
         quotation quote(*history);
-        anomalies.push_back({kind, words(quote), evidence});
+        anomalies.push_back({kind, explain(quote), evidence});
     }
     /// `1 to "x"`
     [[nodiscard]] std::string text_of(const transaction_append& append) const {

@@ -27,8 +27,8 @@ struct cycle_class {
 };
 using spacing = cycle_class::spacing;
 
-/// A walk may only go on in states: where it is, whether it came there by a read-write edge, and
-/// whether it has had an edge of the extra kind.
+/// The state of a walk: its node, whether it arrived by a read-write edge, and whether it has used
+/// an edge of the extra kind.
 struct walk_state {
     std::uint32_t node = 0;
     bool after_read_write = false;
@@ -39,20 +39,20 @@ struct walk_state {
     }
 };
 
-bool may_follow(const cycle_class& wanted, const walk_state& state, const graph_edge& edge) {
-    if ((edge.kind & wanted.allowed) == 0) return false;
-    if (edge.kind != read_write || wanted.read_writes == spacing::any) return true;
-    return wanted.read_writes == spacing::apart && !state.after_read_write;
+bool may_follow(const cycle_class& pattern, const walk_state& state, const graph_edge& edge) {
+    if ((edge.kind & pattern.allowed) == 0) return false;
+    if (edge.kind != read_write || pattern.read_writes == spacing::any) return true;
+    return pattern.read_writes == spacing::apart && !state.after_read_write;
 }
-walk_state after(const cycle_class& wanted, const walk_state& state, const graph_edge& edge) {
-    const bool counts = wanted.read_writes == spacing::apart && edge.kind == read_write;
-    return {edge.later, counts, state.had_extra || (edge.kind & wanted.extra) != 0};
+walk_state after(const cycle_class& pattern, const walk_state& state, const graph_edge& edge) {
+    const bool counts = pattern.read_writes == spacing::apart && edge.kind == read_write;
+    return {edge.later, counts, state.had_extra || (edge.kind & pattern.extra) != 0};
 }
 
 /// Looks for short cycles in one graph of transactions, class by class.
 class cycle_finder {
    public:
-    /// Forgets at once all that is on no cycle.
+    /// Discards nodes and edges that are not on a cycle.
     cycle_finder(std::size_t transactions, const graph_edges& edges, step_meter& meter)
         : meter_(meter) {
         const relation_graph graph(transactions, edges);
@@ -74,15 +74,16 @@ class cycle_finder {
 
     /// A short cycle of the class, starting with an edge of its kind; empty where there is none, or
     /// the meter is spent.
-    [[nodiscard]] graph_edges find(const cycle_class& wanted) {
+    [[nodiscard]] graph_edges find(const cycle_class& pattern) {
         const relation_graph graph(nodes_, edges_);
         graph_edges best;
-        std::size_t tried = 0;
-        for (const graph_edge& start : starts(wanted, graph)) {
-            if (tried++ == (best.empty() ? starts_max : more_starts_max) || meter_.spent()) break;
-            graph_edges cycle = close(wanted, graph, start);
+        std::size_t attempts = 0;
+        for (const graph_edge& start : starts(pattern, graph)) {
+            if (attempts++ == (best.empty() ? starts_max : more_starts_max) || meter_.spent())
+                break;
+            graph_edges cycle = close(pattern, graph, start);
             if (cycle.empty()) continue;
-            if (best.empty()) tried = 0;
+            if (best.empty()) attempts = 0;
             if (best.empty() || cycle.size() < best.size()) best = std::move(cycle);
         }
         for (graph_edge& edge : best) {
@@ -97,73 +98,73 @@ class cycle_finder {
     static constexpr std::size_t starts_max = 256;
     static constexpr std::size_t more_starts_max = 64;
 
-    /// Edges that some closed walk of the class starts with, or nearly: with one read-write edge,
-    /// those that a walk with more of them starts with.
-    graph_edges starts(const cycle_class& wanted, const relation_graph& graph) {
-        const relation_graph walks = unfolded(wanted);
+    /// Returns the edges that can start a closed walk of the class. For spacing::one this is a
+    /// superset: the starts for spacing::apart.
+    graph_edges starts(const cycle_class& pattern, const relation_graph& graph) {
+        const relation_graph walks = unfolded(pattern);
         const strong_components parts = components_of(walks, meter_);
         if (meter_.spent()) return {};
-        std::vector<bool> has_extra(parts.size.size(), wanted.extra == 0);
+        std::vector<bool> has_extra(parts.size.size(), pattern.extra == 0);
         for (const graph_edge& edge : walks.edges()) {
-            if ((edge.kind & wanted.extra) == 0 || !parts.cyclic(edge)) continue;
+            if ((edge.kind & pattern.extra) == 0 || !parts.cyclic(edge)) continue;
             has_extra[parts.component[edge.earlier]] = true;
         }
-        graph_edges found;
+        graph_edges edges;
         for (const graph_edge& edge : graph.edges()) {
-            if ((edge.kind & wanted.start) == 0) continue;
-            const bool doubled = wanted.read_writes != spacing::any && edge.kind == read_write;
+            if ((edge.kind & pattern.start) == 0) continue;
+            const bool doubled = pattern.read_writes != spacing::any && edge.kind == read_write;
             const graph_edge walk{edge.earlier, edge.later + (doubled ? nodes_ : 0), edge.kind};
             if (parts.cyclic(walk) && has_extra[parts.component[walk.earlier]]) {
-                found.push_back(edge);
+                edges.push_back(edge);
             }
         }
-        return found;
+        return edges;
     }
 
-    /// The graph in which a closed walk is one of the class: each node twice if read-write edges
-    /// must be apart, the second time for walks that came by one.
-    [[nodiscard]] relation_graph unfolded(const cycle_class& wanted) const {
-        graph_edges kept;
-        const bool twice = wanted.read_writes != spacing::any;
+    /// Returns a graph whose closed walks belong to the class. If read-write edges must be apart,
+    /// each node has a copy for walks that arrive by such an edge.
+    [[nodiscard]] relation_graph unfolded(const cycle_class& pattern) const {
+        graph_edges edges;
+        const bool twice = pattern.read_writes != spacing::any;
         for (const graph_edge& edge : edges_) {
-            if ((edge.kind & wanted.allowed) == 0) continue;
+            if ((edge.kind & pattern.allowed) == 0) continue;
             const bool doubled = twice && edge.kind == read_write;
-            kept.push_back({edge.earlier, edge.later + (doubled ? nodes_ : 0), edge.kind});
-            if (twice && !doubled) kept.push_back({edge.earlier + nodes_, edge.later, edge.kind});
+            edges.push_back({edge.earlier, edge.later + (doubled ? nodes_ : 0), edge.kind});
+            if (twice && !doubled) edges.push_back({edge.earlier + nodes_, edge.later, edge.kind});
         }
-        return {twice ? nodes_ * 2 : nodes_, kept};
+        return {twice ? nodes_ * 2 : nodes_, edges};
     }
 
-    /// The start and a shortest way back; breadth first.
-    graph_edges close(const cycle_class& wanted, const relation_graph& graph,
+    /// Completes `start` to a shortest cycle by breadth-first search.
+    graph_edges close(const cycle_class& pattern, const relation_graph& graph,
                       const graph_edge& start) {
         struct arrival {
             const graph_edge* edge = nullptr;
             walk_state state;
         };
-        const walk_state begin = after(wanted, {}, start);
+        const walk_state begin = after(pattern, {}, start);
         std::vector<arrival> arrivals(std::size_t{nodes_} * 4);  // the first in each state
         std::vector<walk_state> open{begin};
         for (std::size_t next = 0; next < open.size() && meter_.spend(); ++next) {
             const walk_state state = open[next];
-            const bool whole = (state.had_extra || wanted.extra == 0) && !state.after_read_write;
+            const bool whole = (state.had_extra || pattern.extra == 0) && !state.after_read_write;
             if (state.node == start.earlier && whole) {
                 graph_edges cycle;
-                for (std::uint32_t at = state.number(); at != begin.number();
-                     at = arrivals[at].state.number()) {
-                    cycle.push_back(*arrivals[at].edge);
+                for (std::uint32_t index = state.number(); index != begin.number();
+                     index = arrivals[index].state.number()) {
+                    cycle.push_back(*arrivals[index].edge);
                 }
                 cycle.push_back(start);
                 std::reverse(cycle.begin(), cycle.end());
                 return cycle;
             }
             for (const graph_edge& edge : graph.edges_from(state.node)) {
-                if (!may_follow(wanted, state, edge)) continue;
-                const walk_state reached = after(wanted, state, edge);
-                arrival& first = arrivals[reached.number()];
-                if (reached.number() == begin.number() || first.edge != nullptr) continue;
+                if (!may_follow(pattern, state, edge)) continue;
+                const walk_state successor = after(pattern, state, edge);
+                arrival& first = arrivals[successor.number()];
+                if (successor.number() == begin.number() || first.edge != nullptr) continue;
                 first = {&edge, state};
-                open.push_back(reached);
+                open.push_back(successor);
             }
         }
         return {};
@@ -211,13 +212,13 @@ class cycle_teller {
         const transaction_append& append = view_.appends[edge.reason];
         const std::string noun =
             view_.type == stored_type::lists ? "'s append of " : "'s write of ";
-        const std::string what = noun + view_.text_of(append);
-        if (edge.kind == write_read) return later + " observed " + earlier + what;
-        if (edge.kind == read_write) return earlier + " did not observe " + later + what;
-        return later + what + " came after " + earlier + noun +
+        const std::string write_text = noun + view_.text_of(append);
+        if (edge.kind == write_read) return later + " observed " + earlier + write_text;
+        if (edge.kind == read_write) return earlier + " did not observe " + later + write_text;
+        return later + write_text + " came after " + earlier + noun +
                element_before(append, edge.earlier);
     }
-    /// The last element before it that the transaction appended.
+    /// The last element that `transaction` appended before `append`.
     [[nodiscard]] std::string element_before(const transaction_append& append,
                                              std::uint32_t transaction) const {
         const transaction_append* last = nullptr;
@@ -237,10 +238,10 @@ class cycle_teller {
 
 // ---- isolation levels ----
 
-/// What orders transactions besides what they read and wrote.
+/// The order imposed on transactions in addition to their data dependencies.
 enum class sessions : std::uint8_t { none, process, real_time };
 
-/// What an isolation level forbids: what its rank does, also in the order of its sessions.
+/// An isolation level forbids the anomalies of its rank, including cycles with session edges.
 struct level_rules {
     isolation_level level;
     std::string_view name;
@@ -267,7 +268,7 @@ const level_rules& rules_of(isolation_level level) {
                          [&](const level_rules& each) { return each.level == level; });
 }
 
-/// From which rank on an anomaly that is no cycle is forbidden; worst first.
+/// The lowest rank that forbids an anomaly other than a cycle. Listed worst first.
 struct ranked_kind {
     std::string_view kind;
     int rank;
@@ -285,7 +286,7 @@ constexpr std::array ranked_kinds{
     ranked_kind{"lost update", 2},
 };
 
-/// The edges that a rank looks at, and those of the order of sessions.
+/// The edge kinds that matter for a rank and session order.
 edge_kinds edges_of(int rank, sessions order) {
     edge_kinds kinds = write_write;
     if (rank > 0) kinds |= write_read;
@@ -341,23 +342,24 @@ transaction_anomaly anomaly_of(const transaction_view& view, const version_confl
 }
 
 void find_cycles(const transaction_view& view, const graph_edges& edges, const level_rules& rules,
-                 step_meter& meter, std::vector<transaction_anomaly>& found) {
+                 step_meter& meter, std::vector<transaction_anomaly>& anomalies) {
     if (!meter.reserve(edges.size() * 2 * sizeof(graph_edge))) return;
     cycle_finder finder(view.committed.size(), edges, meter);
     if (finder.acyclic()) return;
     for (const sessions order : {sessions::none, sessions::process, sessions::real_time}) {
-        bool any = false;
-        for (const cycle_class& wanted : classes_of(rules.rank, order)) {
-            const graph_edges cycle = finder.find(wanted);
+        bool has_cycle = false;
+        for (const cycle_class& pattern : classes_of(rules.rank, order)) {
+            const graph_edges cycle = finder.find(pattern);
             if (cycle.empty()) continue;
-            any = true;
+            has_cycle = true;
             std::vector<std::size_t> evidence;
             for (const graph_edge& edge : cycle) evidence.push_back(edge.earlier);
-            found.push_back({wanted.kind, cycle_teller(view)(cycle), without_repeats(evidence)});
-            if (wanted.start == read_write) break;  // more such edges in a cycle tell nothing new
+            anomalies.push_back(
+                {pattern.kind, cycle_teller(view)(cycle), without_repeats(evidence)});
+            if (pattern.start == read_write) break;  // weaker classes add no information
         }
-        // What is wrong without the order of sessions need not be found again with it.
-        if (any || order == rules.order) return;
+        // A cycle found without session edges need not be reported again with them.
+        if (has_cycle || order == rules.order) return;
     }
 }
 
@@ -381,24 +383,24 @@ result<transaction_anomalies> anomalies_of(const client_history& history, stored
     const level_rules& rules = rules_of(level);
     auto view = view_transactions(history, type, meter);
     if (!view) return tl::unexpected(view.error());
-    transaction_anomalies all;
+    transaction_anomalies report;
     for (const ranked_kind& ranked : ranked_kinds) {
         for (transaction_anomaly& each : view->anomalies) {
             if (each.kind != ranked.kind || ranked.rank > rules.rank) continue;
-            all.found.push_back(std::move(each));
+            report.found.push_back(std::move(each));
         }
     }
     const auto edges = find_dependencies(*view, edges_of(rules.rank, rules.order), meter);
-    find_cycles(*view, edges, rules, meter, all.found);
-    if (all.found.empty() && rules.rank >= 2 && !meter.spent() &&
+    find_cycles(*view, edges, rules, meter, report.found);
+    if (report.found.empty() && rules.rank >= 2 && !meter.spent() &&
         !fits_real_time(*view, rules, meter)) {
         if (const auto conflict = search_version_orders(*view, edges, rules.rank == 2, meter))
-            all.found.push_back(anomaly_of(*view, *conflict));
+            report.found.push_back(anomaly_of(*view, *conflict));
     }
-    all.complete = !meter.spent();
-    all.no_memory = meter.no_memory();
-    all.steps = meter.steps();
-    return all;
+    report.complete = !meter.spent();
+    report.no_memory = meter.no_memory();
+    report.steps = meter.steps();
+    return report;
 }
 
 result<check_outcome> check_transactions(const client_history& operations, stored_type type,

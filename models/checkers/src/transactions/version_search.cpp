@@ -97,11 +97,11 @@ class version_search {
 
     // ---- the graph and its order ----
 
-    void link(arc added) {
+    void link(arc new_arc) {
         const auto number = static_cast<std::uint32_t>(arcs_.size());
-        added.previous_out = std::exchange(nodes_[added.from].last_out, number);
-        added.previous_in = std::exchange(nodes_[added.to].last_in, number);
-        arcs_.push_back(added);
+        new_arc.previous_out = std::exchange(nodes_[new_arc.from].last_out, number);
+        new_arc.previous_in = std::exchange(nodes_[new_arc.to].last_in, number);
+        arcs_.push_back(new_arc);
     }
     void unlink_to(std::size_t size) {
         for (; arcs_.size() > size; arcs_.pop_back()) {
@@ -133,8 +133,8 @@ class version_search {
 
     /// The nodes between the two ends of the last arc that follow it, or precede it.
     std::vector<std::uint32_t> reach(bool forward) {
-        const arc& added = arcs_.back();
-        std::vector<std::uint32_t> reached{forward ? added.to : added.from};
+        const arc& new_arc = arcs_.back();
+        std::vector<std::uint32_t> reached{forward ? new_arc.to : new_arc.from};
         nodes_[reached.front()].reached_by = static_cast<std::uint32_t>(arcs_.size() - 1);
         for (std::size_t index = 0; index < reached.size(); ++index) {
             const node& current = nodes_[reached[index]];
@@ -142,24 +142,24 @@ class version_search {
             for (std::uint32_t each = forward ? current.last_out : current.last_in; each != none;
                  each = forward ? arcs_[each].previous_out : arcs_[each].previous_in) {
                 const std::uint32_t next = forward ? arcs_[each].to : arcs_[each].from;
-                if (nodes_[next].reached_by != none || position(next) < position(added.to) ||
-                    position(next) > position(added.from))
+                if (nodes_[next].reached_by != none || position(next) < position(new_arc.to) ||
+                    position(next) > position(new_arc.from))
                     continue;
                 nodes_[next].reached_by = each;
                 reached.push_back(next);
-                if (next == added.from) return reached;
+                if (next == new_arc.from) return reached;
             }
         }
         return reached;
     }
 
     /// Adds the arc and repairs the order, unless it closes a cycle.
-    std::optional<conflict> insert(const arc& added) {
-        link(added);
-        if (position(added.from) < position(added.to)) return std::nullopt;
+    std::optional<conflict> insert(const arc& new_arc) {
+        link(new_arc);
+        if (position(new_arc.from) < position(new_arc.to)) return std::nullopt;
         std::vector<std::uint32_t> later = reach(true);
         std::optional<conflict> cycle;
-        if (later.back() == added.from) cycle = trace_cycle(added.from);
+        if (later.back() == new_arc.from) cycle = trace_cycle(new_arc.from);
         for (const std::uint32_t each : later) nodes_[each].reached_by = none;
         if (cycle) return cycle;
         std::vector<std::uint32_t> moved = reach(false);
@@ -225,8 +225,8 @@ class version_search {
 
     bool fits(const version_pair& pair) {
         return all_edges(pair, [this](const graph_edge& edge) {
-            const arc needed = arc_of(edge, none);
-            return position(needed.from) < position(needed.to);
+            const arc constraint = arc_of(edge, none);
+            return position(constraint.from) < position(constraint.to);
         });
     }
 
@@ -249,8 +249,8 @@ class version_search {
     }
 
     void check_predecessor(const version_use& use) {
-        const auto before = std::prev(orders_[use.key].lower_bound(rank(use.key, use.version)));
-        unchecked_.insert({before->first, use.key, before->second});
+        const auto previous = std::prev(orders_[use.key].lower_bound(rank(use.key, use.version)));
+        unchecked_.insert({previous->first, use.key, previous->second});
     }
     void remove_versions(std::uint32_t transaction) {
         for (const version_use& each : uses_[transaction]) {
@@ -260,9 +260,9 @@ class version_search {
     }
     void add_versions(std::uint32_t transaction) {
         for (const version_use& each : uses_[transaction]) {
-            const std::uint32_t place = rank(each.key, each.version);
-            unchecked_.insert({place, each.key, each.version});
-            if (each.writes && orders_[each.key].emplace(place, each.version).second)
+            const std::uint32_t new_rank = rank(each.key, each.version);
+            unchecked_.insert({new_rank, each.key, each.version});
+            if (each.writes && orders_[each.key].emplace(new_rank, each.version).second)
                 check_predecessor(each);
         }
     }

@@ -4,16 +4,16 @@
 
 namespace partita {
 
-/// What causal consistency asks of a map of registers, by what it forbids (Bouajjani, Enea,
-/// Guerraoui, Hamza: On verifying causal consistency, POPL 2017). The causal order is the closure
-/// of the order in each process and of reads-from.
+/// Levels of causal consistency for a map of registers (Bouajjani, Enea, Guerraoui, Hamza: On
+/// verifying causal consistency, POPL 2017). The causal order is the transitive closure of process
+/// order and reads-from.
 enum class causal_level {
-    /// CC. No cycle in the causal order; no read that returns what a write in its causal past has
-    /// overwritten, or the initial value when its causal past has a write.
+    /// CC. The causal order is acyclic, and no read returns a value (including the initial one)
+    /// that a write in its causal past has overwritten.
     weak,
-    /// CM, causal memory (Ahamad et al. 1995): for each process one legal sequence of its own
-    /// operations and all writes that keeps the causal order. Processes may disagree for ever on
-    /// the order of writes that do not know of each other.
+    /// CM, causal memory (Ahamad et al. 1995): each process has a legal sequence of its own
+    /// operations and all writes that respects the causal order. Processes may permanently disagree
+    /// on the order of concurrent writes.
     memory,
     /// CCv, causal convergence: one order of all writes that keeps the causal order, in which each
     /// read returns the last write of its causal past. Neither implies causal memory nor follows
@@ -21,11 +21,10 @@ enum class causal_level {
     convergence,
 };
 
-/// Whether a history of `read`/`get` and `write`/`put` by key is causally consistent. It decides
-/// exactly, in polynomial time, as each value of a key may be written only once; a value written
-/// twice is an error. Nothing (`null`) is read from a register that was not written. A write of
-/// unknown outcome happened if and only if it was read, and may have taken effect after what its
-/// process did later.
+/// Checks a history of `read`/`get` and `write`/`put` by key for causal consistency, exactly and in
+/// polynomial time. Writing the same value to a key twice is an error. An unwritten register holds
+/// `null`. A write of unknown outcome happened if and only if it was read, and may have taken
+/// effect after later operations of its process.
 [[nodiscard]] result<check_outcome> check_causal(const client_history&, causal_level,
                                                  const check_bounds& = {});
 

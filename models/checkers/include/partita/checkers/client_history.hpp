@@ -14,8 +14,8 @@ namespace partita {
 struct history_value;
 using history_values = std::vector<history_value>;
 
-/// What an operation was given or gave back: nothing, a truth value, a whole number, a text, or a
-/// list of these. history_codec.hpp describes how maps and other numbers are represented.
+/// An argument or result of an operation: null, a boolean, an integer, a string, or a list of
+/// these. history_codec.hpp describes how maps and other numbers are represented.
 struct history_value {
     std::variant<std::monostate, bool, std::int64_t, std::string, history_values> is;
 
@@ -27,35 +27,35 @@ struct history_value {
     friend bool operator==(const history_value&, const history_value&) = default;
     friend std::strong_ordering operator<=>(const history_value& left, const history_value& right);
 };
-/// As JSON writes it, without blanks: `nil` is `null`.
+/// Formats the value as compact JSON; `nil` is `null`.
 [[nodiscard]] std::string to_text(const history_value&);
 
-/// One operation of one process (a client, which waits for each response before its next
-/// invocation), the way checkers see it.
+/// One operation of a process. A process is a client that waits for each response before its next
+/// invocation.
 struct client_operation {
-    /// No response came: it may take effect at any later time.
+    /// No response arrived: the operation may take effect at any later time.
     static constexpr std::uint64_t never = UINT64_MAX;
 
     std::int64_t process = 0;
     std::string function;    ///< `read`, `write`, `cas`, `append`, `txn`, ... (Jepsen's :f)
-    history_value key;       ///< of which object; nothing where there is one
-    history_value argument;  ///< nothing for a read
-    history_value result;    ///< what it gave back; means nothing unless the outcome is ok
-    /// fail: did not happen, and checkers leave it out. unknown: may have happened, or yet happen.
+    history_value key;       ///< names the object; null if there is only one
+    history_value argument;  ///< null for a read
+    history_value result;    ///< valid only if the outcome is ok
+    /// fail: had no effect, and checkers ignore it. unknown: may have happened, or happen later.
     response_kind outcome = response_kind::unknown;
-    /// Where in the order of all events. Two operations are concurrent unless one's `responded` is
-    /// less than the other's `invoked`.
+    /// Positions in the order of all events. Two operations are concurrent unless one's `responded`
+    /// is less than the other's `invoked`.
     std::uint64_t invoked = 0;
     std::uint64_t responded = never;
-    std::size_t line = 0;           ///< of the invocation in its file, from 1; 0: from no file
+    std::size_t line = 0;           ///< of the invocation, from 1; 0: not from a file
     std::size_t response_line = 0;  ///< 0: none
-    /// `n2 read x`: how a schedule writes it, whose step `line` is then. Empty: no schedule has it.
+    /// The command (`n2 read x`) at step `line` of a schedule. Empty if not from a schedule.
     std::string command{};
     std::string client{};  ///< the name in the file, if it is not the number `process`
 
     friend bool operator==(const client_operation&, const client_operation&) = default;
 };
-/// `process 3 write x 1 : ok`, or `n3 write x 1 : ok`, as a person reads it.
+/// Returns `process 3 write x 1 : ok`, or `n3 write x 1 : ok`.
 [[nodiscard]] std::string to_text(const client_operation&);
 
 /// `process 3`, or `the client of n3`.

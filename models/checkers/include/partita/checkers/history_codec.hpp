@@ -10,11 +10,11 @@
 
 namespace partita {
 
-/// What a history from outside must not exceed. Past a bound is an error, never an allocation.
+/// Limits for untrusted input. Exceeding one returns an error instead of allocating memory.
 struct history_bounds {
     std::size_t bytes_max = std::size_t{1} << 30;
     std::size_t event_bytes_max = std::size_t{1} << 20;  ///< of one event
-    std::size_t depth_max = 32;                          ///< of values in values
+    std::size_t depth_max = 32;                          ///< of nested values
 };
 
 enum class history_form {
@@ -35,18 +35,18 @@ struct history_options {
 struct history_file {
     client_history operations;
     std::string_view order = "line";  ///< what ordered the events: `line`, `index` or `time`
-    std::size_t skipped = 0;          ///< records that are no events of clients
+    std::size_t skipped = 0;          ///< records that are not client events
     /// Assumptions that the file made necessary and that affect the verdict, a sentence each.
     std::vector<std::string> notes;
-    std::vector<std::string> ignored;  ///< names of entries that mean nothing to the reader
+    std::vector<std::string> ignored;  ///< names of entries that the reader does not use
 };
 
 /// Reads a history in UTF-8 (see decode_text); docs/histories.md describes the forms. A keyword
-/// becomes a text, a set a sorted list, a map a sorted list of `[key, value]`, and a number that is
-/// no 64-bit integer the text of canonical_decimal. Errors are `SOURCE:LINE: what is wrong`.
+/// becomes a string, a set a sorted list, a map a sorted list of `[key, value]`, and a number other
+/// than a 64-bit integer its canonical_decimal string. Errors are `SOURCE:LINE: reason`.
 [[nodiscard]] result<history_file> read_history(std::string_view text, std::string_view source,
                                                 const history_options& = {});
-/// The operations of read_history.
+/// Like read_history, but returns only the operations.
 [[nodiscard]] result<client_history> parse_history(std::string_view text, std::string_view source,
                                                    const history_options& = {});
 

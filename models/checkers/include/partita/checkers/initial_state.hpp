@@ -12,7 +12,8 @@ namespace partita {
 /// before they are written (one per register).
 ///
 /// Operations that create the initial state may be inserted at the front of `history`; the indices
-/// of the outcome count them, and positions may move. An error if the model has no such state. Requires: positions above 0.
+/// of the outcome count them, and positions may move. Returns an error if the model has no such
+/// state. Requires: positions above 0.
 [[nodiscard]] result<check_outcome> check_from(const std::optional<history_value>& initial,
                                                const history_checker&, client_history& history,
                                                const check_bounds& = {});

@@ -12,37 +12,36 @@
 
 namespace partita {
 
-/// Which order of operations has to be kept by the one order that explains a history.
+/// The partial order that a witness must respect.
 enum class kept_order : std::uint8_t {
-    real_time,  ///< linearizability (Herlihy, Wing 1990): of any two that are not concurrent
-    process     ///< sequential consistency (Lamport 1979): of any two of one process
+    real_time,  ///< linearizability (Herlihy, Wing 1990): orders non-concurrent operations
+    process     ///< sequential consistency (Lamport 1979): orders operations of one process
 };
 
-/// What makes the search small. None changes a verdict; each can be switched off, to compare.
+/// Reductions of the search. None changes a verdict; each can be disabled for comparison.
 struct search_reductions {
-    /// Each part of the history alone (Horn, Kroening 2015). Not for sequential consistency, which
-    /// parts may have while the whole has not.
+    /// Check each part of the history separately (Horn, Kroening 2015). Ignored for sequential
+    /// consistency, which is not compositional.
     bool partitions = true;
-    /// An operation that is read-only and fits now is taken now, without branching.
+    /// Apply a read-only operation as soon as it is legal, without branching.
     bool reads_at_once = true;
     /// An operation of unknown outcome is tried last, and only where it changes the state.
     bool unknown_last = true;
     /// Equal operations of unknown outcome are taken in the order of their invocations.
     bool equal_in_order = true;
-    /// What took more operations of unknown outcome to get as far and to the same state is no
-    /// better.
+    /// Prune a configuration that was already reached with fewer operations of unknown outcome.
     bool fewer_unknown = true;
-    /// What reads tell about the states around mutations.
+    /// Infer from reads the states before and after mutations.
     bool observations = true;
-    /// Not before a short search has failed to decide: most are decided without.
+    /// Compute observations only if a short search does not decide. Most histories need none.
     bool observe_late = true;
-    /// Of several candidates that which responded first is tried first.
+    /// Try candidates in the order of their responses.
     bool first_responded = true;
 };
 
 struct search_options {
     search_reductions reductions;
-    /// Look for the shortest illegal prefix, the evidence and words. It takes further searches.
+    /// Compute the shortest illegal prefix, evidence and explanation, which takes more searches.
     bool explain = true;
 };
 
@@ -63,10 +62,10 @@ template <typename Model>
 }
 }  // namespace detail
 
-/// Whether one order of the operations, each taking effect at one point between its invocation and
-/// its response, is what the model allows. Operations that failed are left out; those of unknown
-/// outcome may take effect at any time after their invocation, or never.
-/// Wing and Gong's search (1993) with Lowe's memory (2017).
+/// Checks that the model allows an order in which each operation takes effect at one point between
+/// its invocation and its response. Failed operations are ignored; those of unknown outcome may
+/// take effect at any time after their invocation, or never. Uses Wing and Gong's search (1993)
+/// with Lowe's memoization (2017).
 template <sequential_model Model>
 [[nodiscard]] check_outcome check_linearizable(const Model& model, const client_history& operations,
                                                const check_bounds& bounds = {},
@@ -75,7 +74,7 @@ template <sequential_model Model>
                                options);
 }
 
-/// The same with no regard to time, but for that within each process.
+/// Like check_linearizable, but only the order within each process must be respected.
 template <sequential_model Model>
 [[nodiscard]] check_outcome check_sequential(const Model& model, const client_history& operations,
                                              const check_bounds& bounds = {},
@@ -84,15 +83,15 @@ template <sequential_model Model>
                                options);
 }
 
-/// A stock model by its name: one that `partita check --list` shows as linearizable. An operation
-/// that it has no name for, or with a value of another shape, is an error.
+/// Checks against a built-in model that `partita check --list` shows as linearizable. An unknown
+/// function or a value of the wrong shape is an error.
 [[nodiscard]] result<check_outcome> check_stock_model(std::string_view name, kept_order,
                                                       const client_history&,
                                                       const check_bounds& = {},
                                                       const search_options& = {});
 
-/// Whether `witness` is an order of operations that was kept: each at most once, all with outcome
-/// ok, none that failed.
+/// Whether `witness` respects the order and contains every successful operation, no failed one, and
+/// none twice.
 [[nodiscard]] bool keeps_order(const client_history&, kept_order,
                                const std::vector<std::size_t>& witness);
 
@@ -106,10 +105,10 @@ template <sequential_model Model>
         const client_operation& operation = operations[index];
         history_value part;
         if constexpr (requires { model.partition(operation); }) part = model.partition(operation);
-        auto& [own, now] = parts.try_emplace(part, model, model.initial()).first->second;
-        auto next = detail::stepped(own, now, operation);
+        auto& [part_model, state] = parts.try_emplace(part, model, model.initial()).first->second;
+        auto next = detail::stepped(part_model, state, operation);
         if (!next) return false;
-        now = *std::move(next);
+        state = *std::move(next);
     }
     return true;
 }

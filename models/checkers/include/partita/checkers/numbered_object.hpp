@@ -15,15 +15,14 @@
 
 namespace partita::detail {
 
-/// One object of a history as searches see it: its states and operations are numbers, so that the
-/// search is compiled once and states are compared once. A number stays valid for the object's
-/// life.
+/// A type-erased object of a history. States and operations are interned as numbers, so the search
+/// is compiled once and states are compared once. Numbers stay valid while the object exists.
 class numbered_object {
    public:
     static constexpr std::uint32_t none = UINT32_MAX;
     static constexpr std::uint32_t initial = 0;
 
-    /// An observation in numbers.
+    /// An observation with interned states.
     struct observed {
         std::uint32_t before = none;
         std::uint32_t after = none;
@@ -34,19 +33,19 @@ class numbered_object {
 
     virtual ~numbered_object() = default;
 
-    /// The number of one more operation.
+    /// Adds an operation and returns its number.
     virtual std::uint32_t add(const client_operation&) = 0;
-    /// The state that an operation leads to from a state; none where it cannot take effect there.
+    /// Returns the next state, or none if the operation is illegal in `state`.
     virtual std::uint32_t step(std::uint32_t state, std::uint32_t operation) = 0;
     [[nodiscard]] virtual bool read_only(std::uint32_t operation) const = 0;
-    /// In the order of the operations; empty where the model observes nothing.
+    /// Returns one entry per operation, or none at all if the model has no `observe`.
     virtual std::vector<observed> observe(const std::vector<std::uint32_t>& operations) = 0;
     [[nodiscard]] virtual std::optional<history_value> answer(std::uint32_t state,
                                                               std::uint32_t operation) const = 0;
-    /// Empty where the model has no words for it.
+    /// Empty if the model has no `describe`.
     [[nodiscard]] virtual std::string describe(std::uint32_t state) const = 0;
 
-    /// About how much memory the states take.
+    /// Approximate memory used by the states.
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
    protected:
@@ -64,7 +63,7 @@ class numbered_object {
     return bits ^ (bits >> 31U);
 }
 
-/// The same on every machine of one byte order, which std::hash need not be.
+/// Unlike std::hash, equal on all machines with the same byte order.
 [[nodiscard]] inline std::uint64_t hash_of_state(std::string_view text) {
     std::uint64_t hash = mixed(text.size());
     for (; text.size() >= sizeof hash; text.remove_prefix(sizeof hash)) {
@@ -105,7 +104,7 @@ template <typename State>
     }
 }
 
-/// Values by number, each once.
+/// Assigns a number to each distinct state.
 template <typename State>
 class state_table {
    public:
@@ -114,27 +113,27 @@ class state_table {
 
     std::uint32_t number(State state, std::uint64_t hash) {
         if (states_.size() * 2 >= slots_.size()) widen();
-        std::size_t place = hash & (slots_.size() - 1);
-        for (; slots_[place] != numbered_object::none; place = following(place)) {
-            const std::uint32_t there = slots_[place];
-            if (hashes_[there] == hash && states_[there] == state) return there;
+        std::size_t slot = hash & (slots_.size() - 1);
+        for (; slots_[slot] != numbered_object::none; slot = following(slot)) {
+            const std::uint32_t candidate = slots_[slot];
+            if (hashes_[candidate] == hash && states_[candidate] == state) return candidate;
         }
-        slots_[place] = static_cast<std::uint32_t>(states_.size());
+        slots_[slot] = static_cast<std::uint32_t>(states_.size());
         states_.push_back(std::move(state));
         hashes_.push_back(hash);
-        return slots_[place];
+        return slots_[slot];
     }
 
    private:
-    [[nodiscard]] std::size_t following(std::size_t place) const {
-        return (place + 1) & (slots_.size() - 1);
+    [[nodiscard]] std::size_t following(std::size_t slot) const {
+        return (slot + 1) & (slots_.size() - 1);
     }
     void widen() {
         slots_.assign(std::max<std::size_t>(16, slots_.size() * 2), numbered_object::none);
         for (std::uint32_t each = 0; each < hashes_.size(); ++each) {
-            std::size_t place = hashes_[each] & (slots_.size() - 1);
-            while (slots_[place] != numbered_object::none) place = following(place);
-            slots_[place] = each;
+            std::size_t slot = hashes_[each] & (slots_.size() - 1);
+            while (slots_[slot] != numbered_object::none) slot = following(slot);
+            slots_[slot] = each;
         }
     }
 
@@ -151,22 +150,23 @@ class object_of final : public numbered_object {
 
     explicit object_of(const Model& model) : model_(model) { number(model_.initial()); }
 
-    std::uint32_t add(const client_operation& told) override {
-        if constexpr (requires { model_.prepare(told); }) {
-            operations_.push_back(model_.prepare(told));
+    std::uint32_t add(const client_operation& entry) override {
+        if constexpr (requires { model_.prepare(entry); }) {
+            operations_.push_back(model_.prepare(entry));
         } else {
-            operations_.push_back(told);
+            operations_.push_back(entry);
         }
         return static_cast<std::uint32_t>(operations_.size() - 1);
     }
 
-    std::uint32_t step(std::uint32_t now, std::uint32_t next) override {
+    std::uint32_t step(std::uint32_t current, std::uint32_t next) override {
         if constexpr (std::is_trivially_copyable_v<state> && sizeof(state) <= 16) {
-            return made(now, next);
+            return made(current, next);
         } else {
             if (remembered_.empty()) remembered_.resize(remembered_max);
-            taken& slot = remembered_[mixed(std::uint64_t{now} << 32U | next) % remembered_max];
-            if (slot.state != now || slot.operation != next) slot = {now, next, made(now, next)};
+            taken& slot = remembered_[mixed(std::uint64_t{current} << 32U | next) % remembered_max];
+            if (slot.state != current || slot.operation != next)
+                slot = {current, next, made(current, next)};
             return slot.made;
         }
     }
@@ -180,34 +180,35 @@ class object_of final : public numbered_object {
     }
 
     std::vector<observed> observe(const std::vector<std::uint32_t>& numbers) override {
-        std::vector<observed> all;
-        if constexpr (requires(const std::vector<operation>& some) { model_.observe(some); }) {
-            all.reserve(numbers.size());
-            if (numbers.size() == operations_.size()) {  // all there are: nothing to be copied
-                auto seen = model_.observe(operations_);
-                for (const std::uint32_t each : numbers) all.push_back(in_numbers(seen[each]));
+        std::vector<observed> results;
+        if constexpr (requires(const std::vector<operation>& subset) { model_.observe(subset); }) {
+            results.reserve(numbers.size());
+            if (numbers.size() == operations_.size()) {  // all operations: avoid the copy
+                auto observations = model_.observe(operations_);
+                for (const std::uint32_t each : numbers)
+                    results.push_back(in_numbers(observations[each]));
             } else {
-                std::vector<operation> chosen;
-                chosen.reserve(numbers.size());
-                for (const std::uint32_t each : numbers) chosen.push_back(operations_[each]);
-                for (auto& each : model_.observe(chosen)) all.push_back(in_numbers(each));
+                std::vector<operation> subset;
+                subset.reserve(numbers.size());
+                for (const std::uint32_t each : numbers) subset.push_back(operations_[each]);
+                for (auto& each : model_.observe(subset)) results.push_back(in_numbers(each));
             }
         }
-        return all;
+        return results;
     }
 
-    [[nodiscard]] std::optional<history_value> answer(std::uint32_t now,
+    [[nodiscard]] std::optional<history_value> answer(std::uint32_t current,
                                                       std::uint32_t next) const override {
-        if constexpr (requires { model_.answer(states_[now], operations_[next]); }) {
-            return model_.answer(states_[now], operations_[next]);
+        if constexpr (requires { model_.answer(states_[current], operations_[next]); }) {
+            return model_.answer(states_[current], operations_[next]);
         } else {
             return std::nullopt;
         }
     }
 
-    [[nodiscard]] std::string describe(std::uint32_t now) const override {
-        if constexpr (requires { model_.describe(states_[now]); }) {
-            return model_.describe(states_[now]);
+    [[nodiscard]] std::string describe(std::uint32_t current) const override {
+        if constexpr (requires { model_.describe(states_[current]); }) {
+            return model_.describe(states_[current]);
         } else {
             return {};
         }
@@ -215,23 +216,23 @@ class object_of final : public numbered_object {
 
    private:
     static constexpr std::size_t remembered_max = 1'024;
-    /// A step that was taken, so that a state that is long to copy is not made again.
+    /// A cached transition, which avoids copying a large state again.
     struct taken {
         std::uint32_t state = none;
         std::uint32_t operation = none;
         std::uint32_t made = none;
     };
 
-    std::uint32_t made(std::uint32_t now, std::uint32_t next) {
-        auto changed = model_.step(states_[now], operations_[next]);
-        return changed ? number(*std::move(changed)) : none;
+    std::uint32_t made(std::uint32_t current, std::uint32_t next) {
+        auto successor = model_.step(states_[current], operations_[next]);
+        return successor ? number(*std::move(successor)) : none;
     }
     std::uint32_t number(state value) {
         const std::uint64_t hash = hash_of(value);
-        const std::size_t before = states_.size();
-        const std::uint32_t found = states_.number(std::move(value), hash);
-        if (states_.size() > before) grow(bytes_of_state(states_[found]) + 4 * sizeof(hash));
-        return found;
+        const std::size_t old_size = states_.size();
+        const std::uint32_t index = states_.number(std::move(value), hash);
+        if (states_.size() > old_size) grow(bytes_of_state(states_[index]) + 4 * sizeof(hash));
+        return index;
     }
     [[nodiscard]] std::uint64_t hash_of(const state& value) const {
         if constexpr (requires { model_.hash(value); }) {
@@ -240,13 +241,13 @@ class object_of final : public numbered_object {
             return hash_of_state(value);
         }
     }
-    observed in_numbers(observation<state>& seen) {
+    observed in_numbers(observation<state>& source) {
         observed numbers;
-        if (seen.before) numbers.before = number(*std::move(seen.before));
-        if (seen.after) numbers.after = number(*std::move(seen.after));
-        numbers.leads_anywhere = seen.leads_anywhere;
-        numbers.unseen = seen.unseen;
-        for (state& each : seen.perhaps) numbers.perhaps.push_back(number(std::move(each)));
+        if (source.before) numbers.before = number(*std::move(source.before));
+        if (source.after) numbers.after = number(*std::move(source.after));
+        numbers.leads_anywhere = source.leads_anywhere;
+        numbers.unseen = source.unseen;
+        for (state& each : source.perhaps) numbers.perhaps.push_back(number(std::move(each)));
         return numbers;
     }
 
@@ -256,13 +257,13 @@ class object_of final : public numbered_object {
     std::vector<taken> remembered_;
 };
 
-/// What a search needs of a model besides its objects.
+/// A type-erased model.
 struct model_family {
     std::function<std::unique_ptr<numbered_object>()> make;
     /// Empty: all operations are on one object.
     std::function<history_value(const client_operation&)> partition;
     bool looks_at_process = false;
-    /// What the object of an operation without a key is called: "the queue".
+    /// Names an object without a key in explanations: "the queue".
     std::string noun = "the object";
 };
 

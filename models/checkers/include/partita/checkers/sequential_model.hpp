@@ -10,21 +10,21 @@
 
 namespace partita {
 
-/// What the rest of a history tells about one operation, whatever the order. Default: nothing.
-/// A search refuses orders that disagree, and leaves no state that is still needed and cannot come
-/// back. Wrong observations make wrong verdicts.
+/// Facts about one operation that the history implies in every order. Default: none. The search
+/// rejects orders that contradict them, and never leaves a state that is still needed and cannot be
+/// reached again. Incorrect observations cause incorrect verdicts.
 template <typename State>
 struct observation {
-    /// The only state in which it can take effect and answer as it did.
+    /// The only state in which the operation can return its recorded result.
     std::optional<State> before;
     /// The only state that it can lead to, if it changes the state.
     std::optional<State> after;
-    /// Where `after` is not known: whether it may lead to any state, or to none that is the
-    /// `before` of another operation but those in `perhaps`.
+    /// Applies if `after` is unset. True: the operation may lead to any state. False: of the
+    /// `before` states of other operations, it can lead only to those in `perhaps`.
     bool leads_anywhere = true;
     std::vector<State> perhaps;
-    /// Of an operation of unknown outcome: any order with it is also one without it, for nobody saw
-    /// its effect or needs it.
+    /// The outcome is unknown and no other operation observes or needs the effect, so a legal order
+    /// stays legal without this operation.
     bool unseen = false;
 };
 
@@ -51,26 +51,26 @@ using operation_of = typename operation_of_model<Model>::type;
 ///     state initial() const;
 ///     std::optional<state> step(const state&, const client_operation&) const;
 ///
-/// `step` gives the state that the operation leads to; nothing where it cannot answer what it
-/// answered. Outcome `unknown`: the result means nothing; the operation may have any. `step` must
-/// not look at positions or lines, nor at the process unless the model `looks_at_process`.
+/// `step` returns the next state, or nullopt if the recorded result is impossible in this state. If
+/// the outcome is `unknown`, it must accept any result. `step` must not depend on positions or
+/// lines, nor on the process unless the model sets `looks_at_process`.
 ///
-/// Each of these may be left out:
+/// Optional members:
 ///
 ///     bool read_only(const client_operation&) const;
-///         It changes no state whatever, going by what it is and what it answered. A write of the
-///         value that is there already is not read-only.
+///         True if the operation, given its result, changes no state. A write of the
+///         current value is not read-only.
 ///     history_value partition(const client_operation&) const;
-///         Operations on different parts do not touch each other. Each part begins as `initial`.
+///         Operations on different parts are independent. Each part begins as `initial`.
 ///     std::vector<observation<state>> observe(const std::vector<client_operation>&) const;
 ///         For each operation (of outcome ok or unknown) of one part.
 ///     std::optional<history_value> answer(const state&, const client_operation&) const;
-///         What it answers in that state: for explanations.
+///         The result of the operation in that state, for explanations.
 ///     std::string describe(const state&) const;   "3", "[1, 2]": ends "can only be ..."
 ///     std::uint64_t hash(const state&) const;     default: of numbers, texts, ranges of these
 ///     static constexpr bool looks_at_process = true;
 ///     using operation = ...; operation prepare(const client_operation&);
-///         A form that is quicker to step; the functions above, but partition, then get that.
+///         A faster representation, passed to all functions above except `partition`.
 template <typename Model>
 concept sequential_model = std::copyable<Model> && std::copyable<typename Model::state> &&
     std::equality_comparable<typename Model::state> &&
@@ -80,10 +80,10 @@ concept sequential_model = std::copyable<Model> && std::copyable<typename Model:
     { model.step(state, operation) } -> std::same_as<std::optional<typename Model::state>>;
 };
 
-/// The user's own class, run by one client after the other, as the model: copyable and comparable,
-/// with `history_value apply(const client_operation&)`, which does what the operation says and
-/// answers. An operation of outcome ok must answer the same. If the class has a function
-/// `describe()`, explanations use it.
+/// Uses a sequential implementation as the model. `Object` is copyable and comparable and has
+/// `history_value apply(const client_operation&)`, which executes an operation and returns its
+/// result. The result of an operation with outcome ok must match. Explanations use `describe()` if
+/// the class has it.
 template <typename Object>
 struct model_by_example {
     using state = Object;
@@ -91,29 +91,29 @@ struct model_by_example {
     Object first = {};
 
     [[nodiscard]] state initial() const { return first; }
-    [[nodiscard]] std::optional<state> step(const state& now,
+    [[nodiscard]] std::optional<state> step(const state& current,
                                             const client_operation& operation) const {
-        std::optional<state> next = now;
-        const history_value said = next->apply(operation);
-        if (operation.outcome == response_kind::ok && said != operation.result) next.reset();
+        std::optional<state> next = current;
+        const history_value response = next->apply(operation);
+        if (operation.outcome == response_kind::ok && response != operation.result) next.reset();
         return next;
     }
-    [[nodiscard]] std::optional<history_value> answer(const state& now,
+    [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const client_operation& operation) const {
-        state next = now;
+        state next = current;
         return next.apply(operation);
     }
-    [[nodiscard]] std::string describe(const state& now) const requires requires {
-        { now.describe() } -> std::convertible_to<std::string>;
+    [[nodiscard]] std::string describe(const state& current) const requires requires {
+        { current.describe() } -> std::convertible_to<std::string>;
     }
-    { return now.describe(); }
-    [[nodiscard]] std::uint64_t hash(const state& now) const requires requires {
-        { now.hash() } -> std::convertible_to<std::uint64_t>;
+    { return current.describe(); }
+    [[nodiscard]] std::uint64_t hash(const state& current) const requires requires {
+        { current.hash() } -> std::convertible_to<std::uint64_t>;
     }
-    { return now.hash(); }
+    { return current.hash(); }
 };
 
-/// The same, an object of its own for each key.
+/// Like model_by_example, with a separate object for each key.
 template <typename Object>
 struct model_by_example_for_each_key : model_by_example<Object> {
     [[nodiscard]] history_value partition(const client_operation& operation) const {

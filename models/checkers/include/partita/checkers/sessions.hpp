@@ -9,19 +9,19 @@ namespace partita {
 /// The session guarantees of Terry et al. (Session Guarantees for Weakly Consistent Replicated
 /// Data, PDIS 1994); a session is a process.
 ///
-/// Nobody says in which order the writes took effect, nor which of them a read knew of. A guarantee
-/// is violated if and only if no order of all writes, and for each read no set of writes known to
-/// it, explains the history: the read returns the last known write to its key (the initial value if
+/// A history does not record the order of writes or which writes were visible to a read. A
+/// guarantee holds if and only if there is an order of all writes, and a set of visible writes for
+/// each read, such that the read returns the last visible write to its key (or the initial value if
 /// there is none), and
-/// - read_your_writes: a read knows of the writes its process did before;
-/// - monotonic_reads: a read knows of all that earlier reads of its process knew of;
-/// - monotonic_writes: the writes of a process are in order, and who knows of one knows of those
-///   before it;
-/// - writes_follow_reads: a write is in the order after all that earlier reads of its process knew
-///   of, and who knows of the write knows of them.
-/// The last two say nothing about what clients see unless their reads are monotonic, so both are
-/// checked together with monotonic reads; the kind of what is found is `monotonic-reads` when that
-/// alone is violated. All four together are causal convergence.
+/// - read_your_writes: a read sees the earlier writes of its process;
+/// - monotonic_reads: a read sees all writes that earlier reads of its process saw;
+/// - monotonic_writes: the writes of a process are ordered, and a read that sees one of them sees
+///   the earlier ones;
+/// - writes_follow_reads: a write follows all writes that earlier reads of its process saw, and a
+///   read that sees it sees them too.
+/// The last two are observable only with monotonic reads, so their checks include that guarantee
+/// and report the kind `monotonic-reads` if it is violated by itself. All four together are causal
+/// convergence.
 enum class session_guarantee {
     read_your_writes,
     monotonic_reads,
@@ -31,8 +31,8 @@ enum class session_guarantee {
 };
 [[nodiscard]] std::string_view to_text(session_guarantee);
 
-/// Whether a history of `read`/`get` and `write`/`put` by key keeps a guarantee. Each value of a
-/// key may be written only once, and unknown writes are what they are for check_causal.
+/// Checks a history of `read`/`get` and `write`/`put` by key. Each value of a key may be written
+/// only once. Writes of unknown outcome are treated as in check_causal.
 [[nodiscard]] result<check_outcome> check_sessions(const client_history&, session_guarantee,
                                                    const check_bounds& = {});
 

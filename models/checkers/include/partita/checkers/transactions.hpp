@@ -7,7 +7,7 @@
 namespace partita {
 
 /// Isolation levels, after Adya (1999) and, for snapshot isolation, Cerone and Gotsman (PODC 2016).
-/// What each forbids, as Elle has it; each line adds to those it names:
+/// The forbidden anomalies are those of Elle. `+` adds to the previous row:
 ///
 /// | level                 | forbids                                                           |
 /// |-----------------------|-------------------------------------------------------------------|
@@ -30,16 +30,16 @@ enum class isolation_level {
 };
 [[nodiscard]] std::string_view to_text(isolation_level);
 
-/// Something that an isolation level forbids, with one example.
+/// One example of an anomaly that an isolation level forbids.
 struct transaction_anomaly {
     std::string kind;                   ///< `G-single`, `lost update`, `G2-item-realtime`, ...
-    std::string explanation;            ///< names the transactions and says why each precedes which
-    std::vector<std::size_t> evidence;  ///< of the history; the one that does not fit comes first
+    std::string explanation;            ///< names the transactions and their dependencies
+    std::vector<std::size_t> evidence;  ///< history indices, the illegal transaction first
 };
 struct transaction_anomalies {
-    std::vector<transaction_anomaly> found;  ///< at most one a kind, worst first
+    std::vector<transaction_anomaly> found;  ///< at most one per kind, worst first
     bool complete = true;                    ///< false: a bound was hit
-    bool no_memory = false;                  ///< which one
+    bool no_memory = false;                  ///< it was the memory bound
     std::uint64_t steps = 0;
 };
 
@@ -48,9 +48,9 @@ struct transaction_anomalies {
 /// and `["r", key, null]` as its argument and the same list, each read filled with a list or null,
 /// as its result. Each element of a key is appended once; one appended twice is an error.
 ///
-/// What is found is certain. A transaction of unknown outcome was committed if anyone saw an append
-/// of it, and else is left out. Where reads leave the order of appends open, snapshot isolation and
-/// the stronger levels search for an order that fits, within the bounds.
+/// There are no false positives. A transaction of unknown outcome counts as committed if one of its
+/// appends was read, and is ignored otherwise. If reads leave the order of appends open, snapshot
+/// isolation and the stronger levels search for a legal order, within the bounds.
 [[nodiscard]] result<transaction_anomalies> find_anomalies(const client_history&, isolation_level,
                                                            const check_bounds& = {});
 
