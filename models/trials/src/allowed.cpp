@@ -9,7 +9,7 @@
 namespace partita::detail {
 namespace {
 
-/// Takes the steps of a schedule one after the other and keeps those that may be.
+/// Removes the steps and deviations that the plan or the model does not allow.
 class plan_filter {
    public:
     plan_filter(const application& application, const fault_plan& plan,
@@ -20,15 +20,15 @@ class plan_filter {
           commands_left_(bounds.commands),
           state_(application.initial_state) {}
 
-    schedule filter(schedule given) {
-        schedule made{std::move(given.application), {}, {}};
-        for (deviation& each : given.deviations) {
-            if (allows(each)) made.deviations.push_back(std::move(each));
+    schedule filter(schedule input) {
+        schedule output{std::move(input.application), {}, {}};
+        for (deviation& each : input.deviations) {
+            if (allows(each)) output.deviations.push_back(std::move(each));
         }
-        for (step& each : given.steps) {
-            if (allows(each, made.steps)) made.steps.push_back(std::move(each));
+        for (step& each : input.steps) {
+            if (allows(each, output.steps)) output.steps.push_back(std::move(each));
         }
-        return canonical(std::move(made));
+        return canonical(std::move(output));
     }
 
    private:
@@ -38,17 +38,17 @@ class plan_filter {
     };
 
     [[nodiscard]] bool take(fault_kind kind) {
-        std::uint32_t& used = used_[static_cast<std::size_t>(kind)];
-        if (used >= plan_.most_of(kind)) return false;
-        ++used;
+        std::uint32_t& count = used_[static_cast<std::size_t>(kind)];
+        if (count >= plan_.most_of(kind)) return false;
+        ++count;
         return true;
     }
-    [[nodiscard]] bool tolerates(const std::vector<node_id>& more) const {
-        std::set<node_id> faulty(struck_.begin(), struck_.end());
+    [[nodiscard]] bool tolerates(const std::vector<node_id>& victims) const {
+        std::set<node_id> faulty(faulty_.begin(), faulty_.end());
         for (const open_fault& each : open_) faulty.insert(each.struck.begin(), each.struck.end());
-        faulty.insert(more.begin(), more.end());
-        const bool covered =
-            std::all_of(more.begin(), more.end(), [&](node_id id) { return plan_.covers(id); });
+        faulty.insert(victims.begin(), victims.end());
+        const bool covered = std::all_of(victims.begin(), victims.end(),
+                                         [&](node_id id) { return plan_.covers(id); });
         return covered && faulty.size() <= plan_.tolerance;
     }
 
@@ -56,65 +56,66 @@ class plan_filter {
         const auto action = parse_action(each);
         if (!action) return false;
         const auto words = words_in(each.site.text());
-        std::vector<node_id> struck;
+        std::vector<node_id> victims;
         if (action->form->at_node() && row_of(action->kind).makes_faulty) {
-            struck.emplace_back(words[0]);
+            victims.emplace_back(words[0]);
             for (const auto& group : action->arguments.groups)
-                struck.insert(struck.end(), group.begin(), group.end());
+                victims.insert(victims.end(), group.begin(), group.end());
         } else if (!plan_.covers(node_id(words[0])) &&
                    (action->form->at_node() || !plan_.covers(node_id(words[2])))) {
             return false;
         }
         if (action->kind == fault_kind::crash && !crash_sites_.insert(each.site.text()).second)
             return false;
-        if (!tolerates(struck) || !take(action->kind)) return false;
-        struck_.insert(struck_.end(), struck.begin(), struck.end());
+        if (!tolerates(victims) || !take(action->kind)) return false;
+        faulty_.insert(faulty_.end(), victims.begin(), victims.end());
         return true;
     }
-    bool allows(const step& each, std::vector<step>& before) {
-        if (const auto* asked = std::get_if<command>(&each)) return allows(*asked, before);
+    bool allows(const step& each, std::vector<step>& prefix) {
+        if (const auto* request = std::get_if<command>(&each)) return allows(*request, prefix);
         if (const auto* fault = std::get_if<fault_step>(&each)) return allows(*fault);
         return true;
     }
-    bool allows(const command& asked, std::vector<step>& before) {
-        const command_definition* const known = application_.find_command(asked.name);
-        if (commands_left_ == 0 || known == nullptr) return false;
-        if (known->precondition && !known->precondition(state_, asked)) return false;
-        if (known->next_state) known->next_state(state_, asked, response::ok());
+    bool allows(const command& request, std::vector<step>& prefix) {
+        const command_definition* const definition = application_.find_command(request.name);
+        if (commands_left_ == 0 || definition == nullptr) return false;
+        if (definition->precondition && !definition->precondition(state_, request)) return false;
+        if (definition->next_state) definition->next_state(state_, request, response::ok());
         if (clients_ != 0 && clients_ + 1 > clients_most_) {
-            before.emplace_back(await_step{});
+            prefix.emplace_back(await_step{});
             clients_ = 0;
         }
-        clients_ += asked.background ? 1 : 0;
+        clients_ += request.background ? 1 : 0;
         --commands_left_;
         return true;
     }
     bool allows(const fault_step& words) {
-        auto read = parse_fault(application_, words);
-        if (!read) return false;
-        const fault_kind kind = read->kind;
+        auto fault = parse_fault(application_, words);
+        if (!fault) return false;
+        const fault_kind kind = fault->kind;
         if (words.name == "heal" || words.name == "resolve_all") {
-            const auto before = open_.size();
+            const auto old_size = open_.size();
             std::erase_if(open_, [&](const open_fault& each) {
                 return words.name != "heal" || each.fault.kind == fault_kind::partition;
             });
-            return open_.size() != before;
+            return open_.size() != old_size;
         }
-        if (read->ends) {
-            const auto begun = std::find_if(open_.begin(), open_.end(), [&](const auto& each) {
+        if (fault->ends) {
+            const auto match = std::find_if(open_.begin(), open_.end(), [&](const auto& each) {
                 return end(each.fault.words) == words;
             });
-            if (begun == open_.end()) return false;
-            open_.erase(begun);
+            if (match == open_.end()) return false;
+            open_.erase(match);
             return true;
         }
         const auto same = [&](const open_fault& each) { return each.fault.words == words; };
         if (std::any_of(open_.begin(), open_.end(), same)) return false;
-        if (read->arguments.node != node_id{} && !plan_.covers(read->arguments.node)) return false;
-        std::vector<node_id> struck;
-        if (row_of(kind).makes_faulty) struck = read->faulty();
-        if (!tolerates(struck) || !take(kind)) return false;
-        open_.push_back({std::move(*read), std::move(struck)});
+        if (fault->arguments.node != node_id{} && !plan_.covers(fault->arguments.node))
+            return false;
+        std::vector<node_id> victims;
+        if (row_of(kind).makes_faulty) victims = fault->faulty();
+        if (!tolerates(victims) || !take(kind)) return false;
+        open_.push_back({std::move(*fault), std::move(victims)});
         return true;
     }
 
@@ -123,18 +124,18 @@ class plan_filter {
     std::size_t clients_most_;
     std::size_t commands_left_;
     std::any state_;
-    std::size_t clients_ = 0;  // perhaps at work, in the background
+    std::size_t clients_ = 0;  // background commands that may still be running
     std::array<std::uint32_t, fault_kinds> used_{};
     std::vector<open_fault> open_;
-    std::vector<node_id> struck_;  // by deviations, nobody knows when
+    std::vector<node_id> faulty_;  // made faulty by deviations, at unknown times
     std::set<std::string> crash_sites_;
 };
 
 }  // namespace
 
 schedule allowed_of(const application& application, const fault_plan& plan,
-                    const workload_bounds& bounds, schedule given) {
-    return plan_filter(application, plan, bounds).filter(std::move(given));
+                    const workload_bounds& bounds, schedule input) {
+    return plan_filter(application, plan, bounds).filter(std::move(input));
 }
 
 }  // namespace partita::detail

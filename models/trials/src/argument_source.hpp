@@ -8,10 +8,10 @@
 
 namespace partita::detail {
 
-/// What is behind an argument_generator.
+/// The implementation of an argument_generator.
 struct argument_source {
     rc::Gen<std::vector<std::string>> words;
-    /// When they are always the same. Such words draw nothing, so that adding one moves no seed.
+    /// Set for constant arguments. They use no randomness, so adding one changes no other draw.
     std::optional<std::vector<std::string>> fixed{};
 };
 

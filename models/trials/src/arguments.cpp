@@ -14,14 +14,14 @@ namespace {
 
 using argument_words = std::vector<std::string>;
 
-argument_generator drawing(rc::Gen<argument_words> drawn) {
+argument_generator drawing(rc::Gen<argument_words> generator) {
     return argument_generator(
-        std::make_shared<detail::argument_source>(detail::argument_source{std::move(drawn)}));
+        std::make_shared<detail::argument_source>(detail::argument_source{std::move(generator)}));
 }
 
-argument_generator always(const argument_words& same) {
+argument_generator always(const argument_words& words) {
     return argument_generator(std::make_shared<detail::argument_source>(
-        detail::argument_source{rc::gen::just(same), same}));
+        detail::argument_source{rc::gen::just(words), words}));
 }
 
 argument_words joined(argument_words first, const argument_words& second) {
@@ -57,22 +57,22 @@ argument_generator each_of(const argument_generator& first, const argument_gener
     if (one.fixed) {
         return drawing(rc::gen::map(
             other.words,
-            [before = *one.fixed](const argument_words& drawn) { return joined(before, drawn); }));
+            [prefix = *one.fixed](const argument_words& words) { return joined(prefix, words); }));
     }
     if (other.fixed) {
-        return drawing(rc::gen::map(one.words, [behind = *other.fixed](argument_words drawn) {
-            return joined(std::move(drawn), behind);
+        return drawing(rc::gen::map(one.words, [suffix = *other.fixed](argument_words words) {
+            return joined(std::move(words), suffix);
         }));
     }
     return drawing(rc::gen::map(rc::gen::tuple(one.words, other.words),
-                                [](const std::tuple<argument_words, argument_words>& drawn) {
-                                    return joined(std::get<0>(drawn), std::get<1>(drawn));
+                                [](const std::tuple<argument_words, argument_words>& words) {
+                                    return joined(std::get<0>(words), std::get<1>(words));
                                 }));
 }
 
-argument_generator made_from(const argument_generator& drawn,
+argument_generator made_from(const argument_generator& generator,
                              std::function<argument_words(argument_words)> make) {
-    return drawing(rc::gen::map(drawn.source().words, std::move(make)));
+    return drawing(rc::gen::map(generator.source().words, std::move(make)));
 }
 
 }  // namespace partita

@@ -32,7 +32,7 @@ std::optional<trial_tally::effect> effect_of(event_kind kind) {
     }
 }
 
-/// Events of its node that a message may arrive after although it was sent before.
+/// Events at the destination that can overtake a message in flight.
 constexpr std::array waited_for{event_kind::deliver, event_kind::fire, event_kind::restart};
 
 constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
@@ -48,21 +48,21 @@ bool is_step(event_kind kind) {
 
 }  // namespace
 
-void behaviour_meter::count(const trace_event& event, events_of_node& here) {
+void behaviour_meter::count(const trace_event& event, events_of_node& state) {
     tally_.kinds |= bit_of(event.kind);
     if (event.kind == event_kind::invoke) tally_.clients = std::max(tally_.clients, ++clients_);
     if (event.kind == event_kind::respond) --clients_;
-    if (event.kind == event_kind::crash) tally_.crashed_after |= bit_of(here.last);
+    if (event.kind == event_kind::crash) tally_.crashed_after |= bit_of(state.last);
     // A message or a disk operation is in the trace before the crash that prevents it.
     if ((event.kind == event_kind::disk_fault && event.text == "not done") ||
         (event.kind == event_kind::drop && event.text == "node crashed" &&
          event.message->source.node == event.node))
-        tally_.crashed_after |= bit_of(here.before_last);
-    if (is_step(event.kind)) here.before_last = std::exchange(here.last, event.kind);
-    for (std::size_t at = 0; at < waited_for.size(); ++at) {
-        if (event.kind == event_kind::deliver && here.latest[at] > event.cause.value)
-            tally_.waited_for |= bit_of(waited_for[at]);
-        if (event.kind == waited_for[at]) here.latest[at] = causes_.size() - 1;
+        tally_.crashed_after |= bit_of(state.before_last);
+    if (is_step(event.kind)) state.before_last = std::exchange(state.last, event.kind);
+    for (std::size_t index = 0; index < waited_for.size(); ++index) {
+        if (event.kind == event_kind::deliver && state.latest[index] > event.cause.value)
+            tally_.waited_for |= bit_of(waited_for[index]);
+        if (event.kind == waited_for[index]) state.latest[index] = causes_.size() - 1;
     }
 }
 
@@ -72,40 +72,42 @@ event_id behaviour_meter::record(const trace_event& event) {
     const std::uint64_t label = mix_bits(type + static_cast<std::uint64_t>(event.kind));
     const std::uint64_t cause = event.cause.value;
     causes_.push_back(cause < causes_.size() ? causes_[cause] : 0);
-    events_of_node& here = nodes_.insert(event.node.bits()).value;
-    count(event, here);
+    events_of_node& state = nodes_.insert(event.node.bits()).value;
+    count(event, state);
     if (const auto effect = effect_of(event.kind)) {
-        // What was not done since its node crashed is no fault of the disk's (world_disk.cpp).
+        // An operation lost in a crash does not count as a disk fault (world_disk.cpp).
         const bool is_of_crash = event.kind == event_kind::disk_fault && event.text == "not done";
         if (!is_of_crash) ++tally_.effects[*effect];
-        reached(event, label, here);
+        reached(event, label, state);
     } else if (event.kind == event_kind::deliver || event.kind == event_kind::fire ||
                event.kind == event_kind::invoke || event.kind == event_kind::respond) {
-        reached(event, label, here);
+        reached(event, label, state);
         causes_.back() = label;
     }
     if (next_ != nullptr) next_->record(event);
     return {};
 }
 
-/// Once, a few times, often: in powers of two, as fuzzers count edges (Zalewski, AFL).
-void behaviour_meter::report(trial_tally& into) {
-    constexpr int most = 7;
-    into = std::move(tally_);
-    into.events = static_cast<std::uint32_t>(causes_.size());
+/// Buckets counts by powers of two, as fuzzers do for edges (Zalewski, AFL).
+void behaviour_meter::report(trial_tally& tally) {
+    constexpr int bucket_max = 7;
+    tally = std::move(tally_);
+    tally.events = static_cast<std::uint32_t>(causes_.size());
     for (const std::uint64_t each : shapes_) {
-        const int times = std::min(static_cast<int>(std::bit_width(*counts_.find(each))), most);
-        into.behaviours.push_back(
-            static_cast<std::uint32_t>(mix_bits(each + static_cast<std::uint64_t>(times)) >> 32));
+        const int bucket =
+            std::min(static_cast<int>(std::bit_width(*counts_.find(each))), bucket_max);
+        tally.behaviours.push_back(
+            static_cast<std::uint32_t>(mix_bits(each + static_cast<std::uint64_t>(bucket)) >> 32));
     }
 }
 
-void behaviour_meter::reached(const trace_event& event, std::uint64_t label, events_of_node& here) {
+void behaviour_meter::reached(const trace_event& event, std::uint64_t label,
+                              events_of_node& state) {
     const std::uint64_t cause = causes_.back();
     const std::uint64_t shape =
-        mix_bits(label ^ mix_bits(here.label ^ mix_bits(cause ^ event.node.bits())));
+        mix_bits(label ^ mix_bits(state.label ^ mix_bits(cause ^ event.node.bits())));
     if (counts_.insert(shape).value++ == 0) shapes_.push_back(shape);
-    here.label = label;
+    state.label = label;
 }
 
 }  // namespace partita::detail

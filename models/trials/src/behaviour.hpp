@@ -10,26 +10,26 @@
 
 namespace partita::detail {
 
-/// What happened at one node last.
+/// The most recent events of one node.
 struct events_of_node {
-    std::uint64_t label = 0;              ///< of what reached the node last
-    event_kind last = event_kind::spawn;  ///< between which events it can crash
+    std::uint64_t label = 0;              ///< of the last event that reached the node
+    event_kind last = event_kind::spawn;  ///< last event that separates crash points
     event_kind before_last = event_kind::spawn;
-    /// The last event_id of each of `waited_for`, as the number of its place there.
+    /// The last event_id of each kind in `waited_for`, in the same order.
     std::array<std::uint64_t, 3> latest{};
 };
 
-/// Listens to a trial and takes down what a guided search learns from: for every message and timer
-/// that reached an actor, what had reached the node before it, and what had reached the sender when
-/// it sent, and about how often. So trials are told apart by how happenings stand to each other,
-/// not by when they were. Also counts what faults did.
+/// Records coverage for the guided search. For each delivered message or timer, it counts the
+/// combination with the node's previous event and the event that the sender was handling. Trials
+/// thus differ by the relative order of events, not by their times. Also counts the effects of
+/// faults.
 class behaviour_meter final : public observer {
    public:
-    /// `next` is told of every event, too; it may be null.
+    /// Forwards every event to `next`, which may be null.
     explicit behaviour_meter(observer* next) : next_(next) {}
 
     event_id record(const trace_event&) override;
-    void report(trial_tally& into);
+    void report(trial_tally& tally);
 
    private:
     void count(const trace_event&, events_of_node&);
@@ -37,7 +37,7 @@ class behaviour_meter final : public observer {
 
     observer* next_;
     trial_tally tally_;
-    std::uint32_t clients_ = 0;             // at work
+    std::uint32_t clients_ = 0;             // commands in progress
     digest_table<std::uint32_t> counts_;    // of shapes
     std::vector<std::uint64_t> shapes_;     // each once
     digest_table<events_of_node> nodes_;    // by the bits of the node

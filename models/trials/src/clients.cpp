@@ -14,7 +14,7 @@ namespace {
 history_value value_of(const std::string& word) {
     if (word.empty()) return {};
     const auto number = parse_number<std::int64_t>(word);
-    // `007` and `-0` are words: they would not read the same again.
+    // `007` and `-0` stay strings: as numbers they would not round-trip.
     if (number && std::to_string(*number) == word) return {*number};
     return {word};
 }
@@ -23,44 +23,46 @@ history_value argument_of(const std::vector<std::string>& words) {
     if (words.size() < 2) return {};
     if (words.size() == 2) return value_of(words[1]);
     history_values rest;
-    for (std::size_t at = 1; at < words.size(); ++at) rest.push_back(value_of(words[at]));
+    for (std::size_t index = 1; index < words.size(); ++index)
+        rest.push_back(value_of(words[index]));
     return {rest};
 }
 
 }  // namespace
 
-client_history clients_of(const history& seen) {
-    client_history all;
-    std::map<std::string, std::int64_t> clients;  // of the nodes, at present
+client_history clients_of(const history& operations) {
+    client_history entries;
+    std::map<std::string, std::int64_t> clients;  // current process, by node
     std::int64_t next = 0;
-    for (const operation& each : seen) {
-        const command& it = each.command;
-        client_operation made;
-        made.process = it.background ? next++ : clients.try_emplace(it.node, next).first->second;
-        if (!it.background && made.process == next) ++next;
-        made.function = it.name;
-        if (!it.arguments.empty()) made.key = value_of(it.arguments[0]);
-        made.argument = argument_of(it.arguments);
-        made.outcome = each.response.kind;
-        made.invoked = each.invoked_position;
-        made.command = to_text(it);
-        made.line = each.step + 1;
-        if (made.outcome == response_kind::unknown) {
-            if (!it.background) clients.erase(it.node);
+    for (const operation& each : operations) {
+        const command& request = each.command;
+        client_operation entry;
+        entry.process =
+            request.background ? next++ : clients.try_emplace(request.node, next).first->second;
+        if (!request.background && entry.process == next) ++next;
+        entry.function = request.name;
+        if (!request.arguments.empty()) entry.key = value_of(request.arguments[0]);
+        entry.argument = argument_of(request.arguments);
+        entry.outcome = each.response.kind;
+        entry.invoked = each.invoked_position;
+        entry.command = to_text(request);
+        entry.line = each.step + 1;
+        if (entry.outcome == response_kind::unknown) {
+            if (!request.background) clients.erase(request.node);
         } else {
-            made.responded = each.responded_position;
-            made.result = value_of(each.response.value);
+            entry.responded = each.responded_position;
+            entry.result = value_of(each.response.value);
         }
-        all.push_back(std::move(made));
+        entries.push_back(std::move(entry));
     }
-    return all;
+    return entries;
 }
 
-std::optional<finding> finding_of(const result<check_outcome>& checked) {
-    if (!checked) return finding{"unusable history", checked.error().message};
-    if (checked->verdict == verdict::holds) return std::nullopt;
-    if (checked->verdict == verdict::inconclusive) throw bound_reached{"steps of the checker"};
-    return finding{checked->kind, checked->explanation, checked->prefix_end};
+std::optional<finding> finding_of(const result<check_outcome>& check) {
+    if (!check) return finding{"unusable history", check.error().message};
+    if (check->verdict == verdict::holds) return std::nullopt;
+    if (check->verdict == verdict::inconclusive) throw bound_reached{"steps of the checker"};
+    return finding{check->kind, check->explanation, check->prefix_end};
 }
 
 }  // namespace partita

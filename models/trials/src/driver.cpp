@@ -27,11 +27,11 @@ class driver::scripted final : public live_trial {
     response take(std::string_view line) override {
         proceed(!driver_.ended() && driver_.finish_background(false));
         driver_.scripted_steps_.push_back(read(line));
-        const prepared_step& it = driver_.scripted_steps_.back();
-        const auto* asked = std::get_if<prepared_command>(&it);
-        proceed(driver_.take(it));
+        const prepared_step& next = driver_.scripted_steps_.back();
+        const auto* request = std::get_if<prepared_command>(&next);
+        proceed(driver_.take(next));
         ++driver_.step_;
-        if (asked == nullptr || asked->command.background) return response::ok();
+        if (request == nullptr || request->command.background) return response::ok();
         return answer_of(driver_.step_ - 1);
     }
     void settle() override {
@@ -46,28 +46,28 @@ class driver::scripted final : public live_trial {
     [[nodiscard]] const partita::trace& trace() override { return driver_.venue_.trace(); }
 
    private:
-    static void proceed(bool may) {
-        if (!may) throw trial_decided{};
+    static void proceed(bool can_continue) {
+        if (!can_continue) throw trial_decided{};
     }
     [[nodiscard]] prepared_step read(std::string_view line) const {
         const std::string& name = driver_.schedule_.application->name;
-        const auto parsed = parse_schedule("app " + name + "\n" + std::string(line), "script");
-        if (!parsed) {
-            constexpr std::string_view place = "script:2:";  // and then the column
-            std::string why = parsed.error().message;
-            if (why.starts_with(place)) why.replace(0, place.size(), "column ");
-            throw std::invalid_argument("'" + std::string(line) + "': " + why);
+        const auto script = parse_schedule("app " + name + "\n" + std::string(line), "script");
+        if (!script) {
+            constexpr std::string_view prefix = "script:2:";  // and then the column
+            std::string reason = script.error().message;
+            if (reason.starts_with(prefix)) reason.replace(0, prefix.size(), "column ");
+            throw std::invalid_argument("'" + std::string(line) + "': " + reason);
         }
-        if (parsed->steps.size() != 1 || !parsed->deviations.empty()) {
+        if (script->steps.size() != 1 || !script->deviations.empty()) {
             throw std::invalid_argument("'" + std::string(line) + "': expected one step");
         }
-        auto made = prepare(driver_.schedule_, parsed->steps.front());
-        if (!made) throw std::invalid_argument(made.error().message);
-        return std::move(*made);
+        auto next = prepare(driver_.schedule_, script->steps.front());
+        if (!next) throw std::invalid_argument(next.error().message);
+        return std::move(*next);
     }
     [[nodiscard]] response answer_of(std::size_t step) const {
-        const partita::history& all = driver_.so_far.history;
-        return std::find_if(all.rbegin(), all.rend(),
+        const partita::history& operations = driver_.so_far.history;
+        return std::find_if(operations.rbegin(), operations.rend(),
                             [&](const operation& each) { return each.step == step; })
             ->response;
     }
@@ -80,20 +80,20 @@ void driver::play_script() {
     schedule_.application->script(live);
 }
 
-driver::driver(const prepared_schedule& schedule, venue& place, bool disturbed)
+driver::driver(const prepared_schedule& schedule, venue& target, bool disturbed)
     : schedule_(schedule),
-      venue_(place),
+      venue_(target),
       state_(schedule.application->initial_state),
       disturbed_(disturbed || std::any_of(schedule.steps.begin(), schedule.steps.end(),
                                           [](const prepared_step& each) {
                                               return std::holds_alternative<read_fault>(each);
                                           })) {}
 
-/// The first verdict stands.
-void driver::conclude(partita::verdict verdict, partita::violation wrong) {
+/// Only the first verdict is kept.
+void driver::conclude(partita::verdict verdict, partita::violation failure) {
     if (so_far.violation) return;
     so_far.verdict = verdict;
-    so_far.violation = std::move(wrong);
+    so_far.violation = std::move(failure);
 }
 
 bool driver::ended() {
@@ -107,8 +107,8 @@ void driver::guard(const std::function<void()>& body) {
     try {
         body();
     } catch (const trial_decided&) {
-    } catch (const assertion_failed& failed) {
-        conclude(verdict::violated, {"assertions", failed.kind, failed.what()});
+    } catch (const assertion_failed& failure) {
+        conclude(verdict::violated, {"assertions", failure.kind, failure.what()});
     } catch (const bound_reached& bound) {
         conclude(verdict::inconclusive,
                  {"bounds", std::string(bound.which), std::string(bound.which)});
@@ -145,15 +145,15 @@ bool driver::take(const prepared_step& each) {
         venue_.wait(wait->duration);
         return true;
     }
-    if (const auto* injected = std::get_if<read_fault>(&each)) {
-        const auto done = venue_.inject(*injected);
-        if (!done)
-            conclude(verdict::inconclusive, {"schedule", "bad schedule", done.error().message});
-        return done.has_value();
+    if (const auto* fault = std::get_if<read_fault>(&each)) {
+        const auto status = venue_.inject(*fault);
+        if (!status)
+            conclude(verdict::inconclusive, {"schedule", "bad schedule", status.error().message});
+        return status.has_value();
     }
     if (std::holds_alternative<await_step>(each)) return finish_background(true);
-    if (const auto* checked = std::get_if<prepared_check>(&each)) {
-        if (check({checked->property, 1}, true)) return true;
+    if (const auto* assertion = std::get_if<prepared_check>(&each)) {
+        if (check({assertion->property, 1}, true)) return true;
         so_far.failed_check = step_;
         return false;
     }
@@ -162,45 +162,46 @@ bool driver::take(const prepared_step& each) {
 
 bool driver::take_command(const prepared_command& command) {
     command_text = command.text;
-    const open_command begun{
+    const open_command entry{
         &command, venue_.begin(*command.definition, command.command, command.node), step_};
-    if (!command.command.background) return finish(begun);
-    background_.push_back(begun);
+    if (!command.command.background) return finish(entry);
+    background_.push_back(entry);
     return true;
 }
 
 bool driver::finish(const open_command& open) {
-    auto done = venue_.finish(open.begun);
-    return !ended() && judge(open, std::move(done));
+    auto record = venue_.finish(open.begun);
+    return !ended() && judge(open, std::move(record));
 }
 
-/// Those that have responded by now, or all: the abstract model takes them in the order of their
-/// responses.
+/// Finishes the commands that have responded, or all of them, and applies them to the model in
+/// response order.
 bool driver::finish_background(bool all) {
-    std::vector<std::pair<open_command, std::optional<operation>>> done;
-    std::vector<open_command> left;
+    std::vector<std::pair<open_command, std::optional<operation>>> completions;
+    std::vector<open_command> rest;
     for (const open_command& each : background_) {
         if (all || venue_.is_finished(each.begun)) {
-            done.emplace_back(each, venue_.finish(each.begun));
+            completions.emplace_back(each, venue_.finish(each.begun));
             if (ended()) return false;
         } else {
-            left.push_back(each);
+            rest.push_back(each);
         }
     }
-    background_ = std::move(left);
-    std::stable_sort(done.begin(), done.end(), [](const auto& one, const auto& other) {
-        const auto place = [](const auto& each) {
-            return each.second ? each.second->responded_position : 0;
-        };
-        return place(one) < place(other);
-    });
-    return std::all_of(done.begin(), done.end(),
+    background_ = std::move(rest);
+    std::stable_sort(completions.begin(), completions.end(),
+                     [](const auto& one, const auto& other) {
+                         const auto position = [](const auto& each) {
+                             return each.second ? each.second->responded_position : 0;
+                         };
+                         return position(one) < position(other);
+                     });
+    return std::all_of(completions.begin(), completions.end(),
                        [this](auto& each) { return judge(each.first, std::move(each.second)); });
 }
 
-void driver::conclude_unanswered(const command& what) {
+void driver::conclude_unanswered(const command& request) {
     const bool deadlock = venue_.quiescent();
-    const std::string text = "'" + to_text(what) + "' has no response";
+    const std::string text = "'" + to_text(request) + "' has no response";
     if (deadlock) {
         conclude(verdict::violated,
                  {"no deadlock", "deadlock", text + " and nothing is left to happen"});
@@ -210,115 +211,119 @@ void driver::conclude_unanswered(const command& what) {
     }
 }
 
-bool driver::judge(const open_command& open, std::optional<operation> done) {
-    const command& what = open.what->command;
-    if (!done) {
-        conclude_unanswered(what);
+bool driver::judge(const open_command& open, std::optional<operation> record) {
+    const command& request = open.what->command;
+    if (!record) {
+        conclude_unanswered(request);
         return false;
     }
     const command_definition& definition = *open.what->definition;
-    done->command = what;
-    done->step = open.step;
-    done->shown =
-        definition.show ? definition.show(state_, what, done->response) : shown(done->response);
-    const auto place = std::upper_bound(
-        so_far.history.begin(), so_far.history.end(), done->invoked_position,
-        [](std::uint64_t at, const operation& each) { return at < each.invoked_position; });
-    const response& answer = so_far.history.insert(place, std::move(*done))->response;
+    record->command = request;
+    record->step = open.step;
+    record->shown = definition.show ? definition.show(state_, request, record->response)
+                                    : shown(record->response);
+    const auto slot =
+        std::upper_bound(so_far.history.begin(), so_far.history.end(), record->invoked_position,
+                         [](std::uint64_t position, const operation& each) {
+                             return position < each.invoked_position;
+                         });
+    const response& answer = so_far.history.insert(slot, std::move(*record))->response;
     if (definition.postcondition) {
-        if (auto wrong = definition.postcondition(state_, what, answer)) {
-            conclude(verdict::violated, {"postcondition of " + definition.name,
-                                         std::move(wrong->kind), std::move(wrong->explanation)});
+        if (auto failure = definition.postcondition(state_, request, answer)) {
+            conclude(verdict::violated,
+                     {"postcondition of " + definition.name, std::move(failure->kind),
+                      std::move(failure->explanation)});
             return false;
         }
     }
-    if (definition.next_state) definition.next_state(state_, what, answer);
+    if (definition.next_state) definition.next_state(state_, request, answer);
     return true;
 }
 
 evidence driver::seen() {
     const bool quiescent = venue_.quiescent();
-    const trace& what = venue_.trace();
+    const trace& events = venue_.trace();
     crashed_.clear();
     down_.clear();
-    for (const traced_event& each : what.events()) {
+    for (const traced_event& each : events.events()) {
         if (each.kind == event_kind::restart) std::erase(down_, each.node);
         if (each.kind != event_kind::crash) continue;
         down_.push_back(each.node);
         if (std::ranges::find(crashed_, each.node) == crashed_.end()) crashed_.push_back(each.node);
     }
-    return {schedule_.settings, so_far.history, what, schedule_.nodes, crashed_, down_, quiescent};
+    return {schedule_.settings, so_far.history, events,   schedule_.nodes,
+            crashed_,           down_,          quiescent};
 }
 
-/// Checks all of them, or those that are usual; the first that does not hold is the verdict. False:
-/// there is one.
+/// Checks all properties, or only those enabled by default. At the first violation, sets the
+/// verdict and returns false.
 bool driver::check(std::span<const property> properties, bool all) {
-    const evidence what = seen();
+    const evidence facts = seen();
     for (const property& each : properties) {
         if (!all && each.usual && !each.usual(schedule_.settings)) continue;
         count_progress();
-        const auto wrong = each.check(what);
-        if (!wrong) continue;
-        if (!so_far.violation) so_far.decided = wrong->decided;
-        conclude(verdict::violated, {each.name, wrong->kind, wrong->explanation});
+        const auto failure = each.check(facts);
+        if (!failure) continue;
+        if (!so_far.violation) so_far.decided = failure->decided;
+        conclude(verdict::violated, {each.name, failure->kind, failure->explanation});
         return false;
     }
     return true;
 }
 
 void driver::count_occurrences() {
-    const auto& declared = schedule_.application->occurrences;
-    if (!declared.empty()) {
-        const evidence what = seen();
-        for (std::size_t at = 0; at < declared.size(); ++at) {
-            if (declared[at].check && declared[at].check(what)) so_far.occurred |= 1ULL << at;
+    const auto& goals = schedule_.application->occurrences;
+    if (!goals.empty()) {
+        const evidence facts = seen();
+        for (std::size_t index = 0; index < goals.size(); ++index) {
+            if (goals[index].check && goals[index].check(facts)) so_far.occurred |= 1ULL << index;
         }
     }
     for (const auto& each : venue_.trace().notes<reached>()) {
-        const auto found = std::find_if(
-            declared.begin(), declared.end(),
-            [&](const occurrence& known) { return !known.check && known.name == each.value.mark; });
-        if (found == declared.end()) {
+        const auto match = std::find_if(goals.begin(), goals.end(), [&](const occurrence& goal) {
+            return !goal.check && goal.name == each.value.mark;
+        });
+        if (match == goals.end()) {
             conclude(verdict::violated,
                      {"no failures", "undeclared mark",
                       each.node.name() + " reached '" + each.value.mark +
                           "', which the application does not declare as reachable"});
         } else {
-            so_far.occurred |= 1ULL << (found - declared.begin());
+            so_far.occurred |= 1ULL << (match - goals.begin());
         }
     }
 }
 
-outcome refused(const schedule& schedule, const error& why) {
-    outcome made;
-    made.verdict = verdict::inconclusive;
-    made.violation = violation{"schedule", "bad schedule", why.message};
-    made.met.assign(schedule.deviations.size(), false);
-    return made;
+outcome refused(const schedule& schedule, const error& reason) {
+    outcome report;
+    report.verdict = verdict::inconclusive;
+    report.violation = violation{"schedule", "bad schedule", reason.message};
+    report.met.assign(schedule.deviations.size(), false);
+    return report;
 }
 
 }  // namespace detail
 
-trial_end end_by(event_kind how, node_id where, std::string_view text) {
-    const bool bound = how == event_kind::bound;
+trial_end end_by(event_kind kind, node_id id, std::string_view text) {
+    const bool bound = kind == event_kind::bound;
     return {bound ? verdict::inconclusive : verdict::violated,
             {bound ? "bounds" : "no failures", std::string(text.substr(0, text.find(':'))),
-             where.name() + ": " + std::string(text)}};
+             id.name() + ": " + std::string(text)}};
 }
 
-outcome drive(const application& application, const schedule& schedule, venue& place) {
+outcome drive(const application& application, const schedule& schedule, venue& target) {
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::refused(schedule, prepared.error());
-    detail::driver driver(*prepared, place, !prepared->decisions.empty());
+    detail::driver driver(*prepared, target, !prepared->decisions.empty());
     driver.play();
-    outcome made = std::move(driver.so_far);
-    made.trace = place.trace();
-    made.trace_hash = made.trace.hash();
-    made.counters.events = made.trace.size();
-    if (!made.trace.events().empty()) {
-        made.counters.virtual_time = made.trace.events().back().at.time_since_epoch();
+    outcome report = std::move(driver.so_far);
+    report.trace = target.trace();
+    report.trace_hash = report.trace.hash();
+    report.counters.events = report.trace.size();
+    if (!report.trace.events().empty()) {
+        report.counters.virtual_time = report.trace.events().back().at.time_since_epoch();
     }
-    return made;
+    return report;
 }
 
 }  // namespace partita

@@ -14,30 +14,30 @@
 
 namespace partita::detail {
 
-/// The outcome of a schedule that means nothing to its application.
+/// Returns the outcome for an invalid schedule.
 [[nodiscard]] outcome refused(const schedule&, const error&);
 
-/// Takes the steps of one trial at its venue, keeps the abstract model and decides the verdict.
+/// Executes the steps of one trial at its venue, updates the model and decides the verdict.
 class driver {
    public:
-    /// `disturbed`: by deviations; fault steps are seen here.
+    /// `disturbed`: the trial has deviations. The driver detects fault steps itself.
     driver(const prepared_schedule&, venue&, bool disturbed);
 
-    /// User code also runs outside actors: start functions, hooks, custom faults, models,
-    /// properties. What it throws is a violation.
+    /// Turns exceptions into a verdict, for user code that runs outside actors: start functions,
+    /// hooks, custom faults, models and properties.
     void guard(const std::function<void()>& body);
-    /// Takes the steps, lets the venue settle, and checks the properties unless the trial was
-    /// decided on the way.
+    /// Executes the steps, lets the venue settle, and checks the properties unless there is already
+    /// a verdict.
     void play();
 
-    /// What the trial came to: verdict, course and occurrences. The rest is for others.
+    /// The driver sets verdict, course and occurrences in `so_far`; the caller sets the rest.
     std::string_view command_text;  ///< of the command that begins
     outcome so_far;
     bool marks_steps = false;  ///< in trial_course::step_starts
 
    private:
     class scripted;
-    /// That has begun.
+    /// A command in progress.
     struct open_command {
         const prepared_command* what = nullptr;
         std::size_t begun = 0;

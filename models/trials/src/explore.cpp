@@ -20,24 +20,24 @@
 namespace partita {
 namespace {
 
-/// What is learned counts in between batches only, and batches have a fixed size, so that what is
-/// drawn does not depend on how many trials ran at once.
+/// Feedback takes effect only between batches, and batches have a fixed size, so the generated
+/// schedules do not depend on parallelism.
 constexpr std::uint64_t batch_trials = 64;
 
-/// A bound that was hit is worth keeping; a schedule that did not fit is not.
-bool is_finding(const trial_report& seen) {
-    if (seen.verdict != verdict::inconclusive) return seen.verdict == verdict::violated;
-    return seen.violation && seen.violation->property == "bounds";
+/// Violations and exceeded bounds are findings; an invalid schedule is not.
+bool is_finding(const trial_report& report) {
+    if (report.verdict != verdict::inconclusive) return report.verdict == verdict::violated;
+    return report.violation && report.violation->property == "bounds";
 }
 
 class random_search {
    public:
     random_search(const application& application, const application_reference& reference,
                   const fault_plan& plan, const explore_options& options, runner& trials,
-                  const progress_function& tell)
+                  const progress_function& progress)
         : options_(options),
           trials_(trials),
-          tell_(tell),
+          progress_(progress),
           undisturbed_(options.base.value_or(undisturbed(application, reference.parameters))),
           generator_(application, reference, plan,
                      {options.seed, options.commands_max, options.base ? &undisturbed_ : nullptr}) {
@@ -45,7 +45,7 @@ class random_search {
         outcome_.commands.resize(application.commands.size());
     }
 
-    /// What was found until the runner was interrupted.
+    /// Returns partial results if the runner is interrupted.
     explore_outcome run_until_interrupted() {
         try {
             return run();
@@ -57,86 +57,87 @@ class random_search {
 
    private:
     explore_outcome run() {
-        // It comes first: it fills the catalogue of sites, and may fail by itself.
+        // The undisturbed schedule runs first: it discovers the sites, and may itself fail.
         std::vector<schedule> batch{undisturbed_};
         while (!try_all(batch) && outcome_.trials < options_.trials_max) {
             batch.clear();
-            const std::uint64_t left = options_.trials_max - outcome_.trials;
-            while (batch.size() < std::min(left, batch_trials)) batch.push_back(generator_.draw());
+            const std::uint64_t budget = options_.trials_max - outcome_.trials;
+            while (batch.size() < std::min(budget, batch_trials))
+                batch.push_back(generator_.draw());
         }
         return std::move(outcome_);
     }
 
-    /// True: one of them failed, the first of which ends the search.
+    /// Returns true if a trial failed. The first failure ends the search.
     bool try_all(const std::vector<schedule>& batch) {
-        const std::uint64_t before = outcome_.trials;
+        const std::uint64_t old_trials = outcome_.trials;
         std::vector<trial_request> requests;
         for (const schedule& each : batch) requests.push_back({&each, {}, wanted::tally});
-        trials_.run(requests, [&](std::size_t at, const trial_report& seen) {
+        trials_.run(requests, [&](std::size_t index, const trial_report& report) {
             if (outcome_.found) return;
-            // A bound of a trial that only lasted too long says nothing about the application.
-            const bool is_void = seen.verdict == verdict::inconclusive && !options_.base &&
-                                 detail::longest_wait(batch[at]) >= detail::long_wait;
-            count(seen);
-            if (generator_.learn(batch[at], seen)) outcome_.last_fresh = outcome_.trials;
+            // A bound reached because of a long generated wait is not the application's fault.
+            const bool is_void = report.verdict == verdict::inconclusive && !options_.base &&
+                                 detail::longest_wait(batch[index]) >= detail::long_wait;
+            count(report);
+            if (generator_.learn(batch[index], report)) outcome_.last_fresh = outcome_.trials;
             outcome_.behaviours = generator_.behaviours();
             outcome_.overlap_violation = generator_.overlap_violation();
-            if (tell_) tell_({outcome_.trials, options_.trials_max, 0, 0});
+            if (progress_) progress_({outcome_.trials, options_.trials_max, 0, 0});
             outcome_.abandoned += is_void ? 1 : 0;
-            if (is_void || generator_.is_void(seen)) return;
-            count_most(seen.tally);
-            if (seen.verdict == verdict::inconclusive) {
+            if (is_void || generator_.is_void(report)) return;
+            count_most(report.tally);
+            if (report.verdict == verdict::inconclusive) {
                 ++outcome_.inconclusive;
                 if (!outcome_.first_inconclusive)
-                    outcome_.first_inconclusive.emplace(batch[at], seen);
+                    outcome_.first_inconclusive.emplace(batch[index], report);
             }
-            if (!is_finding(seen)) return;
-            outcome_.found = with_named_events(batch[at], seen);
-            outcome_.report = seen;
-            // At once: the rest of the batch may be interrupted.
+            if (!is_finding(report)) return;
+            outcome_.found = with_named_events(batch[index], report);
+            outcome_.report = report;
+            // Report it now: the rest of the batch may be interrupted.
             if (options_.found) options_.found(*outcome_.found, *outcome_.report);
         });
-        // A runner that calls nobody has seen what ends the search.
-        if (outcome_.trials == before) return true;
+        // A runner that reports no trial has ended the search.
+        if (outcome_.trials == old_trials) return true;
         return outcome_.found.has_value();
     }
-    void count(const trial_report& seen) {
+    void count(const trial_report& report) {
         ++outcome_.trials;
-        outcome_.digest = mix_bits(outcome_.digest ^ seen.trace_hash);
-        if (traces_.insert(seen.trace_hash).fresh) ++outcome_.executions;
-        for (std::size_t at = 0; at < outcome_.occurred.size(); ++at)
-            outcome_.occurred[at] += seen.occurred >> at & 1;
-        for (std::size_t at = 0; at < outcome_.effects.size(); ++at)
-            outcome_.effects[at] += seen.tally.effects[at];
-        for (std::size_t at = 0; at < seen.tally.commands.size(); ++at) {
-            for (std::size_t how = 0; how < 3; ++how)
-                outcome_.commands[at][how] += seen.tally.commands[at][how];
+        outcome_.digest = mix_bits(outcome_.digest ^ report.trace_hash);
+        if (traces_.insert(report.trace_hash).fresh) ++outcome_.executions;
+        for (std::size_t index = 0; index < outcome_.occurred.size(); ++index)
+            outcome_.occurred[index] += report.occurred >> index & 1;
+        for (std::size_t index = 0; index < outcome_.effects.size(); ++index)
+            outcome_.effects[index] += report.tally.effects[index];
+        for (std::size_t index = 0; index < report.tally.commands.size(); ++index) {
+            for (std::size_t kind = 0; kind < 3; ++kind)
+                outcome_.commands[index][kind] += report.tally.commands[index][kind];
         }
     }
 
-    void count_most(const trial_tally& seen) {
-        trial_tally& most = outcome_.most;
-        most.time = std::max(most.time, seen.time);
-        most.clients = std::max(most.clients, seen.clients);
-        most.kinds |= seen.kinds;
-        most.crashed_after |= seen.crashed_after;
-        most.waited_for |= seen.waited_for;
+    void count_most(const trial_tally& tally) {
+        trial_tally& maxima = outcome_.most;
+        maxima.time = std::max(maxima.time, tally.time);
+        maxima.clients = std::max(maxima.clients, tally.clients);
+        maxima.kinds |= tally.kinds;
+        maxima.crashed_after |= tally.crashed_after;
+        maxima.waited_for |= tally.waited_for;
     }
 
     explore_options options_;
     runner& trials_;
-    const progress_function& tell_;
+    const progress_function& progress_;
     schedule undisturbed_;
     detail::schedule_generator generator_;
     digest_table<std::monostate> traces_;
     explore_outcome outcome_;
 };
 
-/// The messages that were lost (`drop`) or held back (`delay`), as labels, in that order.
-std::vector<std::string> messages_of(event_kind what, const trace& seen) {
+/// Returns the labels of lost (`drop`) or delayed (`delay`) messages, in trace order.
+std::vector<std::string> messages_of(event_kind kind, const trace& events) {
     std::vector<std::string> labels;
-    for (const traced_event& each : seen.events()) {
-        if (each.kind != what || each.ordinal == 0 || each.type == nullptr) continue;
+    for (const traced_event& each : events.events()) {
+        if (each.kind != kind || each.ordinal == 0 || each.type == nullptr) continue;
         labels.push_back(message_label(each));
     }
     return labels;
@@ -146,12 +147,12 @@ std::vector<std::string> messages_of(event_kind what, const trace& seen) {
 
 explore_outcome explore(const application& application, const application_reference& reference,
                         const fault_plan& plan, const explore_options& options, runner& trials,
-                        const progress_function& tell) {
-    const auto usable = settings_of(application, reference);
-    if (!usable) throw std::invalid_argument(usable.error().message);
-    if (plan.allows(fault_kind::overlay_change) && usable->is("overlay", "none"))
+                        const progress_function& progress) {
+    const auto config = settings_of(application, reference);
+    if (!config) throw std::invalid_argument(config.error().message);
+    if (plan.allows(fault_kind::overlay_change) && config->is("overlay", "none"))
         throw std::invalid_argument("the plan changes overlays, and the nodes have none");
-    return random_search(application, reference, plan, options, trials, tell)
+    return random_search(application, reference, plan, options, trials, progress)
         .run_until_interrupted();
 }
 
@@ -163,191 +164,192 @@ explore_outcome explore(const application& application, const application_refere
 
 namespace {
 
-/// The first of these that fails in that way.
-std::optional<schedule> first_failing(const std::vector<schedule>& all, const violation& expected,
-                                      runner& trials) {
+/// Returns the first candidate that fails with the expected violation.
+std::optional<schedule> first_failing(const std::vector<schedule>& candidates,
+                                      const violation& expected, runner& trials) {
     std::vector<trial_request> requests;
-    for (const schedule& each : all) requests.push_back({&each, {}, wanted::sites});
-    std::optional<schedule> found;
-    trials.run(requests, [&](std::size_t at, const trial_report& seen) {
-        if (!found && seen.violation && same_failure(*seen.violation, expected))
-            found = with_named_events(all[at], seen);
+    for (const schedule& each : candidates) requests.push_back({&each, {}, wanted::sites});
+    std::optional<schedule> match;
+    trials.run(requests, [&](std::size_t index, const trial_report& report) {
+        if (!match && report.violation && same_failure(*report.violation, expected))
+            match = with_named_events(candidates[index], report);
     });
-    return found;
+    return match;
 }
 
 }  // namespace
 
-schedule steadied(const schedule& failing, runner& trials, const fault_plan* within) {
-    const auto& given = failing.application.parameters;
-    const auto latency = given.find("latency");
-    const bool jitters = latency != given.end() && latency->second == detail::jittering_latency;
-    if (!jitters && !given.contains("seed")) return failing;
-    const trial_report seen = trials.run_one({&failing, {}, wanted::sites});
-    if (!seen.violation) return failing;
+schedule steadied(const schedule& failing, runner& trials, const fault_plan* plan) {
+    const auto& parameters = failing.application.parameters;
+    const auto latency = parameters.find("latency");
+    const bool jitters =
+        latency != parameters.end() && latency->second == detail::jittering_latency;
+    if (!jitters && !parameters.contains("seed")) return failing;
+    const trial_report report = trials.run_one({&failing, {}, wanted::sites});
+    if (!report.violation) return failing;
     const auto without = [&](std::initializer_list<const char*> names) {
-        schedule less = failing;
-        for (const char* each : names) less.application.parameters.erase(each);
-        return less;
+        schedule candidate = failing;
+        for (const char* each : names) candidate.application.parameters.erase(each);
+        return candidate;
     };
     std::vector<schedule> plain{without({"seed"})};
     if (jitters) plain = {without({"latency", "seed"})};
-    if (jitters && given.contains("seed")) plain.push_back(without({"latency"}));
-    if (auto found = first_failing(plain, *seen.violation, trials)) return *found;
-    if (!jitters || (within != nullptr && !within->reverses(fault_kind::order))) return failing;
-    // One message later than the next event of its node.
+    if (jitters && parameters.contains("seed")) plain.push_back(without({"latency"}));
+    if (auto match = first_failing(plain, *report.violation, trials)) return *match;
+    if (!jitters || (plan != nullptr && !plan->reverses(fault_kind::order))) return failing;
+    // Delay one message past the next event of its destination.
     std::vector<schedule> late;
-    for (const std::string_view label : seen.sites) {
+    for (const std::string_view label : report.sites) {
         if (!is_site_of(site_place::arriving, label)) continue;
         for (const schedule& each : plain) {
             late.push_back(each);
             late.back().deviations.push_back({"hold", site_label(label), {"past", "1"}});
         }
     }
-    return first_failing(late, *seen.violation, trials).value_or(failing);
+    return first_failing(late, *report.violation, trials).value_or(failing);
 }
 
 namespace {
 
 /// Whether it has only faults of the kinds that a plan allows.
-bool keeps_to(const fault_plan& plan, const schedule& given) {
-    const auto steps = std::all_of(given.steps.begin(), given.steps.end(), [&](const step& each) {
+bool keeps_to(const fault_plan& plan, const schedule& input) {
+    const auto steps = std::all_of(input.steps.begin(), input.steps.end(), [&](const step& each) {
         const auto* const fault = std::get_if<fault_step>(&each);
-        const auto known = fault == nullptr ? result<read_fault>{} : parse_fault(*fault);
-        return fault == nullptr || !known || plan.allows(known->kind);
+        const auto spec = fault == nullptr ? result<read_fault>{} : parse_fault(*fault);
+        return fault == nullptr || !spec || plan.allows(spec->kind);
     });
-    return steps && std::all_of(given.deviations.begin(), given.deviations.end(),
+    return steps && std::all_of(input.deviations.begin(), input.deviations.end(),
                                 [&](const deviation& each) {
-                                    const auto known = parse_action(each);
-                                    return known && plan.allows(known->kind);
+                                    const auto action = parse_action(each);
+                                    return action && plan.allows(action->kind);
                                 });
 }
 
 }  // namespace
 
 std::vector<schedule> less_in_other_worlds(const schedule& failing) {
-    constexpr std::size_t few = 5;
+    constexpr std::size_t steps_min = 5;
     constexpr int worlds = 192;
-    std::vector<schedule> less;
-    for (std::size_t at = 0; at < failing.steps.size(); ++at) {
-        const auto* const begun = std::get_if<fault_step>(&failing.steps[at]);
-        const auto known = begun == nullptr ? result<read_fault>{} : parse_fault(*begun);
-        const bool works = std::holds_alternative<command>(failing.steps[at]);
-        if (!works && (begun == nullptr || !known || known->ends)) continue;
-        std::vector<step>& steps = less.emplace_back(failing).steps;
-        const auto place = steps.begin() + static_cast<std::ptrdiff_t>(at);
-        const auto ended =
-            works ? steps.end() : std::find(std::next(place), steps.end(), step{end(*begun)});
-        if (ended != steps.end()) steps.erase(ended);
-        steps.erase(place);
+    std::vector<schedule> reductions;
+    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
+        const auto* const fault = std::get_if<fault_step>(&failing.steps[index]);
+        const auto spec = fault == nullptr ? result<read_fault>{} : parse_fault(*fault);
+        const bool is_command = std::holds_alternative<command>(failing.steps[index]);
+        if (!is_command && (fault == nullptr || !spec || spec->ends)) continue;
+        std::vector<step>& steps = reductions.emplace_back(failing).steps;
+        const auto first = steps.begin() + static_cast<std::ptrdiff_t>(index);
+        const auto last =
+            is_command ? steps.end() : std::find(std::next(first), steps.end(), step{end(*fault)});
+        if (last != steps.end()) steps.erase(last);
+        steps.erase(first);
     }
-    if (less.size() <= few) return {};
-    std::vector<schedule> all;
-    for (schedule& each : less) {
-        auto& given = each.application.parameters;
-        if (const auto latency = given.find("latency");
-            latency != given.end() && latency->second == detail::jittering_latency)
-            given.erase(latency);
+    if (reductions.size() <= steps_min) return {};
+    std::vector<schedule> candidates;
+    for (schedule& each : reductions) {
+        auto& parameters = each.application.parameters;
+        if (const auto latency = parameters.find("latency");
+            latency != parameters.end() && latency->second == detail::jittering_latency)
+            parameters.erase(latency);
         for (int seed = 0; seed < worlds; ++seed) {
             each.application.parameters["seed"] = std::to_string(seed);
-            all.push_back(each);
+            candidates.push_back(each);
         }
     }
-    return all;
+    return candidates;
 }
 
 namespace {
 
-/// The same without one command, and with deviations at earlier ones of their kind: what that
-/// command sent and wrote was counted, too.
-void add_without_commands(const schedule& failing, std::vector<schedule>& to) {
+/// Adds variants without one command and with lower ordinals in the deviations, because the
+/// ordinals also counted that command's messages and writes.
+void add_without_commands(const schedule& failing, std::vector<schedule>& output) {
     constexpr std::uint64_t ordinals_max = 16;
-    constexpr std::size_t most = 64;
-    std::vector<schedule> moved{failing};
-    for (std::size_t which = 0; which < failing.deviations.size(); ++which) {
-        const std::string& label = failing.deviations[which].site.text();
+    constexpr std::size_t variants_max = 64;
+    std::vector<schedule> variants{failing};
+    for (std::size_t target = 0; target < failing.deviations.size(); ++target) {
+        const std::string& label = failing.deviations[target].site.text();
         const std::size_t sign = label.rfind('#');
         const auto ordinal = parse_number<std::uint64_t>(label.substr(sign + 1), 2, ordinals_max);
-        if (!ordinal || moved.size() * *ordinal > most) continue;
-        for (std::size_t at = moved.size(); at-- > 0;) {
+        if (!ordinal || variants.size() * *ordinal > variants_max) continue;
+        for (std::size_t index = variants.size(); index-- > 0;) {
             for (std::uint64_t each = 1; each < *ordinal; ++each) {
-                moved.push_back(moved[at]);
-                moved.back().deviations[which].site =
+                variants.push_back(variants[index]);
+                variants.back().deviations[target].site =
                     site_label(label.substr(0, sign + 1) + std::to_string(each));
             }
         }
     }
-    for (std::size_t at = 0; at < failing.steps.size(); ++at) {
-        if (!std::holds_alternative<command>(failing.steps[at])) continue;
-        for (auto each = moved.begin() + 1; each != moved.end(); ++each) {
-            std::vector<step>& steps = to.emplace_back(*each).steps;
-            steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(at));
+    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
+        if (!std::holds_alternative<command>(failing.steps[index])) continue;
+        for (auto each = variants.begin() + 1; each != variants.end(); ++each) {
+            std::vector<step>& steps = output.emplace_back(*each).steps;
+            steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(index));
         }
     }
 }
 
-/// The same with a while in place of the last steps: what they did may have been to let time pass.
-void add_patient_ends(const schedule& failing, std::vector<schedule>& to) {
+/// Adds variants that replace the last steps with a wait: they may only have let time pass.
+void add_patient_ends(const schedule& failing, std::vector<schedule>& output) {
     using namespace std::chrono_literals;
-    for (std::size_t kept = failing.steps.size(); kept-- > 0;) {
-        const auto rest = std::span(failing.steps).subspan(kept);
+    for (std::size_t length = failing.steps.size(); length-- > 0;) {
+        const auto rest = std::span(failing.steps).subspan(length);
         if (std::holds_alternative<wait_step>(rest.front()) && rest.size() == 1) continue;
-        for (const duration while_waiting : {1s, 5s}) {
-            std::vector<step>& steps = to.emplace_back(failing).steps;
-            steps.resize(kept);
-            steps.emplace_back(wait_step{while_waiting});
+        for (const duration delay : {1s, 5s}) {
+            std::vector<step>& steps = output.emplace_back(failing).steps;
+            steps.resize(length);
+            steps.emplace_back(wait_step{delay});
         }
     }
 }
 
-constexpr std::size_t events_most = 200;  // that take the place of a time
+constexpr std::size_t events_most = 200;  // events tried per replaced time
 
-/// The same with a restart or a pause at an event in place of one between steps, which may need
-/// other steps to let time pass.
+/// Adds variants that restart or pause at an event instead of between steps. This can make steps
+/// that only let time pass unnecessary.
 void add_faults_at_events(const schedule& failing, const label_list& sites,
-                          std::vector<schedule>& to) {
-    for (std::size_t at = 0; at < failing.steps.size(); ++at) {
-        const auto* const fault = std::get_if<fault_step>(&failing.steps[at]);
+                          std::vector<schedule>& output) {
+    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
+        const auto* const fault = std::get_if<fault_step>(&failing.steps[index]);
         if (fault == nullptr || (fault->name != "crash" && fault->name != "pause")) continue;
         const bool pauses = fault->name == "pause";
-        schedule less = failing;
-        const auto first = less.steps.begin() + static_cast<std::ptrdiff_t>(at);
-        const auto last = std::find(first, less.steps.end(), step{end(*fault)});
+        schedule candidate = failing;
+        const auto first = candidate.steps.begin() + static_cast<std::ptrdiff_t>(index);
+        const auto last = std::find(first, candidate.steps.end(), step{end(*fault)});
         const duration time = detail::longest_wait({{}, {first, last}, {}});
-        if (pauses ? time == duration{0} : last == less.steps.end()) continue;
-        if (last != less.steps.end()) less.steps.erase(last);
-        less.steps.erase(first);
-        const std::string here = fault->arguments.front() + (pauses ? " at " : " ");
+        if (pauses ? time == duration{0} : last == candidate.steps.end()) continue;
+        if (last != candidate.steps.end()) candidate.steps.erase(last);
+        candidate.steps.erase(first);
+        const std::string prefix = fault->arguments.front() + (pauses ? " at " : " ");
         const site_place place = pauses ? site_place::node : site_place::moment;
-        std::size_t left = events_most;
+        std::size_t budget = events_most;
         for (const std::string_view label : sites) {
-            if (!label.starts_with(here) || !is_site_of(place, label)) continue;
-            if (left-- == 0) break;
-            to.emplace_back(less).deviations.push_back(
+            if (!label.starts_with(prefix) || !is_site_of(place, label)) continue;
+            if (budget-- == 0) break;
+            output.emplace_back(candidate).deviations.push_back(
                 pauses ? deviation{"pause", site_label(label), {"for", to_text(time)}}
                        : deviation{"restart", site_label(label), {}});
         }
     }
 }
 
-/// The same with a message that waits for an event in place of one that is late by a time.
+/// Adds variants in which a message waits for an event instead of a duration.
 void add_waits_for_events(const schedule& failing, const label_list& sites,
-                          std::vector<schedule>& to) {
-    for (std::size_t at = 0; at < failing.deviations.size(); ++at) {
-        const deviation& late = failing.deviations[at];
+                          std::vector<schedule>& output) {
+    for (std::size_t index = 0; index < failing.deviations.size(); ++index) {
+        const deviation& late = failing.deviations[index];
         const bool overtaken = late.action == "reorder";
         if ((!overtaken && late.action != "delay") || late.arguments.front() != "by") continue;
         const auto wait_for = [&](std::string_view event) {
-            std::vector<std::string> until = words_in(event);
-            until.insert(until.begin(), "until");
-            to.push_back(failing);
-            to.back().deviations[at] = {overtaken ? "reorder" : "hold", late.site,
-                                        std::move(until)};
+            std::vector<std::string> arguments = words_in(event);
+            arguments.insert(arguments.begin(), "until");
+            output.push_back(failing);
+            output.back().deviations[index] = {overtaken ? "reorder" : "hold", late.site,
+                                               std::move(arguments)};
         };
-        std::size_t left = events_most;
+        std::size_t budget = events_most;
         for (const std::string_view event : detail::events_after(late.site.text(), sites)) {
-            if (left-- == 0) break;
-            // A message cannot wait for one that waits behind it.
+            if (budget-- == 0) break;
+            // A message cannot wait for a later one in its own lane.
             const auto lane = [](std::string_view label) {
                 return label.substr(0, label.rfind(' ', label.rfind(' ') - 1));
             };
@@ -359,18 +361,19 @@ void add_waits_for_events(const schedule& failing, const label_list& sites,
 
 }  // namespace
 
-reduction_function weakenings(const application& application, std::optional<fault_plan> within) {
-    return [&application, within = std::move(within)](const schedule& failing) {
-        const outcome seen = run(application, failing, {.detail = trace_detail::events});
-        std::vector<schedule> all = weaker(failing, messages_of(event_kind::drop, seen.trace),
-                                           messages_of(event_kind::delay, seen.trace));
-        add_faults_at_events(failing, seen.sites, all);
-        add_waits_for_events(failing, seen.sites, all);
-        add_without_commands(failing, all);
-        add_patient_ends(failing, all);
-        if (within && keeps_to(*within, failing))
-            std::erase_if(all, [&](const schedule& each) { return !keeps_to(*within, each); });
-        return all;
+reduction_function weakenings(const application& application, std::optional<fault_plan> plan) {
+    return [&application, plan = std::move(plan)](const schedule& failing) {
+        const outcome report = run(application, failing, {.detail = trace_detail::events});
+        std::vector<schedule> candidates =
+            weaker(failing, messages_of(event_kind::drop, report.trace),
+                   messages_of(event_kind::delay, report.trace));
+        add_faults_at_events(failing, report.sites, candidates);
+        add_waits_for_events(failing, report.sites, candidates);
+        add_without_commands(failing, candidates);
+        add_patient_ends(failing, candidates);
+        if (plan && keeps_to(*plan, failing))
+            std::erase_if(candidates, [&](const schedule& each) { return !keeps_to(*plan, each); });
+        return candidates;
     };
 }
 

@@ -20,26 +20,27 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// How many commands overlap at most unless the application says more.
+/// The default limit on overlapping commands.
 constexpr std::size_t clients_usual = 3;
 
-std::vector<std::string> drawn_words(const argument_generator& from, random_source& random) {
+std::vector<std::string> drawn_words(const argument_generator& generator, random_source& random) {
     constexpr std::uint64_t sizes = rc::kNominalSize + 1;
     const auto size = static_cast<int>(random.below(sizes));
-    return from.source().words(rc::Random(random.next()), size).value();
+    return generator.source().words(rc::Random(random.next()), size).value();
 }
 
-/// Whether its first argument names what it is about. A number is a value: equal ones would hide
-/// whose it is.
-bool is_subject(const command& asked) {
-    return !asked.arguments.empty() && !parse_number(asked.arguments.front());
+/// Whether the first argument names an object, such as a key. A number counts as a value, and
+/// repeating it would hide which command wrote it.
+bool is_subject(const command& request) {
+    return !request.arguments.empty() && !parse_number(request.arguments.front());
 }
 
-/// 0: the application does not say. One whose own workload overlaps may overlap.
+/// Returns 0 if unspecified. Background commands in the default workload imply that overlap is
+/// safe.
 std::size_t clients_most_of(const application& application) {
     const bool overlaps = std::ranges::any_of(application.workload, [](const step& each) {
-        const auto* const asked = std::get_if<command>(&each);
-        return asked != nullptr && asked->background;
+        const auto* const request = std::get_if<command>(&each);
+        return request != nullptr && request->background;
     });
     return application.clients_most != 0 || !overlaps ? application.clients_most : clients_usual;
 }
@@ -48,57 +49,57 @@ std::size_t clients_most_of(const application& application) {
 
 std::vector<fault_step> all_custom(const application& application) {
     constexpr int draws = 200;
-    constexpr std::size_t most = 16;
-    std::vector<fault_step> all;
+    constexpr std::size_t limit = 16;
+    std::vector<fault_step> faults;
     for (const custom_fault& each : application.custom_faults) {
         if (!each.words) continue;
-        std::set<std::vector<std::string>> known;
+        std::set<std::vector<std::string>> samples;
         random_source random(0);
-        for (int draw = 0; draw < draws && known.size() < most; ++draw)
-            known.insert(drawn_words(each.words, random));
-        for (std::vector<std::string> words : known) {
+        for (int draw = 0; draw < draws && samples.size() < limit; ++draw)
+            samples.insert(drawn_words(each.words, random));
+        for (std::vector<std::string> words : samples) {
             if (each.on_node) words.insert(words.begin(), "NODE");
-            all.push_back({each.name, std::move(words)});
+            faults.push_back({each.name, std::move(words)});
         }
     }
-    return all;
+    return faults;
 }
 
 // ---- sites -------------------------------------------------------------------------------------
 
 namespace {
 
-/// The word before the ordinal, and for the event of a node which it is: `receive commit`.
+/// Returns the word before the ordinal: `commit` in `receive commit #1`.
 std::string_view type_in(std::string_view label) {
     const std::size_t ordinal = label.rfind(' ');
     const std::size_t type = label.rfind(' ', ordinal - 1);
     return label.substr(type + 1, ordinal - type - 1);
 }
 
-/// How the label of a message goes on by which an overlay keeps its members.
+/// The substring that identifies the label of a membership message.
 const std::string membership_words = " on " + std::string(membership_channel.name) + " ";
 
-/// One of the labels that are wanted; a type of message, or a file, is drawn before its labels, so
-/// that a rare one comes as often as a heartbeat.
+/// Picks a label that satisfies `is_wanted`. The message type or file is picked first, so a rare
+/// type is as likely as a heartbeat.
 template <typename Labels, typename Wanted>
-std::optional<std::string_view> draw_label(const Labels& all, random_source& random,
+std::optional<std::string_view> draw_label(const Labels& labels, random_source& random,
                                            const Wanted& is_wanted) {
     std::vector<std::pair<std::string_view, std::vector<std::string_view>>> types;
-    for (const std::string_view label : all) {
+    for (const std::string_view label : labels) {
         if (!is_wanted(label)) continue;
         const std::string_view type = type_in(label);
-        const auto known = std::find_if(types.begin(), types.end(),
+        const auto match = std::find_if(types.begin(), types.end(),
                                         [&](const auto& each) { return each.first == type; });
-        auto& into = known == types.end() ? types.emplace_back(type, 0).second : known->second;
-        into.push_back(label);
+        auto& bucket = match == types.end() ? types.emplace_back(type, 0).second : match->second;
+        bucket.push_back(label);
     }
     if (types.empty()) return std::nullopt;
     return pick(pick(types, random).second, random);
 }
 
-std::optional<std::string_view> draw_site(const label_list& all, site_place place, bool membership,
-                                          random_source& random) {
-    return draw_label(all, random, [&](std::string_view label) {
+std::optional<std::string_view> draw_site(const label_list& labels, site_place place,
+                                          bool membership, random_source& random) {
+    return draw_label(labels, random, [&](std::string_view label) {
         return is_site_of(place, label) &&
                (membership || label.find(membership_words) == std::string_view::npos);
     });
@@ -110,21 +111,21 @@ std::optional<std::string_view> draw_site(const label_list& all, site_place plac
 
 schedule_generator::schedule_generator(const application& application,
                                        const application_reference& reference,
-                                       const fault_plan& plan, const options& given)
+                                       const fault_plan& plan, const options& config)
     : application_(application),
       reference_(reference),
       plan_(plan),
-      base_(given.base),
+      base_(config.base),
       nodes_(nodes_of(*settings_of(application, reference))),
-      commands_max_(given.commands_max == 0 ? application.commands_most : given.commands_max),
-      clients_most_(given.base != nullptr ? SIZE_MAX : clients_most_of(application)),
-      random_(given.seed) {
+      commands_max_(config.commands_max == 0 ? application.commands_most : config.commands_max),
+      clients_most_(config.base != nullptr ? SIZE_MAX : clients_most_of(application)),
+      random_(config.seed) {
     for (const command_definition& each : application.commands) {
         if (each.arguments && !application.script) commands_.push_back(&each);
     }
     if (plan.allows(fault_kind::custom)) custom_ = all_custom(application);
     actions_ = actions_of({plan, application.rewrites, nodes_, custom_});
-    // What a message waits for is drawn with its site.
+    // The event that a message waits for is drawn later, with its site.
     for (const fault_kind kind : {fault_kind::order, fault_kind::reordering}) {
         if (!plan.reverses(kind)) continue;
         for (const site_form& each : row_of(kind).sites) {
@@ -135,53 +136,56 @@ schedule_generator::schedule_generator(const application& application,
 
 schedule schedule_generator::draw() {
     if (base_ != nullptr) return around_base();
-    // Where even an undisturbed command waits for a timeout, as for an election, faults that last
-    // find more than single ones: they come first, and more often.
+    // If even an undisturbed command waits for a timeout, as in an election, lasting faults find
+    // more bugs than single deviations. Try them first, and more often.
     constexpr std::int64_t timeout_ms_min = 100;
     const bool lasting_only =
         pace_.at(0) >= timeout_ms_min && (recent_.all.size() <= 1 || random_.chance(3, 4));
-    // Who cannot be reached does harm to whatever elects.
+    // Partitions are effective against protocols with elections.
     const bool cuts = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
-    const arsenal with = cuts ? arsenal{fault_kind::partition} : draw_arsenal(lasting_only);
+    const arsenal kinds = cuts ? arsenal{fault_kind::partition} : draw_arsenal(lasting_only);
     focus_.clear();
     tempo_ = 0;
-    strikes_late_ = random_.chance(1, 4);
+    injects_late_ = random_.chance(1, 4);
     in_use_ = commands_;
     if (random_.chance(2, 3))
         std::erase_if(in_use_, [this](const auto*) { return random_.chance(1, 2); });
     if (in_use_.empty()) in_use_ = commands_;
     clients_ = draw_clients();
-    // Until some have held, what overlaps only because no bound was declared has no faults.
+    // Undeclared overlap is tested without faults until enough trials have held.
     const bool is_test = clients_most_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
-    schedule made =
-        lasting_only && !is_test ? drawn_with_faults(with) : drawn_in_any_way(with, is_test);
-    made = allowed_of(application_, plan_, {commands_max_, clients_}, std::move(made));
-    const bool works = std::any_of(made.steps.begin(), made.steps.end(), [](const step& each) {
-        return std::holds_alternative<command>(each);
-    });
-    // Something has to happen. What the application does usually may always be done.
-    if (!works && !application_.script) {
+    schedule draft =
+        lasting_only && !is_test ? drawn_with_faults(kinds) : drawn_in_any_way(kinds, is_test);
+    draft = allowed_of(application_, plan_, {commands_max_, clients_}, std::move(draft));
+    const bool has_command =
+        std::any_of(draft.steps.begin(), draft.steps.end(),
+                    [](const step& each) { return std::holds_alternative<command>(each); });
+    // A schedule needs commands, and the default workload is always valid.
+    if (!has_command && !application_.script) {
         for (step& each : undisturbed(application_, reference_.parameters).steps)
-            made.steps.push_back(std::move(each));
+            draft.steps.push_back(std::move(each));
     }
-    return made;
+    return draft;
 }
 
-schedule schedule_generator::drawn_in_any_way(const arsenal& with, bool must_be_calm) {
+schedule schedule_generator::drawn_in_any_way(const arsenal& kinds, bool must_be_calm) {
     if (!commands_.empty() && (random_.chance(1, 8) || must_be_calm)) return calm();
     if (!calm_.all.empty() && random_.chance(1, 3)) return between_events();
     if (clients_ > 1 && !contests_.all.empty() && random_.chance(1, 8))
         return bad_network(pick(contests_.all, random_));
-    return drawn_with_faults(with);
+    return drawn_with_faults(kinds);
 }
 
-schedule schedule_generator::drawn_with_faults(const arsenal& with) {
+schedule schedule_generator::drawn_with_faults(const arsenal& kinds) {
     const bool varies = !recent_.all.empty() && random_.chance(1, 2);
     const bool plays = !varies && !commands_.empty() && random_.chance(3, 4);
     const fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
     const bool rotates =
         plan_.allows(kind) && nodes_.size() > 1 && !commands_.empty() && random_.chance(1, 4);
-    return rotates ? rotation(kind) : varies ? variation(with) : plays ? acts(with) : story(with);
+    return rotates  ? rotation(kind)
+           : varies ? variation(kinds)
+           : plays  ? acts(kinds)
+                    : story(kinds);
 }
 
 std::size_t schedule_generator::draw_clients() {
@@ -189,57 +193,57 @@ std::size_t schedule_generator::draw_clients() {
     return overlap_violation_ || !random_.chance(1, 4) ? 1 : clients_usual;
 }
 
-void schedule_generator::tried_schedules::keep(tried_schedule one, std::size_t most) {
-    if (all.size() < most) return all.push_back(std::move(one));
-    all[next] = std::move(one);
-    next = (next + 1) % most;
+void schedule_generator::tried_schedules::keep(tried_schedule entry, std::size_t limit) {
+    if (all.size() < limit) return all.push_back(std::move(entry));
+    all[next] = std::move(entry);
+    next = (next + 1) % limit;
 }
 
-bool schedule_generator::learn(const schedule& tried, const trial_report& seen) {
-    pace_.at(1) = std::max<std::int64_t>(seen.tally.slowest / 1ms, 2);
+bool schedule_generator::learn(const schedule& input, const trial_report& report) {
+    pace_.at(1) = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
     if (recent_.all.empty()) pace_.at(0) = pace_.at(1);
-    bool fresh = (seen.occurred & ~marks_) != 0;
-    marks_ |= seen.occurred;
-    for (const std::uint32_t each : seen.tally.behaviours)
-        fresh = seen_.insert(each).fresh || fresh;
+    bool fresh = (report.occurred & ~marks_) != 0;
+    marks_ |= report.occurred;
+    for (const std::uint32_t each : report.tally.behaviours)
+        fresh = behaviours_.insert(each).fresh || fresh;
     if (base_ != nullptr) {
-        if (recent_.all.empty()) recent_.keep({tried, seen.sites}, 1);
-        if (fresh) fertile_.keep({tried, seen.sites}, 512);
+        if (recent_.all.empty()) recent_.keep({input, report.sites}, 1);
+        if (fresh) fertile_.keep({input, report.sites}, 512);
         return fresh;
     }
-    const duration waited = longest_wait(tried);
-    if (waited >= long_wait) {
-        if (fault_count(tried) == 0) learn_patience(waited, seen.tally.events);
-        if (seen.tally.events > long_wait_events_max) return fresh;  // too expensive to vary
+    const duration wait_time = longest_wait(input);
+    if (wait_time >= long_wait) {
+        if (fault_count(input) == 0) learn_patience(wait_time, report.tally.events);
+        if (report.tally.events > long_wait_events_max) return fresh;  // too expensive to vary
     }
-    if (tried.deviations.empty()) recent_.keep({tried, seen.sites}, 128);
-    if (fresh) fertile_.keep({tried, seen.sites}, 512);
-    if (fault_count(tried) == 0) {
-        learn_overlap(seen);
-        if (seen.verdict == verdict::holds) calm_.keep({tried, seen.sites}, 64);
-        if (seen.tally.clients > 1 && tried.steps.size() == seen.tally.clients)
-            contests_.keep({tried, seen.sites}, 32);
+    if (input.deviations.empty()) recent_.keep({input, report.sites}, 128);
+    if (fresh) fertile_.keep({input, report.sites}, 512);
+    if (fault_count(input) == 0) {
+        learn_overlap(report);
+        if (report.verdict == verdict::holds) calm_.keep({input, report.sites}, 64);
+        if (report.tally.clients > 1 && input.steps.size() == report.tally.clients)
+            contests_.keep({input, report.sites}, 32);
     }
     return fresh;
 }
 
-/// A trial with commands that overlap, and without faults.
-void schedule_generator::learn_overlap(const trial_report& seen) {
-    if (clients_most_ != 0 || seen.tally.clients < 2) return;
-    if (seen.verdict == verdict::holds) ++overlaps_held_;
-    if (seen.verdict == verdict::violated && !overlap_violation_)
-        overlap_violation_ = seen.violation;
+/// Learns from a trial without faults whether commands may overlap.
+void schedule_generator::learn_overlap(const trial_report& report) {
+    if (clients_most_ != 0 || report.tally.clients < 2) return;
+    if (report.verdict == verdict::holds) ++overlaps_held_;
+    if (report.verdict == verdict::violated && !overlap_violation_)
+        overlap_violation_ = report.violation;
 }
 
-/// Ten times as long makes at most about ten times as many events.
-void schedule_generator::learn_patience(duration waited, std::uint32_t events) {
+/// Assumes that the number of events grows at most linearly with the wait.
+void schedule_generator::learn_patience(duration wait_time, std::uint32_t events) {
     constexpr std::uint32_t events_most = 2'000;
     constexpr std::uint32_t trials_least = 4;
     constexpr int factor = 10;
     if (events > events_most) {
-        patience_max_ = std::min(patience_max_, waited / factor);
+        patience_max_ = std::min(patience_max_, wait_time / factor);
         patience_ = std::min(patience_, patience_max_);
-    } else if (waited >= patience_ && ++patient_trials_ >= trials_least) {
+    } else if (wait_time >= patience_ && ++patient_trials_ >= trials_least) {
         patience_ = std::min(patience_ * factor, patience_max_);
         patient_trials_ = 0;
     }
@@ -247,48 +251,49 @@ void schedule_generator::learn_patience(duration waited, std::uint32_t events) {
 
 schedule_generator::arsenal schedule_generator::draw_arsenal(bool lasting_only) {
     const bool some_only = random_.chance(2, 3);
-    arsenal some;
+    arsenal subset;
     arsenal allowed;
     for (const fault_kind kind : all_fault_kinds()) {
         if (!plan_.allows(kind) || (lasting_only && kind == fault_kind::order)) continue;
         allowed.push_back(kind);
-        if (!some_only || random_.chance(1, 3)) some.push_back(kind);
+        if (!some_only || random_.chance(1, 3)) subset.push_back(kind);
     }
-    if (some.empty() && !allowed.empty()) some.push_back(pick(allowed, random_));
-    return some;
+    if (subset.empty() && !allowed.empty()) subset.push_back(pick(allowed, random_));
+    return subset;
 }
 
 std::optional<step> schedule_generator::draw_command() {
     if (commands_.empty()) return std::nullopt;
-    const command_definition& which = *pick(in_use_, random_);
-    command made;
-    made.name = which.name;
-    made.arguments = drawn_words(which.arguments, random_);
-    // Commands that are about one thing (a key, a lock) get into each other's way.
+    const command_definition& definition = *pick(in_use_, random_);
+    command request;
+    request.name = definition.name;
+    request.arguments = drawn_words(definition.arguments, random_);
+    // Commands on the same object (a key, a lock) are more likely to conflict.
     constexpr int attempts = 4;
-    for (int again = 0; again < attempts && !focus_.empty(); ++again) {
-        if (made.arguments.empty() || made.arguments.front() == focus_) break;
-        made.arguments = drawn_words(which.arguments, random_);
+    for (int attempt = 0; attempt < attempts && !focus_.empty(); ++attempt) {
+        if (request.arguments.empty() || request.arguments.front() == focus_) break;
+        request.arguments = drawn_words(definition.arguments, random_);
     }
-    if (focus_.empty() && is_subject(made) && random_.chance(3, 4)) focus_ = made.arguments.front();
-    if (which.on_node) made.node = pick(nodes_, random_).name();
-    made.background = clients_ > 1 && random_.chance(1, 2);
-    return step{std::move(made)};
+    if (focus_.empty() && is_subject(request) && random_.chance(3, 4))
+        focus_ = request.arguments.front();
+    if (definition.on_node) request.node = pick(nodes_, random_).name();
+    request.background = clients_ > 1 && random_.chance(1, 2);
+    return step{std::move(request)};
 }
 
-/// That node's, and nobody waits for it if clients may overlap. Requires: there are commands.
-step schedule_generator::draw_command_at(node_id where) {
-    step asked = *draw_command();
-    auto& what = std::get<command>(asked);
-    if (!what.node.empty()) what.node = where.name();
-    what.background = clients_ > 1;
-    return asked;
+/// The command runs in the background if clients may overlap. Requires: there are commands.
+step schedule_generator::draw_command_at(node_id target) {
+    step next = *draw_command();
+    auto& request = std::get<command>(next);
+    if (!request.node.empty()) request.node = target.name();
+    request.background = clients_ > 1;
+    return next;
 }
 
-/// How long a schedule takes over things, in milliseconds: as the application does when nothing is
-/// wrong, or did under faults; or anything from a message's way to longer than anybody waits.
+/// The time scale of the schedule in milliseconds: a measured command latency, with or without
+/// faults, or a fixed scale from one message delay to more than any usual timeout.
 std::int64_t schedule_generator::tempo() {
-    // The longest seldom: an application that never rests has work all the while.
+    // The longest is rare: it is expensive for applications that are never idle.
     constexpr std::array<std::int64_t, 9> scales{3, 3, 30, 30, 300, 300, 3'000, 3'000, 15'000};
     if (tempo_ == 0 || random_.chance(1, 8))
         tempo_ = random_.chance(1, 2) ? scales.at(random_.below(scales.size()))
@@ -296,51 +301,52 @@ std::int64_t schedule_generator::tempo() {
     return tempo_;
 }
 
-/// On no timer's grid.
+/// Randomized so that it does not align with timer periods.
 step schedule_generator::draw_wait() {
     const std::int64_t scale = tempo();
     return wait_step{std::chrono::milliseconds(random_.between(scale / 2, scale * 3 / 2))};
 }
 
-std::optional<fault_step> schedule_generator::draw_fault(const arsenal& with,
-                                                         const std::string& where) {
-    if (with.empty()) return std::nullopt;
+std::optional<fault_step> schedule_generator::draw_fault(const arsenal& kinds,
+                                                         const std::string& target) {
+    if (kinds.empty()) return std::nullopt;
     const std::vector<node_id>& targets = plan_.nodes.empty() ? nodes_ : plan_.nodes;
-    const node_id node = where.empty() ? pick(targets, random_) : node_id(where);
+    const node_id node = target.empty() ? pick(targets, random_) : node_id(target);
     std::vector<fault_step> custom = custom_;
     for (fault_step& each : custom) {
         if (application_.find_custom_fault(each.name)->on_node)
             each.arguments.front() = node.name();
     }
     const auto bits = static_cast<std::uint32_t>(random_.next() >> 40);
-    return row_of(pick(with, random_)).draw({node, bits, nodes_, plan_, custom});
+    return row_of(pick(kinds, random_)).draw({node, bits, nodes_, plan_, custom});
 }
 
-void schedule_generator::add_deviation(const arsenal& with, const tried_schedule& from,
-                                       schedule& to) {
-    if (with.empty()) return;
+void schedule_generator::add_deviation(const arsenal& kinds, const tried_schedule& origin,
+                                       schedule& draft) {
+    if (kinds.empty()) return;
     std::vector<const site_action*> actions;
-    const fault_kind kind = pick(with, random_);
+    const fault_kind kind = pick(kinds, random_);
     for (const site_action& each : actions_) {
         if (each.kind == kind) actions.push_back(&each);
     }
     if (actions.empty()) return;
-    site_action taken = *pick(actions, random_);
-    const auto site = draw_site(from.sites, taken.form->place, plan_.membership, random_);
+    site_action action = *pick(actions, random_);
+    const auto site = draw_site(origin.sites, action.form->place, plan_.membership, random_);
     if (!site) return;
-    if (taken.form->argument == fault_word::event) {
-        const auto event = draw_label(events_after(*site, from.sites), random_,
+    if (action.form->argument == fault_word::event) {
+        const auto event = draw_label(events_after(*site, origin.sites), random_,
                                       [](std::string_view) { return true; });
-        taken.arguments.text = event && !random_.chance(1, 8) ? std::string(*event) : "quiet";
+        action.arguments.text = event && !random_.chance(1, 8) ? std::string(*event) : "quiet";
     }
-    if (taken.form->place == site_place::arriving && taken.form->argument == fault_word::bit)
-        taken.arguments.bit = 1 + random_.below(std::uint64_t{1} << random_.below(4));
-    to.deviations.push_back({std::string(taken.form->verb), site_label(*site), words_of(taken)});
+    if (action.form->place == site_place::arriving && action.form->argument == fault_word::bit)
+        action.arguments.bit = 1 + random_.below(std::uint64_t{1} << random_.below(4));
+    draft.deviations.push_back(
+        {std::string(action.form->verb), site_label(*site), words_of(action)});
 }
 
-/// What the application draws at random, and which of two messages comes first when they are sent
-/// at about the same time, is the world's choice, too: unless it was asked for, another one each
-/// time (what random priorities do for threads: Burckhardt et al., ASPLOS 2010).
+/// Varies the seed and latency unless the user set them. This changes the application's random
+/// numbers and the order of nearly simultaneous messages, as random priorities do for threads
+/// (Burckhardt et al., ASPLOS 2010).
 void schedule_generator::vary_world(std::map<std::string, std::string>& parameters) {
     constexpr std::uint64_t seeds = 1'000'000;
     const bool another_seed = random_.chance(1, 2);
@@ -349,53 +355,53 @@ void schedule_generator::vary_world(std::map<std::string, std::string>& paramete
     if (jitter) parameters.try_emplace("latency", std::string(jittering_latency));
 }
 
-/// A few steps that go together.
-std::vector<step> schedule_generator::draw_scene(const arsenal& with) {
-    std::vector<step> made;
+/// Draws a few related steps.
+std::vector<step> schedule_generator::draw_scene(const arsenal& kinds) {
+    std::vector<step> steps;
     const auto work = [&](std::uint64_t count) {
         for (; count > 0; --count) {
-            if (auto asked = draw_command()) made.push_back(std::move(*asked));
-            if (random_.chance(1, 4)) made.push_back(draw_wait());
+            if (auto next = draw_command()) steps.push_back(std::move(*next));
+            if (random_.chance(1, 4)) steps.push_back(draw_wait());
         }
     };
-    const std::uint64_t what = random_.below(10);
-    if (what < 4) {
+    const std::uint64_t roll = random_.below(10);
+    if (roll < 4) {
         work(1 + random_.below(3));
-    } else if (what < 5) {
-        made.push_back(draw_wait());
-    } else if (what < 8) {
-        // What happened while something was wrong, often where it happened, and who knows of it?
+    } else if (roll < 5) {
+        steps.push_back(draw_wait());
+    } else if (roll < 8) {
+        // Run commands during a fault, often on the faulty node, then query the nodes.
         work(random_.below(3));
-        std::string where;
-        const command* const first = made.empty() ? nullptr : std::get_if<command>(&made.front());
-        if (first != nullptr && random_.chance(2, 3)) where = first->node;
-        if (const auto begun = draw_fault(with, where)) {
-            if (random_.chance(1, 3)) made.insert(made.begin(), draw_wait());
-            made.insert(made.begin(), step{*begun});
-            made.emplace_back(end(*begun));
+        std::string target;
+        const command* const first = steps.empty() ? nullptr : std::get_if<command>(&steps.front());
+        if (first != nullptr && random_.chance(2, 3)) target = first->node;
+        if (const auto fault = draw_fault(kinds, target)) {
+            if (random_.chance(1, 3)) steps.insert(steps.begin(), draw_wait());
+            steps.insert(steps.begin(), step{*fault});
+            steps.emplace_back(end(*fault));
         }
-        auto asked = random_.chance(1, 2) ? draw_command() : std::nullopt;
-        if (asked) ask_everybody(std::get<command>(std::move(*asked)), made);
-    } else if (auto asked = draw_command()) {
-        ask_everybody(std::get<command>(std::move(*asked)), made);
+        auto next = random_.chance(1, 2) ? draw_command() : std::nullopt;
+        if (next) ask_everybody(std::get<command>(std::move(*next)), steps);
+    } else if (auto next = draw_command()) {
+        ask_everybody(std::get<command>(std::move(*next)), steps);
     }
-    return made;
+    return steps;
 }
 
-/// The same on each node: where they differ, it shows.
-void schedule_generator::ask_everybody(command asked, std::vector<step>& into) {
+/// Runs the command on up to five nodes, to expose differences between them.
+void schedule_generator::ask_everybody(command request, std::vector<step>& steps) {
     std::vector<node_id> order = nodes_;
     random_.shuffle(order);
-    constexpr std::size_t most = 5;
-    order.resize(std::min(order.size(), most));
+    constexpr std::size_t limit = 5;
+    order.resize(std::min(order.size(), limit));
     for (const node_id each : order) {
-        if (!asked.node.empty()) asked.node = each.name();
-        into.emplace_back(asked);
+        if (!request.node.empty()) request.node = each.name();
+        steps.emplace_back(request);
     }
 }
 
-/// Several nodes have work, something is wrong, and time passes.
-std::vector<step> schedule_generator::draw_act(const arsenal& with) {
+/// Draws commands on several nodes, a wait and usually a fault.
+std::vector<step> schedule_generator::draw_act(const arsenal& kinds) {
     std::vector<step> act;
     std::vector<node_id> order = nodes_;
     random_.shuffle(order);
@@ -405,181 +411,181 @@ std::vector<step> schedule_generator::draw_act(const arsenal& with) {
         act.push_back(draw_command_at(each));
     }
     act.push_back(draw_wait());
-    const auto begun = random_.chance(3, 4) ? draw_fault(with) : std::nullopt;
-    if (!begun) return act;
-    // Mostly all the while. A crash needs no time to do harm, and comes after the work.
+    const auto fault = random_.chance(3, 4) ? draw_fault(kinds) : std::nullopt;
+    if (!fault) return act;
+    // A fault usually spans the whole act. A crash needs no duration and follows the commands.
     std::size_t from = 0;
     std::size_t to = act.size();
-    if (begun->name == "crash" && random_.chance(2, 3)) {
+    if (fault->name == "crash" && random_.chance(2, 3)) {
         from = to = act.size() - random_.below(2);
-    } else if (strikes_late_) {
+    } else if (injects_late_) {
         from = random_.below(act.size() + 1);
         to = from + random_.below(act.size() + 1 - from);
     }
-    act.insert(act.begin() + static_cast<std::ptrdiff_t>(to), step{end(*begun)});
-    act.insert(act.begin() + static_cast<std::ptrdiff_t>(from), step{*begun});
+    act.insert(act.begin() + static_cast<std::ptrdiff_t>(to), step{end(*fault)});
+    act.insert(act.begin() + static_cast<std::ptrdiff_t>(from), step{*fault});
     return act;
 }
 
-/// Again and again the world changes as a whole: what was wrong is over, something else is. What
-/// takes several leaders, one after the other, needs that.
-schedule schedule_generator::acts(const arsenal& with) {
-    schedule made{reference_, {}, {}};
-    vary_world(made.application.parameters);
+/// Draws a sequence of acts, each with its own fault. This finds bugs that need several successive
+/// leaders.
+schedule schedule_generator::acts(const arsenal& kinds) {
+    schedule draft{reference_, {}, {}};
+    vary_world(draft.application.parameters);
     for (std::uint64_t left = 2 + random_.below(6); left > 0; --left) {
-        for (step& each : draw_act(with)) made.steps.push_back(std::move(each));
+        for (step& each : draw_act(kinds)) draft.steps.push_back(std::move(each));
     }
-    if (random_.chance(1, 2)) ask_everybody(std::get<command>(*draw_command()), made.steps);
-    return made;
+    if (random_.chance(1, 2)) ask_everybody(std::get<command>(*draw_command()), draft.steps);
+    return draft;
 }
 
-/// One node after the other is cut off, with work that only it knows of, for as long as the others
-/// need to do without it: what each of them left behind meets in the end. Or it crashes in the
-/// middle of work: what did it forget? Or its clock is set just before it is cut off: what does it
-/// still take for granted, when others have gone on?
+/// Injects a fault into one node after another. A partition isolates the node with a command that
+/// only it knows until the others fail over, so divergent states meet later. A crash interrupts
+/// commands, to expose lost state. A clock change before the partition exposes stale assumptions,
+/// such as leases.
 schedule schedule_generator::rotation(fault_kind kind) {
-    schedule made{reference_, {}, {}};
-    vary_world(made.application.parameters);
+    schedule draft{reference_, {}, {}};
+    vary_world(draft.application.parameters);
     const auto pass = [&] {
         const std::int64_t scale = tempo();
-        made.steps.emplace_back(
+        draft.steps.emplace_back(
             wait_step{std::chrono::milliseconds(random_.between(scale, 4 * scale))});
     };
     pass();
-    node_id struck;
+    node_id victim;
     for (std::uint64_t left = 2 + random_.below(4); left > 0; --left) {
-        const node_id before = struck;
-        while (struck == before) struck = pick(nodes_, random_);
+        const node_id previous = victim;
+        while (victim == previous) victim = pick(nodes_, random_);
         if (kind == fault_kind::partition && plan_.allows(fault_kind::clock) &&
             random_.chance(1, 2)) {
-            const fault_step set = *draw_fault({fault_kind::clock}, struck.name());
-            const auto ask = [&](node_id where) {
-                made.steps.push_back(draw_command_at(where));
-                std::get<command>(made.steps.back()).background = false;
+            const fault_step skew = *draw_fault({fault_kind::clock}, victim.name());
+            const auto ask = [&](node_id target) {
+                draft.steps.push_back(draw_command_at(target));
+                std::get<command>(draft.steps.back()).background = false;
             };
-            ask(struck);
-            made.steps.emplace_back(set);
-            made.steps.emplace_back(isolation(struck, nodes_));
+            ask(victim);
+            draft.steps.emplace_back(skew);
+            draft.steps.emplace_back(isolation(victim, nodes_));
             ask(pick(nodes_, random_));
-            ask(struck);
-            made.steps.emplace_back(end(isolation(struck, nodes_)));
-            made.steps.emplace_back(end(set));
+            ask(victim);
+            draft.steps.emplace_back(end(isolation(victim, nodes_)));
+            draft.steps.emplace_back(end(skew));
             continue;
         }
         if (kind == fault_kind::partition) {
-            made.steps.emplace_back(isolation(struck, nodes_));
-            made.steps.push_back(draw_command_at(struck));
+            draft.steps.emplace_back(isolation(victim, nodes_));
+            draft.steps.push_back(draw_command_at(victim));
             pass();
-            made.steps.emplace_back(end(isolation(struck, nodes_)));
+            draft.steps.emplace_back(end(isolation(victim, nodes_)));
         } else {
-            made.steps.push_back(draw_command_at(struck));
-            made.steps.push_back(draw_command_at(pick(nodes_, random_)));
+            draft.steps.push_back(draw_command_at(victim));
+            draft.steps.push_back(draw_command_at(pick(nodes_, random_)));
             pass();
-            made.steps.emplace_back(crash(struck.name()));
-            made.steps.emplace_back(restart(struck.name()));
-            ask_everybody(std::get<command>(*draw_command()), made.steps);
+            draft.steps.emplace_back(crash(victim.name()));
+            draft.steps.emplace_back(restart(victim.name()));
+            ask_everybody(std::get<command>(*draw_command()), draft.steps);
         }
     }
-    return made;
+    return draft;
 }
 
-/// Scenes, and faults that last over some of them; at the end often all healed, and work again.
-schedule schedule_generator::story(const arsenal& with) {
-    schedule made{reference_, {}, {}};
-    vary_world(made.application.parameters);
-    // Most bugs need little: short stories come often, and are quick.
+/// Draws scenes and faults that span several of them. Often ends all faults and adds a last scene.
+schedule schedule_generator::story(const arsenal& kinds) {
+    schedule draft{reference_, {}, {}};
+    vary_world(draft.application.parameters);
+    // Prefer short schedules: they are fast and suffice for most bugs.
     const std::uint64_t length = 1 + random_.below(std::uint64_t{2} << random_.below(3));
     std::vector<fault_step> open;
-    for (std::uint64_t at = 0; at < length; ++at) {
-        const std::uint64_t what = random_.below(8);
-        if (what < 6) {
-            for (step& each : draw_scene(with)) made.steps.push_back(std::move(each));
-        } else if (what < 7 || open.empty()) {
-            const auto begun = draw_fault(with);
-            if (!begun) continue;
-            made.steps.emplace_back(*begun);
-            open.push_back(*begun);
+    for (std::uint64_t index = 0; index < length; ++index) {
+        const std::uint64_t roll = random_.below(8);
+        if (roll < 6) {
+            for (step& each : draw_scene(kinds)) draft.steps.push_back(std::move(each));
+        } else if (roll < 7 || open.empty()) {
+            const auto fault = draw_fault(kinds);
+            if (!fault) continue;
+            draft.steps.emplace_back(*fault);
+            open.push_back(*fault);
         } else {
-            const std::size_t which = random_.below(open.size());
-            made.steps.emplace_back(end(open[which]));
-            open.erase(open.begin() + static_cast<std::ptrdiff_t>(which));
+            const std::size_t choice = random_.below(open.size());
+            draft.steps.emplace_back(end(open[choice]));
+            open.erase(open.begin() + static_cast<std::ptrdiff_t>(choice));
         }
     }
     if (random_.chance(1, 2)) {
-        for (const fault_step& each : open) made.steps.emplace_back(end(each));
-        for (step& each : draw_scene(with)) made.steps.push_back(std::move(each));
+        for (const fault_step& each : open) draft.steps.emplace_back(end(each));
+        for (step& each : draw_scene(kinds)) draft.steps.push_back(std::move(each));
     }
-    return made;
+    return draft;
 }
 
 namespace {
 
-/// What the first command that has arguments is about.
-std::string subject_of(const schedule& given) {
-    for (const step& each : given.steps) {
-        const auto* const asked = std::get_if<command>(&each);
-        if (asked != nullptr && is_subject(*asked)) return asked->arguments.front();
+/// Returns the first object that a command names; see is_subject().
+std::string subject_of(const schedule& input) {
+    for (const step& each : input.steps) {
+        const auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && is_subject(*request)) return request->arguments.front();
     }
     return {};
 }
 
-std::size_t size_of(const schedule& given) { return given.steps.size() + given.deviations.size(); }
+std::size_t size_of(const schedule& input) { return input.steps.size() + input.deviations.size(); }
 
 }  // namespace
 
-schedule schedule_generator::variation(const arsenal& with) {
+schedule schedule_generator::variation(const arsenal& kinds) {
     const bool explores = !fertile_.all.empty() && random_.chance(1, 2);
     const std::vector<tried_schedule>& choice = explores ? fertile_.all : recent_.all;
-    // The smaller of two: where much goes wrong little gets done.
+    // Take the smaller of two: with many faults the application makes little progress.
     const tried_schedule& one = pick(choice, random_);
     const tried_schedule& other = pick(choice, random_);
-    const tried_schedule& from = size_of(one.schedule) < size_of(other.schedule) ? one : other;
-    schedule made = from.schedule;
-    focus_ = subject_of(made);
+    const tried_schedule& origin = size_of(one.schedule) < size_of(other.schedule) ? one : other;
+    schedule draft = origin.schedule;
+    focus_ = subject_of(draft);
     for (std::uint64_t count = 1 + random_.below(1 + random_.below(4)); count > 0; --count)
-        vary(with, from, made);
+        vary(kinds, origin, draft);
     if (!commands_.empty() && random_.chance(1, 2))
-        ask_everybody(std::get<command>(*draw_command()), made.steps);
-    return made;
+        ask_everybody(std::get<command>(*draw_command()), draft.steps);
+    return draft;
 }
 
-void schedule_generator::insert(schedule& to, step what) {
-    const auto at = static_cast<std::ptrdiff_t>(random_.below(to.steps.size() + 1));
-    to.steps.insert(to.steps.begin() + at, std::move(what));
+void schedule_generator::insert(schedule& draft, step new_step) {
+    const auto index = static_cast<std::ptrdiff_t>(random_.below(draft.steps.size() + 1));
+    draft.steps.insert(draft.steps.begin() + index, std::move(new_step));
 }
 
-void schedule_generator::add_lasting_fault(const arsenal& with, schedule& made) {
-    const auto begun = draw_fault(with);
-    if (!begun) return;
-    const std::size_t at = random_.below(made.steps.size() + 1);
-    const std::size_t until = at + random_.below(made.steps.size() + 1 - at);
-    made.steps.insert(made.steps.begin() + static_cast<std::ptrdiff_t>(until), end(*begun));
-    made.steps.insert(made.steps.begin() + static_cast<std::ptrdiff_t>(at), step{*begun});
+void schedule_generator::add_lasting_fault(const arsenal& kinds, schedule& draft) {
+    const auto fault = draw_fault(kinds);
+    if (!fault) return;
+    const std::size_t index = random_.below(draft.steps.size() + 1);
+    const std::size_t end_index = index + random_.below(draft.steps.size() + 1 - index);
+    draft.steps.insert(draft.steps.begin() + static_cast<std::ptrdiff_t>(end_index), end(*fault));
+    draft.steps.insert(draft.steps.begin() + static_cast<std::ptrdiff_t>(index), step{*fault});
 }
 
-void schedule_generator::vary(const arsenal& with, const tried_schedule& from, schedule& made) {
-    const std::uint64_t what = random_.below(12);
-    if (what < 3) {
+void schedule_generator::vary(const arsenal& kinds, const tried_schedule& origin, schedule& draft) {
+    const std::uint64_t roll = random_.below(12);
+    if (roll < 3) {
         const bool follows = !commands_.empty() && random_.chance(1, 2);
-        std::vector<step> scene = follows ? draw_act(with) : draw_scene(with);
-        const auto at = static_cast<std::ptrdiff_t>(follows ? made.steps.size()
-                                                            : random_.below(made.steps.size() + 1));
-        made.steps.insert(made.steps.begin() + at, std::make_move_iterator(scene.begin()),
-                          std::make_move_iterator(scene.end()));
-    } else if (what < 4) {
-        add_lasting_fault(with, made);
-    } else if (what < 6) {
-        add_deviation(with, from, made);
-    } else if (what < 7) {
-        insert(made, draw_wait());
-    } else if (what < 9 && !made.deviations.empty()) {
-        made.deviations.erase(made.deviations.begin() +
-                              static_cast<std::ptrdiff_t>(random_.below(made.deviations.size())));
-    } else if (!made.steps.empty()) {
-        const std::size_t at = random_.below(made.steps.size());
-        step moved = std::move(made.steps[at]);
-        made.steps.erase(made.steps.begin() + static_cast<std::ptrdiff_t>(at));
-        if (random_.chance(1, 2)) insert(made, std::move(moved));
+        std::vector<step> scene = follows ? draw_act(kinds) : draw_scene(kinds);
+        const auto index = static_cast<std::ptrdiff_t>(
+            follows ? draft.steps.size() : random_.below(draft.steps.size() + 1));
+        draft.steps.insert(draft.steps.begin() + index, std::make_move_iterator(scene.begin()),
+                           std::make_move_iterator(scene.end()));
+    } else if (roll < 4) {
+        add_lasting_fault(kinds, draft);
+    } else if (roll < 6) {
+        add_deviation(kinds, origin, draft);
+    } else if (roll < 7) {
+        insert(draft, draw_wait());
+    } else if (roll < 9 && !draft.deviations.empty()) {
+        draft.deviations.erase(draft.deviations.begin() +
+                               static_cast<std::ptrdiff_t>(random_.below(draft.deviations.size())));
+    } else if (!draft.steps.empty()) {
+        const std::size_t index = random_.below(draft.steps.size());
+        step entry = std::move(draft.steps[index]);
+        draft.steps.erase(draft.steps.begin() + static_cast<std::ptrdiff_t>(index));
+        if (random_.chance(1, 2)) insert(draft, std::move(entry));
     }
 }
 

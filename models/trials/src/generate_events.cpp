@@ -12,23 +12,23 @@
 namespace partita::detail {
 
 std::vector<std::string_view> events_after(std::string_view message, const label_list& sites) {
-    const std::string here = words_in(message)[2];
-    const std::string arrives = "-> " + here + " ";
-    const std::string fires = here + " at timer ";
+    const std::string target = words_in(message)[2];
+    const std::string arrival_prefix = "-> " + target + " ";
+    const std::string timer_prefix = target + " at timer ";
     std::vector<std::string_view> events;
     bool is_sent = false;
     for (const std::string_view label : sites) {
         const bool is_later = std::exchange(is_sent, is_sent || label == message);
         const bool is_message = is_site_of(site_place::arriving, label) &&
-                                label.substr(label.find(' ') + 1).starts_with(arrives);
-        if (is_later && (is_message || label.starts_with(fires))) events.push_back(label);
+                                label.substr(label.find(' ') + 1).starts_with(arrival_prefix);
+        if (is_later && (is_message || label.starts_with(timer_prefix))) events.push_back(label);
     }
     return events;
 }
 
-duration longest_wait(const schedule& given) {
+duration longest_wait(const schedule& input) {
     duration longest{0};
-    for (const step& each : given.steps) {
+    for (const step& each : input.steps) {
         if (const auto* const wait = std::get_if<wait_step>(&each))
             longest = std::max<duration>(longest, wait->duration);
     }
@@ -88,41 +88,41 @@ schedule schedule_generator::bad_network(const tried_schedule& calm) {
     return result;
 }
 
-/// A workload without faults, whose events others are put between. Now and then it lasts long: so
-/// happens what the application does after hours.
+/// Draws a workload without faults, as a base for between_events(). It sometimes includes a long
+/// wait, to reach behaviour that starts only after hours.
 schedule schedule_generator::calm() {
     if (clients_ > 1 && random_.chance(1, 4)) return contest();
-    schedule made{reference_, {}, {}};
-    if (random_.chance(1, 2)) vary_world(made.application.parameters);
-    if (random_.chance(1, 4)) made.steps = undisturbed(application_, reference_.parameters).steps;
+    schedule draft{reference_, {}, {}};
+    if (random_.chance(1, 2)) vary_world(draft.application.parameters);
+    if (random_.chance(1, 4)) draft.steps = undisturbed(application_, reference_.parameters).steps;
     for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
-        made.steps.push_back(*draw_command());
-        if (random_.chance(1, 4)) made.steps.push_back(draw_wait());
+        draft.steps.push_back(*draw_command());
+        if (random_.chance(1, 4)) draft.steps.push_back(draw_wait());
     }
     if (patience_ >= long_wait && random_.chance(1, 4)) {
         duration time = patience_;
         while (time / 10 >= long_wait && random_.chance(1, 2)) time /= 10;
-        const auto at = static_cast<std::ptrdiff_t>(random_.below(made.steps.size() + 1));
+        const auto index = static_cast<std::ptrdiff_t>(random_.below(draft.steps.size() + 1));
         // No command takes that long.
-        made.steps.insert(made.steps.begin() + at, {await_step{}, wait_step{time}});
+        draft.steps.insert(draft.steps.begin() + index, {await_step{}, wait_step{time}});
     }
-    return made;
+    return draft;
 }
 
-/// A few faults at events that a workload without others showed, or that showed with the faults
-/// that are there already.
+/// Adds a few deviations at events of an earlier trial, which may already have faults.
 schedule schedule_generator::between_events() {
-    const bool goes_on = !fertile_.all.empty() && random_.chance(1, 4);
-    const tried_schedule& from = pick(goes_on ? fertile_.all : calm_.all, random_);
-    schedule made = from.schedule;
-    // Crashes and late messages, which any node meets, come more often than others.
-    arsenal with;
+    const bool extends = !fertile_.all.empty() && random_.chance(1, 4);
+    const tried_schedule& origin = pick(extends ? fertile_.all : calm_.all, random_);
+    schedule draft = origin.schedule;
+    // Prefer crashes and late messages, which apply to every node.
+    arsenal kinds;
     for (const fault_kind each :
          {fault_kind::crash, fault_kind::writeback, fault_kind::order, fault_kind::reordering})
-        if (plan_.allows(each)) with.push_back(each);
+        if (plan_.allows(each)) kinds.push_back(each);
     for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
-        add_deviation(with.empty() || random_.chance(1, 4) ? draw_arsenal() : with, from, made);
-    return made;
+        add_deviation(kinds.empty() || random_.chance(1, 4) ? draw_arsenal() : kinds, origin,
+                      draft);
+    return draft;
 }
 
 /// The plan bounds only what is added: while that is filtered, an `await` stands for each step of

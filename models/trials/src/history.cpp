@@ -10,7 +10,7 @@ std::string to_text(const response& answer) {
     return text;
 }
 
-void PrintTo(const response& answer, std::ostream* to) { *to << to_text(answer); }
+void PrintTo(const response& answer, std::ostream* stream) { *stream << to_text(answer); }
 
 std::string shown(const response& answer) {
     switch (answer.kind) {

@@ -13,29 +13,31 @@ namespace partita {
 namespace detail {
 namespace {
 
-/// Looks the names of one schedule up.
+/// Resolves the names in one schedule.
 class preparer {
    public:
-    preparer(const application& of, const settings& with)
-        : application_(of), nodes_(nodes_of(with)), has_overlay_(!with.is("overlay", "none")) {}
+    preparer(const application& app, const settings& config)
+        : application_(app),
+          nodes_(nodes_of(config)),
+          has_overlay_(!config.is("overlay", "none")) {}
 
     result<prepared_step> prepare_step(const step& each) const {
         if (const auto* wait = std::get_if<wait_step>(&each)) return prepared_step{*wait};
-        if (const auto* injected = std::get_if<fault_step>(&each)) {
-            auto read = parse_fault(application_, *injected);
-            if (!read) return tl::unexpected(read.error());
-            for (const node_id id : read->nodes()) {
+        if (const auto* line = std::get_if<fault_step>(&each)) {
+            auto fault = parse_fault(application_, *line);
+            if (!fault) return tl::unexpected(fault.error());
+            for (const node_id id : fault->nodes()) {
                 if (!knows(id)) return unknown_node(id.name(), to_text(each));
             }
-            if (read->kind == fault_kind::overlay_change) {
-                if (auto known = check_change(*read, to_text(each)); !known)
-                    return tl::unexpected(known.error());
+            if (fault->kind == fault_kind::overlay_change) {
+                if (auto status = check_change(*fault, to_text(each)); !status)
+                    return tl::unexpected(status.error());
             }
-            return prepared_step{std::move(*read)};
+            return prepared_step{std::move(*fault)};
         }
         if (std::holds_alternative<await_step>(each)) return prepared_step{await_step{}};
-        if (const auto* checked = std::get_if<check_step>(&each)) {
-            return prepare_check(*checked, to_text(each));
+        if (const auto* check = std::get_if<check_step>(&each)) {
+            return prepare_check(*check, to_text(each));
         }
         return prepare_command(std::get<command>(each), to_text(each));
     }
@@ -45,7 +47,7 @@ class preparer {
         if (!action) return tl::unexpected(action.error());
         if (action->form->verb == "rewrite") {
             const std::string& name = action->arguments.text;
-            const auto same = [&](const message_rewrite& own) { return own.name == name; };
+            const auto same = [&](const message_rewrite& rewrite) { return rewrite.name == name; };
             if (std::none_of(application_.rewrites.begin(), application_.rewrites.end(), same)) {
                 return fail(error_code::unknown_name, "deviation '" + to_text(each) +
                                                           "': application " + application_.name +
@@ -53,41 +55,42 @@ class preparer {
             }
         }
         if (action->form->argument == fault_word::rest) {
-            const auto known = parse_fault(application_, struck_there(*action, each.site));
-            if (!known) {
-                return fail(known.error().code,
-                            "deviation '" + to_text(each) + "': " + known.error().message);
+            const auto fault = parse_fault(application_, struck_there(*action, each.site));
+            if (!fault) {
+                return fail(fault.error().code,
+                            "deviation '" + to_text(each) + "': " + fault.error().message);
             }
-            if (application_.find_custom_fault(known->name)->on_node)
+            if (application_.find_custom_fault(fault->name)->on_node)
                 action->arguments.text = "NODE";
         }
         return action;
     }
 
    private:
-    /// As a step would say it: the node is that of the site.
+    /// Returns the equivalent fault step on the node of the site.
     [[nodiscard]] fault_step struck_there(const site_action& action, const site_label& site) const {
         std::vector<std::string> words = action.arguments.words;
         const std::string name = words.front();
         words.erase(words.begin());
-        const custom_fault* const own = application_.find_custom_fault(name);
+        const custom_fault* const definition = application_.find_custom_fault(name);
         const std::string& label = site.text();
-        if (own != nullptr && own->on_node)
+        if (definition != nullptr && definition->on_node)
             words.insert(words.begin(), label.substr(0, label.find(' ')));
         return {name, words};
     }
     [[nodiscard]] bool knows(node_id id) const {
         return std::find(nodes_.begin(), nodes_.end(), id) != nodes_.end();
     }
-    [[nodiscard]] result<void> check_change(const read_fault& what, const std::string& line) const {
+    [[nodiscard]] result<void> check_change(const read_fault& fault,
+                                            const std::string& line) const {
         if (!has_overlay_) {
             return fail(error_code::bad_input,
                         "'" + line +
                             "': the nodes have no overlay to change: expected a parameter "
                             "such as overlay=full-mesh");
         }
-        const auto known = overlay_for_all(what.arguments.text, application_.overlays);
-        if (!known) return fail(error_code::bad_input, "'" + line + "': " + known.error());
+        const auto choice = overlay_for_all(fault.arguments.text, application_.overlays);
+        if (!choice) return fail(error_code::bad_input, "'" + line + "': " + choice.error());
         return {};
     }
     [[nodiscard]] tl::unexpected<error> unknown_node(const std::string& name,
@@ -101,11 +104,11 @@ class preparer {
         for (const property& each : application_.properties) {
             if (each.name == check.property) return prepared_step{prepared_check{&each}};
         }
-        const std::string known = joined_names(application_.properties, &property::name);
+        const std::string names = joined_names(application_.properties, &property::name);
         return fail(error_code::unknown_name,
                     "'" + line + "': application " + application_.name + " has no property '" +
                         check.property + "': expected " +
-                        (known.empty() ? "none, since it declares none" : "one of " + known));
+                        (names.empty() ? "none, since it declares none" : "one of " + names));
     }
     /// How to write the fault that an unknown command resembles; empty if there is none.
     [[nodiscard]] std::string fault_hint(const command& unknown) const {
@@ -146,9 +149,9 @@ class preparer {
         const std::string& name = definition->node_argument
                                       ? command.arguments.at(*definition->node_argument)
                                       : command.node;
-        const node_id where = name.empty() ? nodes_.front() : node_id(name);
-        if (!knows(where)) return unknown_node(name, line);
-        return prepared_step{prepared_command{definition, command, where, to_text(command)}};
+        const node_id target = name.empty() ? nodes_.front() : node_id(name);
+        if (!knows(target)) return unknown_node(name, line);
+        return prepared_step{prepared_command{definition, command, target, to_text(command)}};
     }
 
     const application& application_;
@@ -157,98 +160,101 @@ class preparer {
 };
 
 /// Requires: settings_of has checked them.
-link_model link_of(const settings& with) {
-    return {*parse_bandwidth(with.value("bandwidth")),
-            *parse_byte_count("window", with.value("window")),
-            *parse_byte_count("queue", with.value("queue"))};
+link_model link_of(const settings& config) {
+    return {*parse_bandwidth(config.value("bandwidth")),
+            *parse_byte_count("window", config.value("window")),
+            *parse_byte_count("queue", config.value("queue"))};
 }
 
 }  // namespace
 }  // namespace detail
 
 overlay_factory overlay_of(const application& application, const settings& settings) {
-    constexpr std::size_t few = 10;
+    constexpr std::size_t contacts_max = 10;
     const std::string& text = settings.value("overlay");
     if (text == "none") return {};
-    const auto& all = all_overlays();
-    const auto kind = std::find_if(all.begin(), all.end(),
+    const auto& kinds = all_overlays();
+    const auto kind = std::find_if(kinds.begin(), kinds.end(),
                                    [&](overlay_kind each) { return row_of(each).name == text; });
-    overlay_options made = kind == all.end() ? parse_overlay(text, application.overlays).value()
-                                             : overlay_options{.kind = *kind};
-    const overlay_row& row = row_of(made);
+    overlay_options options = kind == kinds.end()
+                                  ? parse_overlay(text, application.overlays).value()
+                                  : overlay_options{.kind = *kind};
+    const overlay_row& row = row_of(options);
     for (const node_id each : nodes_of(settings)) {
-        const std::size_t most = row.has_roles ? 1 : row.settings != nullptr ? few : SIZE_MAX;
-        if (made.contacts.size() < most) made.contacts.push_back(contact_named(each.name()));
+        const std::size_t limit = row.has_roles             ? 1
+                                  : row.settings != nullptr ? contacts_max
+                                                            : SIZE_MAX;
+        if (options.contacts.size() < limit) options.contacts.push_back(contact_named(each.name()));
     }
     if (!row.has_roles) {
-        return [made](const peer_spec& self, std::uint64_t incarnation) {
-            return make_overlay(made, self, incarnation);
+        return [options](const peer_spec& self, std::uint64_t incarnation) {
+            return make_overlay(options, self, incarnation);
         };
     }
     const overlay_role client = client_among(nodes_of(settings).size());
-    return [made, client](const peer_spec& self, std::uint64_t incarnation) {
-        overlay_options mine = made;
-        mine.role = self.id == node_id("n1") ? overlay_role::server : client;
-        return make_overlay(mine, self, incarnation);
+    return [options, client](const peer_spec& self, std::uint64_t incarnation) {
+        overlay_options node_options = options;
+        node_options.role = self.id == node_id("n1") ? overlay_role::server : client;
+        return make_overlay(node_options, self, incarnation);
     };
 }
 
 namespace detail {
 
-result<prepared_schedule> prepare(const application& application, const schedule& from) {
-    if (from.application.name != application.name) {
+result<prepared_schedule> prepare(const application& application, const schedule& input) {
+    if (input.application.name != application.name) {
         return fail(error_code::unknown_name, "the schedule is for application '" +
-                                                  from.application.name + "', not for '" +
+                                                  input.application.name + "', not for '" +
                                                   application.name + "'");
     }
-    auto read = settings_of(application, from.application);
-    if (!read) return tl::unexpected(read.error());
-    prepared_schedule made;
-    made.application = &application;
-    made.settings = std::move(*read);
-    made.nodes = nodes_of(made.settings);
-    made.latency = *parse_latency(made.settings.value("latency"));
-    made.link = link_of(made.settings);
-    made.seed = made.settings.number("seed");
-    made.overlay = overlay_of(application, made.settings);
+    auto config = settings_of(application, input.application);
+    if (!config) return tl::unexpected(config.error());
+    prepared_schedule output;
+    output.application = &application;
+    output.settings = std::move(*config);
+    output.nodes = nodes_of(output.settings);
+    output.latency = *parse_latency(output.settings.value("latency"));
+    output.link = link_of(output.settings);
+    output.seed = output.settings.number("seed");
+    output.overlay = overlay_of(application, output.settings);
     if (!application.channels.empty())
-        made.channels = std::make_shared<const channel_table>(application.channels);
-    const preparer look_up(application, made.settings);
-    for (const step& each : from.steps) {
-        auto prepared = look_up.prepare_step(each);
-        if (!prepared) return tl::unexpected(prepared.error());
-        if (const auto* fault = std::get_if<read_fault>(&*prepared);
+        output.channels = std::make_shared<const channel_table>(application.channels);
+    const preparer resolver(application, output.settings);
+    for (const step& each : input.steps) {
+        auto entry = resolver.prepare_step(each);
+        if (!entry) return tl::unexpected(entry.error());
+        if (const auto* fault = std::get_if<read_fault>(&*entry);
             fault != nullptr && !fault->ends && row_of(fault->kind).makes_faulty) {
-            for (const node_id id : fault->faulty()) made.faulty.push_back(id);
+            for (const node_id id : fault->faulty()) output.faulty.push_back(id);
         }
-        made.steps.push_back(std::move(*prepared));
+        output.steps.push_back(std::move(*entry));
     }
     std::set<std::string> crash_sites;
-    for (const deviation& each : from.deviations) {
-        auto prepared = look_up.prepare_deviation(each);
-        if (!prepared) return tl::unexpected(prepared.error());
-        if (prepared->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
+    for (const deviation& each : input.deviations) {
+        auto entry = resolver.prepare_deviation(each);
+        if (!entry) return tl::unexpected(entry.error());
+        if (entry->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
             return fail(error_code::bad_input, "deviation '" + to_text(each) +
                                                    "': another one crashes the node there already");
         }
-        if (prepared->form->at_node() && row_of(prepared->kind).makes_faulty) {
+        if (entry->form->at_node() && row_of(entry->kind).makes_faulty) {
             const std::string& label = each.site.text();
-            made.faulty.emplace_back(label.substr(0, label.find(' ')));
+            output.faulty.emplace_back(label.substr(0, label.find(' ')));
         }
-        made.after_others = made.after_others || depends_on_other_node(each);
-        made.decisions.push_back(made.actions.add(*prepared, each.site));
+        output.after_others = output.after_others || depends_on_other_node(each);
+        output.decisions.push_back(output.actions.add(*entry, each.site));
     }
-    return made;
+    return output;
 }
 
-result<prepared_step> prepare(const prepared_schedule& of, const step& each) {
-    return preparer(*of.application, of.settings).prepare_step(each);
+result<prepared_step> prepare(const prepared_schedule& base, const step& each) {
+    return preparer(*base.application, base.settings).prepare_step(each);
 }
 
 }  // namespace detail
 
-result<void> check_schedule(const application& application, const schedule& checked) {
-    const auto prepared = detail::prepare(application, checked);
+result<void> check_schedule(const application& application, const schedule& input) {
+    const auto prepared = detail::prepare(application, input);
     if (!prepared) return tl::unexpected(prepared.error());
     return {};
 }

@@ -25,8 +25,8 @@ struct prepared_check {
 using prepared_step =
     std::variant<prepared_command, read_fault, wait_step, await_step, prepared_check>;
 
-/// A schedule with all its names looked up, so that a thousand trials over it need no text. Points
-/// into the application.
+/// A schedule with all names resolved, so that repeated trials parse no text. Points into the
+/// application.
 struct prepared_schedule {
     const partita::application* application = nullptr;
     partita::settings settings;
@@ -39,12 +39,12 @@ struct prepared_schedule {
     std::vector<prepared_step> steps;
     action_table actions;  ///< that the decisions name
     decision_set decisions;
-    bool after_others = false;    ///< some of them; see nemesis_environment
-    std::vector<node_id> faulty;  ///< that the schedule itself makes so
+    bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
+    std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty
 };
 
 [[nodiscard]] result<prepared_schedule> prepare(const application&, const schedule&);
-/// One more step of it.
+/// Prepares an additional step for the schedule.
 [[nodiscard]] result<prepared_step> prepare(const prepared_schedule&, const step&);
 
 }  // namespace partita::detail

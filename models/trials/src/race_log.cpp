@@ -20,21 +20,21 @@ void race_log::reset(const options& trial) {
     contested_ = losses_cover_waits ? 0 : UINT64_MAX;
 }
 
-/// The number of nodes, for a node that is none of them.
+/// Returns the number of nodes if `node` is unknown.
 std::uint32_t race_log::index_of(node_id node) const {
     return static_cast<std::uint32_t>(std::ranges::find(options_.nodes, node) -
                                       options_.nodes.begin());
 }
 
 race_log::entry& race_log::add(entry_kind kind, node_id node) {
-    entry& added = entries_.emplace_back();
-    added.kind = kind;
-    added.node = index_of(node);
-    added.events = options_.world->trace().size();
-    added.time = options_.world->now();
+    entry& item = entries_.emplace_back();
+    item.kind = kind;
+    item.node = index_of(node);
+    item.events = options_.world->trace().size();
+    item.time = options_.world->now();
     if (kind == entry_kind::wait || kind == entry_kind::deviation)
         undecided_ = static_cast<std::uint32_t>(entries_.size());
-    return added;
+    return item;
 }
 
 void race_log::add_source(node_id node, std::uint64_t source) {
@@ -59,8 +59,8 @@ event_id race_log::record(const trace_event& event) {
     return options_.next != nullptr ? options_.next->record(event) : event_id{};
 }
 
-/// A message that waited needs the next event of its node; any other, the one before it in its
-/// lane. Requires: it is the last entry.
+/// A message that waited is enabled by the next event of its node, any other by its predecessor in
+/// the lane. Requires: `message` is the last entry.
 std::uint32_t race_log::enabler_of(const entry& message) const {
     std::uint32_t next_event = none;
     for (auto index = static_cast<std::uint32_t>(entries_.size() - 1); index-- > 0;) {
@@ -76,40 +76,40 @@ std::uint32_t race_log::enabler_of(const entry& message) const {
 void race_log::ready(const ready_message& arrival) {
     const envelope& message = arrival.message;
     const node_id node = message.destination.node;
-    entry& added = add(arrival.waits ? entry_kind::wait : entry_kind::message, node);
-    std::ranges::copy(arrival.alternatives, added.alternatives.begin());
-    added.id = arrival.id;
-    added.question = arrival.question;
-    added.has_waited = arrival.has_waited;
-    added.lane = arrival.lane;
-    added.is_opaque = options_.is_opaque || options_.faults->may_affect_nodes();
-    if (added.is_opaque) {
+    entry& item = add(arrival.waits ? entry_kind::wait : entry_kind::message, node);
+    std::ranges::copy(arrival.alternatives, item.alternatives.begin());
+    item.id = arrival.id;
+    item.question = arrival.question;
+    item.has_waited = arrival.has_waited;
+    item.lane = arrival.lane;
+    item.is_opaque = options_.is_opaque || options_.faults->may_affect_nodes();
+    if (item.is_opaque) {
         contested_ = UINT64_MAX;
         return;
     }
-    added.source = index_of(message.source.node);
-    added.sent = message.cause.value;
-    added.enabler = enabler_of(added);
-    added.timers = options_.world->timers_of(node);
+    item.source = index_of(message.source.node);
+    item.sent = message.cause.value;
+    item.enabler = enabler_of(item);
+    item.timers = options_.world->timers_of(node);
     if (options_.copies == nullptr || message.delivery) return;
-    added.state = options_.copies->state_of(*options_.world->find(node), message.destination);
-    if (added.state != 0) added.content = options_.copies->keep(message);
+    item.state = options_.copies->state_of(*options_.world->find(node), message.destination);
+    if (item.state != 0) item.content = options_.copies->keep(message);
 }
 
 void race_log::queued(const envelope& message) {
-    entry& added = add(entry_kind::queued, message.destination.node);
-    added.source = index_of(message.source.node);
-    added.sent = message.cause.value;
+    entry& item = add(entry_kind::queued, message.destination.node);
+    item.source = index_of(message.source.node);
+    item.sent = message.cause.value;
 }
 
 void race_log::happened(const event_label& event, event_id cause) {
-    entry& added = add(event.kind == event_kind::fire     ? entry_kind::timer
-                       : event.kind == event_kind::local  ? entry_kind::message
-                       : event.kind == event_kind::invoke ? entry_kind::command
-                                                          : entry_kind::global,
-                       event.node);
-    added.source = added.node;
-    added.sent = cause.value;
+    entry& item = add(event.kind == event_kind::fire     ? entry_kind::timer
+                      : event.kind == event_kind::local  ? entry_kind::message
+                      : event.kind == event_kind::invoke ? entry_kind::command
+                                                         : entry_kind::global,
+                      event.node);
+    item.source = item.node;
+    item.sent = cause.value;
     if (event.kind != event_kind::fire) add_source(event.node, 1);
 }
 
@@ -121,12 +121,12 @@ void race_log::waited_in_vain(node_id cause) {
         {event_kind::bound, now, options_.nodes.front(), {}, nullptr, {}, "wait in vain"});
 }
 
-/// Whether messages that waited were asked because of this arrival, and not 1 ns later.
+/// Whether waiting messages were reconsidered because of this arrival, and not 1 ns later.
 bool race_log::follows_release(std::uint32_t arrival) const {
     const entry& last = entries_[arrival];
-    for (std::uint32_t at = arrival; at-- > 0;) {
-        if (entries_[at].node != last.node || entries_[at].time != last.time) break;
-        if (entries_[at].has_waited) return true;
+    for (std::uint32_t index = arrival; index-- > 0;) {
+        if (entries_[index].node != last.node || entries_[index].time != last.time) break;
+        if (entries_[index].has_waited) return true;
     }
     return false;
 }
@@ -177,9 +177,9 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
 
 race_log::finding race_log::examine(std::uint32_t index) {
     const entry& message = entries_[index];
-    // What came before the last decision was in an earlier trial too, which offered this wait.
-    const auto race_at = [this](std::uint32_t at) {
-        return at < undecided_ ? finding::closed : finding::races;
+    // An earlier trial shared the prefix up to the last decision and already offered this wait.
+    const auto race_at = [this](std::uint32_t position) {
+        return position < undecided_ ? finding::closed : finding::races;
     };
     if (message.is_opaque || (overtakes_ && message.timers.any) ||
         message.timers.runtime != time_point::max())
@@ -190,13 +190,13 @@ race_log::finding race_log::examine(std::uint32_t index) {
     rivals_.clear();
     blocked_.clear();
     has_responded_ = false;
-    for (std::uint32_t at = index + 1; at < entries_.size(); ++at) {
-        if (entries_[at].time > deadline_) {
-            if (at < undecided_) return finding::closed;
+    for (std::uint32_t position = index + 1; position < entries_.size(); ++position) {
+        if (entries_[position].time > deadline_) {
+            if (position < undecided_) return finding::closed;
             break;
         }
-        if (interferes(message, at)) return race_at(at);
-        if (entries_[at].kind == entry_kind::vain) break;
+        if (interferes(message, position)) return race_at(position);
+        if (entries_[position].kind == entry_kind::vain) break;
     }
     if (rivals_.empty()) return finding::no_race;
     rivals_.insert(rivals_.end(), blocked_.begin(), blocked_.end());

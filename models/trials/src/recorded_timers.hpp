@@ -10,9 +10,9 @@
 
 namespace partita::detail {
 
-/// What waits on a node in the replay of a recording: timers, messages that stay on the node, and
-/// messages held back by a receive hook. Each arrives when it did on the real node, however late
-/// that was; the order is that of the times at which they are due, as there.
+/// Holds a node's timers, local messages and messages delayed by a receive hook during the replay
+/// of a recording. Each arrives at its recorded time, however late, and in the order of due times,
+/// as on the real node.
 class recorded_timers final : public clock_port, public task_port {
    public:
     /// The simulated clock, which must outlive this.
@@ -31,18 +31,18 @@ class recorded_timers final : public clock_port, public task_port {
     void post(envelope_ptr message) override { start_timer(duration{0}, std::move(message)); }
 
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
-    /// What was posted last. Null: nothing waits.
+    /// Removes and returns the message posted last, or null.
     [[nodiscard]] envelope_ptr take_last() {
-        for (auto& [when, message] : waiting_) {
-            if (when.second != last_) continue;
-            envelope_ptr taken = std::move(message);
-            waiting_.erase(when);
-            return taken;
+        for (auto& [key, message] : waiting_) {
+            if (key.second != last_) continue;
+            envelope_ptr last = std::move(message);
+            waiting_.erase(key);
+            return last;
         }
         return nullptr;
     }
-    /// The first of those that were held back, or of the others. Null: there is none, or the
-    /// simulated disk completes it first and hands it over itself.
+    /// Removes and returns the first delayed message if `held`, otherwise the first local one. Null
+    /// if there is none, or if it is a disk completion, which the simulated disk delivers itself.
     [[nodiscard]] envelope_ptr take_next(bool held) {
         const auto next = std::ranges::find_if(waiting_, [held](const auto& each) {
             return held == (each.second->source.node != each.second->destination.node);
@@ -61,7 +61,7 @@ class recorded_timers final : public clock_port, public task_port {
     std::uint64_t last_ = 0;
 };
 
-/// Of the present incarnation of each node.
+/// For the current incarnation of each node.
 using recorded_timers_by_node = std::map<node_id, std::unique_ptr<recorded_timers>>;
 
 }  // namespace partita::detail

@@ -8,12 +8,12 @@
 
 namespace partita::detail {
 
-/// Listens to a trial, and knows since when it only repeats itself: when a message, a timer or a
-/// note last differed from the one before it of its type from there to there, or anything else
-/// happened.
+/// Tracks since when a trial has only repeated itself. A message, timer or note is a repetition if
+/// it equals the previous one with the same type, source and destination. Events without a message,
+/// except disk operations, always count as new.
 class repetition final : public observer {
    public:
-    /// `next` is told of every event, too; it may be null.
+    /// Forwards every event to `next`, which may be null.
     explicit repetition(observer* next) : next_(next) {}
 
     [[nodiscard]] observer* next() const { return next_; }
@@ -38,11 +38,12 @@ class repetition final : public observer {
         const bool begins = event.kind == event_kind::send || event.kind == event_kind::local ||
                             event.kind == event_kind::note;
         if (!begins || message.type == nullptr) return false;
-        const std::uint64_t ends = mix_bits(message.source.node.bits() ^ message.source.local) +
-                                   (message.destination.node.bits() ^ message.destination.local);
-        std::uint64_t& last = last_.insert(mix_bits(ends) ^ message.type->hash).value;
-        const std::uint64_t before = std::exchange(last, digest_of(message.payload.bytes()));
-        return before != last;
+        const std::uint64_t endpoints =
+            mix_bits(message.source.node.bits() ^ message.source.local) +
+            (message.destination.node.bits() ^ message.destination.local);
+        std::uint64_t& last = last_.insert(mix_bits(endpoints) ^ message.type->hash).value;
+        const std::uint64_t previous = std::exchange(last, digest_of(message.payload.bytes()));
+        return previous != last;
     }
 
     observer* next_;

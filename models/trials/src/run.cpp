@@ -14,11 +14,11 @@ outcome run(const application& application, const schedule& schedule, const run_
             workspace& space) {
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::refused(schedule, prepared.error());
-    const wanted what = options.record_sites ? wanted::sites : wanted::verdict;
-    detail::trial_run trial(*prepared, {}, {what}, options, space);
-    outcome made = trial.run();
-    made.trace = trial.take_trace();
-    return made;
+    const wanted level = options.record_sites ? wanted::sites : wanted::verdict;
+    detail::trial_run trial(*prepared, {}, {level}, options, space);
+    outcome report = trial.run();
+    report.trace = trial.take_trace();
+    return report;
 }
 
 outcome run(const application& application, const schedule& schedule, const run_options& options) {
@@ -26,12 +26,12 @@ outcome run(const application& application, const schedule& schedule, const run_
     return run(application, schedule, options, space);
 }
 
-// ---- one trial after the other -----------------------------------------------------------------
+// ---- local_runner ----
 
 struct local_runner::engine {
     const partita::application& application;
     fault_plan plan;
-    std::vector<fault_step> custom;  ///< that may be struck with
+    std::vector<fault_step> custom;  ///< custom faults that may be injected
     std::vector<node_id> nodes;      ///< that the alternatives are for
     std::vector<site_action> actions;
     std::vector<action_id> alternatives;
@@ -42,10 +42,10 @@ struct local_runner::engine {
     std::optional<rehearsal> copies;
     detail::race_log races{};
 
-    /// What there is to choose from in a cluster of these nodes.
-    void offer(const std::vector<node_id>& all) {
-        if (nodes == all) return;
-        nodes = all;
+    /// Computes the available actions for these nodes.
+    void offer(const std::vector<node_id>& cluster) {
+        if (nodes == cluster) return;
+        nodes = cluster;
         actions = actions_of({plan, application.rewrites, nodes, custom});
         alternatives.clear();
         for (const site_action& each : actions)
@@ -70,65 +70,65 @@ void local_runner::prepare(const schedule& base) {
     for (const site_action& each : engine_->actions) (void)engine_->prepared->actions.add(each);
 }
 
-trial_report local_runner::run_prepared(std::span<const decision> decisions, wanted what,
+trial_report local_runner::run_prepared(std::span<const decision> decisions, wanted level,
                                         observer* listener) {
-    engine& with = *engine_;
-    if (!with.prepared) {
-        trial_report report = detail::refused(*with.base, with.prepared.error());
+    engine& state = *engine_;
+    if (!state.prepared) {
+        trial_report report = detail::refused(*state.base, state.prepared.error());
         report.met.resize(report.met.size() + decisions.size());
         return report;
     }
-    // Where nodes find each other first, what a copy sees of the others would be another matter.
-    if (with.plan.skips_commuting && !with.copies && !with.prepared->overlay)
-        with.copies.emplace(with.prepared->nodes);
-    detail::trial_run trial(*with.prepared, decisions,
-                            {what, &with.words, &with.plan, with.alternatives,
-                             with.copies ? &*with.copies : nullptr, &with.races},
-                            {.detail = trace_detail::notes, .listener = listener}, with.space);
+    // With an overlay, a copy of a node would have a different view of its peers.
+    if (state.plan.skips_commuting && !state.copies && !state.prepared->overlay)
+        state.copies.emplace(state.prepared->nodes);
+    detail::trial_run trial(*state.prepared, decisions,
+                            {level, &state.words, &state.plan, state.alternatives,
+                             state.copies ? &*state.copies : nullptr, &state.races},
+                            {.detail = trace_detail::notes, .listener = listener}, state.space);
     return trial.run();
 }
 
-void local_runner::run(std::span<const trial_request> requests, const sink& done) {
-    const schedule* prepared = nullptr;
-    for (std::size_t at = 0; at < requests.size(); ++at) {
-        const trial_request& asked = requests[at];
-        if (asked.base != prepared) prepare(*asked.base);
-        prepared = asked.base;
-        done(at, run_prepared(asked.decisions, asked.what));
+void local_runner::run(std::span<const trial_request> requests, const sink& on_report) {
+    const schedule* last_base = nullptr;
+    for (std::size_t index = 0; index < requests.size(); ++index) {
+        const trial_request& request = requests[index];
+        if (request.base != last_base) prepare(*request.base);
+        last_base = request.base;
+        on_report(index, run_prepared(request.decisions, request.what));
     }
 }
 
-schedule local_runner::describe(const trial_request& asked) const {
-    schedule made = *asked.base;
-    // Whoever only describes, for others that ran the trial, has not prepared it.
-    if (const auto read = settings_of(engine_->application, made.application);
-        read && nodes_of(*read) != engine_->nodes) {
-        engine_->offer(nodes_of(*read));
-        engine_->base.reset();  // whoever runs next prepares for these
+schedule local_runner::describe(const trial_request& request) const {
+    schedule output = *request.base;
+    // If another runner ran the trial, this one has not prepared the schedule.
+    if (const auto config = settings_of(engine_->application, output.application);
+        config && nodes_of(*config) != engine_->nodes) {
+        engine_->offer(nodes_of(*config));
+        engine_->base.reset();  // forces the next run to prepare again
     }
-    engine_->words.spell(asked.decisions, made.deviations);
-    return made;
+    engine_->words.spell(request.decisions, output.deviations);
+    return output;
 }
 
-decision local_runner::renamed(const decision& one, const name_map& names) const {
-    return engine_->words.renamed(one, names);
+decision local_runner::renamed(const decision& original, const name_map& names) const {
+    return engine_->words.renamed(original, names);
 }
 
 vocabulary& local_runner::words() { return engine_->words; }
 
-// ---- is it one ---------------------------------------------------------------------------------
+// ---- determinism ----
 
 std::optional<divergence> check_determinism(const application& application,
                                             const schedule& schedule) {
-    // How often a trial is run again: a comparison of two addresses comes out as before every other
-    // time.
+    // One rerun misses a comparison of two addresses with probability 1/2.
     constexpr std::uint64_t shakes = 12;
     const outcome first = run(application, schedule, {.record_sites = false});
     for (std::uint64_t seed = 1; seed <= shakes; ++seed) {
-        // So many that what a trial allocates first does not use them up.
-        const shaken_heap shaken({.seed = seed, .blocks = 96});
-        const outcome again = run(application, schedule, {.record_sites = false});
-        if (first.trace_hash != again.trace_hash) return first_divergence(first.trace, again.trace);
+        // Enough blocks that the first allocations of a trial do not consume all of them.
+        const shaken_heap heap({.seed = seed, .blocks = 96});
+        const outcome repeat = run(application, schedule, {.record_sites = false});
+        if (first.trace_hash != repeat.trace_hash)
+            return first_divergence(first.trace, repeat.trace);
     }
     return std::nullopt;
 }

@@ -32,7 +32,7 @@ std::vector<std::string_view> lines_of(std::string_view text) {
     return lines;
 }
 
-/// Whether the line is these words, with a comment or without.
+/// Whether the line is `directive`, ignoring a trailing comment.
 bool is_directive(std::string_view line, std::string_view directive) {
     line = trimmed(line);
     return line.starts_with(directive.front()) &&
@@ -40,8 +40,8 @@ bool is_directive(std::string_view line, std::string_view directive) {
                words_in(directive);
 }
 
-/// Divides a text into what the schedule's parser is to read and what is expected. The parser gets
-/// the lines that are not for it as empty ones, so that its errors name the lines of the file.
+/// Splits a text into the schedule and the expected output. The schedule parser receives other
+/// lines as empty ones, so its errors have the line numbers of the file.
 class scenario_reader {
    public:
     explicit scenario_reader(std::string_view text) : lines_(lines_of(text)) {}
@@ -50,22 +50,22 @@ class scenario_reader {
         bool expecting = false;
         blocks_.emplace_back();
         begins_.push_back(1);
-        for (std::size_t at = 0; at < lines_.size(); ++at) {
-            const bool empty = trimmed(lines_[at]).empty();
+        for (std::size_t index = 0; index < lines_.size(); ++index) {
+            const bool empty = trimmed(lines_[index]).empty();
             if (expecting && empty) {
                 expecting = false;
-                begin_block(at + 2);
+                begin_block(index + 2);
             } else if (expecting) {
-                blocks_.back().expected.emplace_back(trimmed(lines_[at]));
-            } else if (trimmed(lines_[at]) == rule) {
-                blocks_.back().rule_line = at + 1;
+                blocks_.back().expected.emplace_back(trimmed(lines_[index]));
+            } else if (trimmed(lines_[index]) == rule) {
+                blocks_.back().rule_line = index + 1;
                 expecting = true;
-            } else if (is_directive(lines_[at], "show notes")) {
-                notes_lines_.push_back(at + 1);
-            } else if (is_directive(lines_[at], verdict_word)) {
-                verdict_lines_.push_back(at + 1);
+            } else if (is_directive(lines_[index], "show notes")) {
+                notes_lines_.push_back(index + 1);
+            } else if (is_directive(lines_[index], verdict_word)) {
+                verdict_lines_.push_back(index + 1);
             } else {
-                for_parser_ += lines_[at];
+                for_parser_ += lines_[index];
             }
             for_parser_ += '\n';
         }
@@ -73,28 +73,28 @@ class scenario_reader {
 
     [[nodiscard]] const std::string& for_parser() const { return for_parser_; }
 
-    result<std::vector<scenario_block>> blocks(const located_schedule& read,
+    result<std::vector<scenario_block>> blocks(const located_schedule& input,
                                                std::string_view source) {
-        const auto wrong = [&](std::size_t line, const std::string& message) {
+        const auto error_at = [&](std::size_t line, const std::string& message) {
             return fail(error_code::bad_input,
                         std::string(source) + ":" + std::to_string(line) + ":1: " + message);
         };
-        if (verdict_lines_.size() > 1) return wrong(verdict_lines_[1], "a second `verdict`");
+        if (verdict_lines_.size() > 1) return error_at(verdict_lines_[1], "a second `verdict`");
         using kind = scenario_directive::kind;
-        for (std::size_t at = 0; at < read.step_lines.size(); ++at) {
-            add({kind::takes_step, at, read.step_lines[at]});
+        for (std::size_t index = 0; index < input.step_lines.size(); ++index) {
+            add({kind::takes_step, index, input.step_lines[index]});
         }
-        for (std::size_t at = 0; at < read.deviation_lines.size(); ++at) {
-            add({kind::deviates, at, read.deviation_lines[at]});
+        for (std::size_t index = 0; index < input.deviation_lines.size(); ++index) {
+            add({kind::deviates, index, input.deviation_lines[index]});
         }
         for (const std::size_t line : notes_lines_) {
             const auto steps =
-                std::ranges::lower_bound(read.step_lines, line) - read.step_lines.begin();
+                std::ranges::lower_bound(input.step_lines, line) - input.step_lines.begin();
             add({kind::shows_notes, static_cast<std::size_t>(steps), line});
         }
         for (const std::size_t line : verdict_lines_) {
-            if (!read.step_lines.empty() && read.step_lines.back() > line) {
-                return wrong(read.step_lines.back(), "a step behind `verdict`");
+            if (!input.step_lines.empty() && input.step_lines.back() > line) {
+                return error_at(input.step_lines.back(), "a step behind `verdict`");
             }
             add({kind::shows_verdict, 0, line});
         }
@@ -110,9 +110,10 @@ class scenario_reader {
         blocks_.emplace_back();
         begins_.push_back(line);
     }
-    void add(const scenario_directive& it) {
-        const auto after = std::upper_bound(begins_.begin(), begins_.end(), it.line);
-        blocks_[static_cast<std::size_t>(after - begins_.begin()) - 1].directives.push_back(it);
+    void add(const scenario_directive& directive) {
+        const auto next = std::upper_bound(begins_.begin(), begins_.end(), directive.line);
+        blocks_[static_cast<std::size_t>(next - begins_.begin()) - 1].directives.push_back(
+            directive);
     }
 
     std::vector<std::string_view> lines_;
@@ -123,7 +124,7 @@ class scenario_reader {
     std::string for_parser_;
 };
 
-/// Says what a trial did with the parts of its schedule.
+/// Formats the output of each directive.
 class teller {
    public:
     teller(const scenario& story, const outcome& outcome)
@@ -179,14 +180,14 @@ class teller {
     }
     [[nodiscard]] std::string line_of(std::size_t own_index) const {
         const std::size_t index = story_.steps_before + own_index;
-        const step& it = schedule_.steps[own_index];
-        const std::string line = to_text(it);
+        const step& current = schedule_.steps[own_index];
+        const std::string line = to_text(current);
         if (index >= outcome_.steps_taken) return line + " : NOT REACHED";
-        if (std::holds_alternative<check_step>(it)) {
+        if (std::holds_alternative<check_step>(current)) {
             return line +
                    (outcome_.failed_check == index ? " : " + outcome_.violation->kind : " : OK");
         }
-        if (!std::holds_alternative<command>(it)) return line;
+        if (!std::holds_alternative<command>(current)) return line;
         return line + " : " + (responses_[index] ? responses_[index]->shown : "NO RESPONSE");
     }
 
@@ -197,16 +198,16 @@ class teller {
     std::vector<const operation*> responses_;
 };
 
-/// On one line and without blanks at its end, as a file is read.
+/// Escapes control characters and trims blanks, to match a line read from a file.
 std::string told(const std::string& line) {
     std::string text;
-    for (const char letter : line) {
-        if (letter == '\n') {
+    for (const char byte : line) {
+        if (byte == '\n') {
             text += "\\n";
-        } else if (is_control(letter)) {
-            text += hex_escape(letter);
+        } else if (is_control(byte)) {
+            text += hex_escape(byte);
         } else {
-            text += letter;
+            text += byte;
         }
     }
     return std::string(trimmed(text));
@@ -222,15 +223,15 @@ bool has_verdict(const scenario& scenario) {
 }
 
 std::optional<scenario_mismatch> compare(const scenario_block& block,
-                                         const std::vector<std::string>& found) {
+                                         const std::vector<std::string>& output) {
     const auto [expected, other] =
-        std::mismatch(block.expected.begin(), block.expected.end(), found.begin(), found.end());
-    if (expected == block.expected.end() && other == found.end()) return std::nullopt;
+        std::mismatch(block.expected.begin(), block.expected.end(), output.begin(), output.end());
+    if (expected == block.expected.end() && other == output.end()) return std::nullopt;
     const auto line =
         block.rule_line + 1 + static_cast<std::size_t>(expected - block.expected.begin());
     return scenario_mismatch{
         line, "- " + (expected == block.expected.end() ? "(nothing more)" : *expected) + "\n+ " +
-                  (other == found.end() ? "(nothing more)" : *other)};
+                  (other == output.end() ? "(nothing more)" : *other)};
 }
 
 }  // namespace
@@ -255,11 +256,11 @@ result<scenario> parse_scenario(std::string_view text, std::string_view source,
     }
     scenario_reader reader(text);
     reader.divide();
-    auto read = locate_schedule(reader.for_parser(), source, bounds);
-    if (!read) return tl::unexpected(read.error());
-    auto blocks = reader.blocks(*read, source);
+    auto input = locate_schedule(reader.for_parser(), source, bounds);
+    if (!input) return tl::unexpected(input.error());
+    auto blocks = reader.blocks(*input, source);
     if (!blocks) return tl::unexpected(blocks.error());
-    return scenario{std::string(source), std::string(text), std::move(read->schedule),
+    return scenario{std::string(source), std::string(text), std::move(input->schedule),
                     std::move(*blocks)};
 }
 
@@ -269,61 +270,62 @@ std::string schedule_text(std::string_view text) {
     return reader.for_parser();
 }
 
-std::vector<std::vector<std::string>> shown(const scenario& scenario, const outcome& seen) {
-    teller tell(scenario, seen);
-    std::vector<std::vector<std::string>> all;
+std::vector<std::vector<std::string>> shown(const scenario& scenario, const outcome& trial) {
+    teller printer(scenario, trial);
+    std::vector<std::vector<std::string>> outputs;
     for (const scenario_block& block : scenario.blocks) {
-        std::vector<std::string>& lines = all.emplace_back();
+        std::vector<std::string>& lines = outputs.emplace_back();
         for (const scenario_directive& each : block.directives) {
-            for (const std::string& line : tell.lines_for(each)) lines.push_back(told(line));
+            for (const std::string& line : printer.lines_for(each)) lines.push_back(told(line));
         }
     }
-    return all;
+    return outputs;
 }
 
-std::optional<scenario_mismatch> mismatch(const scenario& scenario, const outcome& seen) {
-    const auto all = shown(scenario, seen);
-    for (std::size_t at = 0; at < scenario.blocks.size(); ++at) {
-        if (scenario.blocks[at].rule_line == 0) continue;
-        if (auto wrong = compare(scenario.blocks[at], all[at])) return wrong;
+std::optional<scenario_mismatch> mismatch(const scenario& scenario, const outcome& trial) {
+    const auto outputs = shown(scenario, trial);
+    for (std::size_t index = 0; index < scenario.blocks.size(); ++index) {
+        if (scenario.blocks[index].rule_line == 0) continue;
+        if (auto difference = compare(scenario.blocks[index], outputs[index])) return difference;
     }
-    if (seen.verdict == verdict::holds || has_verdict(scenario)) return std::nullopt;
+    if (trial.verdict == verdict::holds || has_verdict(scenario)) return std::nullopt;
     const auto lines =
         static_cast<std::size_t>(std::count(scenario.text.begin(), scenario.text.end(), '\n'));
-    const auto ended = teller::verdict_lines(seen);
+    const auto ending = teller::verdict_lines(trial);
     std::string message = "- holds (no `verdict` says otherwise)";
-    for (const std::string& each : ended) message += "\n+ " + each;
+    for (const std::string& each : ending) message += "\n+ " + each;
     return scenario_mismatch{lines, message};
 }
 
-std::string rewritten(const scenario& scenario, const outcome& seen) {
-    const auto all = shown(scenario, seen);
+std::string rewritten(const scenario& scenario, const outcome& trial) {
+    const auto outputs = shown(scenario, trial);
     const auto lines = lines_of(scenario.text);
     std::string text;
-    std::size_t done = 0;  // lines
+    std::size_t cursor = 0;  // lines
     const auto copy_to = [&](std::size_t end) {
-        for (; done < std::min(end, lines.size()); ++done) text.append(lines[done]).append("\n");
+        for (; cursor < std::min(end, lines.size()); ++cursor)
+            text.append(lines[cursor]).append("\n");
     };
-    const auto put = [&](const std::vector<std::string>& what) {
+    const auto put = [&](const std::vector<std::string>& output) {
         text.append(rule).append("\n");
-        for (const std::string& each : what) text.append(each).append("\n");
+        for (const std::string& each : output) text.append(each).append("\n");
     };
-    for (std::size_t at = 0; at < scenario.blocks.size(); ++at) {
-        const scenario_block& block = scenario.blocks[at];
+    for (std::size_t index = 0; index < scenario.blocks.size(); ++index) {
+        const scenario_block& block = scenario.blocks[index];
         if (block.rule_line != 0) {
             copy_to(block.rule_line - 1);
-            put(all[at]);
-            done = block.rule_line + block.expected.size();
+            put(outputs[index]);
+            cursor = block.rule_line + block.expected.size();
         } else if (!block.directives.empty()) {
             copy_to(lines.size());
-            put(all[at]);
+            put(outputs[index]);
         }
     }
     copy_to(lines.size());
-    if (seen.verdict == verdict::holds || has_verdict(scenario)) return text;
+    if (trial.verdict == verdict::holds || has_verdict(scenario)) return text;
     if (!text.ends_with("\n\n")) text += "\n";
     text.append(verdict_word).append("\n");
-    put(teller::verdict_lines(seen));
+    put(teller::verdict_lines(trial));
     return text;
 }
 

@@ -13,21 +13,22 @@
 namespace partita::detail {
 namespace {
 
-/// Overlays tell each other where nodes are: there, as others heard it.
-overlay_factory at_recorded_addresses(const overlay_factory& made, const recorded_network& from) {
-    std::map<std::pair<node_id, std::uint64_t>, std::string> known;
-    for (const recorded_change& each : from.changes) {
+/// Overlay messages contain addresses, so each node uses the one that its peers recorded.
+overlay_factory at_recorded_addresses(const overlay_factory& factory,
+                                      const recorded_network& recording) {
+    std::map<std::pair<node_id, std::uint64_t>, std::string> addresses;
+    for (const recorded_change& each : recording.changes) {
         if (each.kind == event_kind::arrive && each.news.what == peer_change::kind::up)
-            known[{each.news.peer.id, each.news.number}] = each.news.peer.address;
+            addresses[{each.news.peer.id, each.news.number}] = each.news.peer.address;
     }
-    return [made, known](peer_spec self, std::uint64_t incarnation) {
-        if (const auto there = known.find({self.id, incarnation}); there != known.end())
-            self.address = there->second;
-        return made(self, incarnation);
+    return [factory, addresses](peer_spec self, std::uint64_t incarnation) {
+        if (const auto match = addresses.find({self.id, incarnation}); match != addresses.end())
+            self.address = match->second;
+        return factory(self, incarnation);
     };
 }
 
-world_options options_of(const prepared_schedule& schedule, const run_options& with,
+world_options options_of(const prepared_schedule& schedule, const run_options& config,
                          observer* listener, recorded_timers_by_node& timers) {
     const application& application = *schedule.application;
     world_options options;
@@ -40,56 +41,55 @@ world_options options_of(const prepared_schedule& schedule, const run_options& w
     options.node.mailbox_max = application.bounds.mailbox_max;
     options.node.channels = schedule.channels;
     options.overlay = schedule.overlay;
-    options.detail = with.detail;
+    options.detail = config.detail;
     options.listener = listener;
-    if (with.recorded != nullptr) {
-        options.fate = with.recorded->fate;
+    if (config.recorded != nullptr) {
+        options.fate = config.recorded->fate;
         options.node.delivery.incarnation_assumed = 0;  // as on sockets
-        options.pending_max += with.recorded->changes.size();
+        options.pending_max += config.recorded->changes.size();
     }
-    if (with.recorded != nullptr && with.recorded->has_timers) {
-        options.replace_ports = [&timers](node_id id, ports& used) {
-            auto& own = timers[id];
-            own = std::make_unique<recorded_timers>(*used.clock);
-            used.clock = own.get();
-            used.tasks = own.get();
+    if (config.recorded != nullptr && config.recorded->has_timers) {
+        options.replace_ports = [&timers](node_id id, ports& node_ports) {
+            auto& queue = timers[id];
+            queue = std::make_unique<recorded_timers>(*node_ports.clock);
+            node_ports.clock = queue.get();
+            node_ports.tasks = queue.get();
         };
     }
-    if (with.recorded != nullptr && schedule.overlay)
-        options.overlay = at_recorded_addresses(schedule.overlay, *with.recorded);
+    if (config.recorded != nullptr && schedule.overlay)
+        options.overlay = at_recorded_addresses(schedule.overlay, *config.recorded);
     return options;
 }
 
 world_options with(world_options options, nemesis& faults) {
     if (!options.fate) {  // a replay has the sites of real nodes
-        options.timer_due = [&faults](node_id here, const envelope& timer) {
-            faults.at_timer(here, timer);
+        options.timer_due = [&faults](node_id id, const envelope& timer) {
+            faults.at_timer(id, timer);
         };
-        options.peer_changed = [&faults](node_id here, node_id peer) {
-            faults.at_peer(here, peer);
-        };
+        options.peer_changed = [&faults](node_id id, node_id peer) { faults.at_peer(id, peer); };
         options.event_done = [&faults] { faults.after_event(); };
-        options.take_released = [&faults](node_id here) { return faults.waits().take_next(here); };
+        options.take_released = [&faults](node_id id) { return faults.waits().take_next(id); };
     }
-    // In a replay, what happened when all was quiet is recorded.
+    // In a replay, the recording supplies the events that happened at quiescence.
     if (!options.replace_ports) options.when_idle = [&faults] { return faults.when_quiet(); };
     options.passes = [&faults](node_id from, node_id to) { return !faults.is_cut(from, to); };
-    options.disk = [&faults](node_id here, disk_operation& what) { faults.at_disk(here, what); };
+    options.disk = [&faults](node_id id, disk_operation& request) { faults.at_disk(id, request); };
     return options;
 }
 
-result<void> apply_custom(const application& application, world& in, const read_fault& known) {
-    const custom_fault& own = *application.find_custom_fault(known.name);
-    for (const node_id id : own.on_node ? known.nodes() : in.control().nodes()) {
-        node* const running = in.find(id);
-        if (running == nullptr) continue;
-        if (auto struck = own.strike(*running, known.arguments.words, known.ends); !struck)
-            return struck;
+result<void> apply_custom(const application& application, world& simulation,
+                          const read_fault& fault) {
+    const custom_fault& definition = *application.find_custom_fault(fault.name);
+    for (const node_id id : definition.on_node ? fault.nodes() : simulation.control().nodes()) {
+        node* const host = simulation.find(id);
+        if (host == nullptr) continue;
+        if (auto status = definition.strike(*host, fault.arguments.words, fault.ends); !status)
+            return status;
     }
     return {};
 }
 
-/// Another one for nearly every schedule.
+/// A hash that differs between almost all schedules.
 std::uint64_t salt_of(const prepared_schedule& schedule) {
     std::uint64_t salt = schedule.seed;
     for (const prepared_step& each : schedule.steps) {
@@ -100,28 +100,28 @@ std::uint64_t salt_of(const prepared_schedule& schedule) {
     return salt;
 }
 
-race_log* races_for(const inquiry& asked) {
-    if (asked.what != wanted::offers) return nullptr;
+race_log* races_for(const inquiry& query) {
+    if (query.what != wanted::offers) return nullptr;
     for (const fault_kind each : {fault_kind::order, fault_kind::delay, fault_kind::reordering})
-        if (asked.plan->reverses(each)) return asked.races;
+        if (query.plan->reverses(each)) return query.races;
     return nullptr;
 }
 
-bool skips_unobservable(const inquiry& asked) {
-    return asked.what == wanted::offers && asked.plan->skips_unobservable;
+bool skips_unobservable(const inquiry& query) {
+    return query.what == wanted::offers && query.plan->skips_unobservable;
 }
 
-bool needs_repetition(const prepared_schedule& schedule, const inquiry& asked) {
+bool needs_repetition(const prepared_schedule& schedule, const inquiry& query) {
     return schedule.application->bounds.repeats_max > duration{0} ||
-           (skips_unobservable(asked) && asked.plan->allows(fault_kind::crash));
+           (skips_unobservable(query) && query.plan->allows(fault_kind::crash));
 }
 
-decision_set joined(const decision_set& own, std::span<const decision> more) {
-    decision_set all;
-    all.reserve(own.size() + more.size());
-    all.insert(all.end(), own.begin(), own.end());
-    all.insert(all.end(), more.begin(), more.end());
-    return all;
+decision_set joined(const decision_set& first, std::span<const decision> second) {
+    decision_set decisions;
+    decisions.reserve(first.size() + second.size());
+    decisions.insert(decisions.end(), first.begin(), first.end());
+    decisions.insert(decisions.end(), second.begin(), second.end());
+    return decisions;
 }
 
 std::uint32_t overlapping_in(const history& commands) {
@@ -137,86 +137,87 @@ std::uint32_t overlapping_in(const history& commands) {
 }  // namespace
 
 trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision> decisions,
-                     const inquiry& asked, const run_options& given, workspace& space)
+                     const inquiry& query, const run_options& config, workspace& space)
     : schedule_(schedule),
       driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
-      meter_(asked.what == wanted::tally ? std::make_unique<behaviour_meter>(given.listener)
+      meter_(query.what == wanted::tally ? std::make_unique<behaviour_meter>(config.listener)
                                          : nullptr),
-      races_(races_for(asked)),
+      races_(races_for(query)),
       repetition_(meter_   ? static_cast<observer*>(meter_.get())
                   : races_ ? races_
-                           : given.listener),
-      world_(with(options_of(schedule, given,
-                             needs_repetition(schedule, asked) ? &repetition_ : repetition_.next(),
+                           : config.listener),
+      world_(with(options_of(schedule, config,
+                             needs_repetition(schedule, query) ? &repetition_ : repetition_.next(),
                              timers_),
                   nemesis_),
              space),
       choices_(joined(schedule.decisions, decisions), schedule.decisions.size()),
-      nemesis_(environment(asked, given.recorded), schedule.application->rewrites,
+      nemesis_(environment(query, config.recorded), schedule.application->rewrites,
                schedule.actions),
-      recorded_(given.recorded) {
-    driver_.marks_steps = given.detail == trace_detail::full;
+      recorded_(config.recorded) {
+    driver_.marks_steps = config.detail == trace_detail::full;
     asked_sites sites = asked_sites::of(schedule.decisions, schedule.actions);
     sites.add(asked_sites::of(decisions, schedule.actions));
     if (races_ != nullptr) {
         races_->reset({.world = &world_,
                        .faults = &nemesis_,
-                       .plan = asked.plan,
+                       .plan = query.plan,
                        .nodes = schedule.nodes,
-                       .next = given.listener,
-                       .copies = asked.copies,
+                       .next = config.listener,
+                       .copies = query.copies,
                        .is_opaque = schedule.overlay || !schedule.decisions.empty()});
     }
-    if (asked.what == wanted::offers) {
-        choices_.take_offers(*asked.words);
-        nemesis_.offer(*asked.plan, asked.alternatives, *asked.words);
+    if (query.what == wanted::offers) {
+        choices_.take_offers(*query.words);
+        nemesis_.offer(*query.plan, query.alternatives, *query.words);
         for (const node_id id : schedule.faulty) nemesis_.expect_faulty(id);
-    } else if (asked.what >= wanted::sites) {
-        // Who varies whole schedules carries no decisions that would have to be spelled.
-        const bool varies = asked.what == wanted::tally;
-        choices_.take_labels(varies ? nullptr : asked.words);
+    } else if (query.what >= wanted::sites) {
+        // A search that mutates whole schedules has no decisions to name, so it needs no
+        // vocabulary.
+        const bool varies = query.what == wanted::tally;
+        choices_.take_labels(varies ? nullptr : query.words);
         if (varies) choices_.thin_out(salt_of(schedule));
         sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
     }
     nemesis_.ask(choices_, sites);
 }
 
-nemesis_environment trial_run::environment(const inquiry& asked, const recorded_network* recorded) {
-    nemesis_environment outside;
-    outside.recorded = recorded != nullptr;
-    outside.settles_by_quiet = recorded == nullptr || recorded->has_timers;
-    if (recorded == nullptr) outside.wake = [this](node_id id) { world_.wake(id); };
-    if (skips_unobservable(asked)) outside.observable = &repetition_.observable();
-    // They are too many for a random search, which restarts nodes between steps instead.
-    outside.after_others =
-        recorded == nullptr && (asked.what != wanted::tally || schedule_.after_others);
-    outside.arrivals = races_;
-    outside.control = &world_.control();
-    outside.events = &world_.events();
-    outside.now = [this] { return world_.now(); };
-    outside.after = [this](duration delay, std::function<void()> action) {
+nemesis_environment trial_run::environment(const inquiry& query, const recorded_network* recorded) {
+    nemesis_environment hooks;
+    hooks.recorded = recorded != nullptr;
+    hooks.settles_by_quiet = recorded == nullptr || recorded->has_timers;
+    if (recorded == nullptr) hooks.wake = [this](node_id id) { world_.wake(id); };
+    if (skips_unobservable(query)) hooks.observable = &repetition_.observable();
+    // A random search skips these numerous sites and restarts nodes between steps instead.
+    hooks.after_others =
+        recorded == nullptr && (query.what != wanted::tally || schedule_.after_others);
+    hooks.arrivals = races_;
+    hooks.control = &world_.control();
+    hooks.events = &world_.events();
+    hooks.now = [this] { return world_.now(); };
+    hooks.after = [this](duration delay, std::function<void()> action) {
         world_.after(delay, std::move(action));
     };
-    outside.seed = world_.seed_of("nemesis");
-    outside.find = [this](node_id id) -> node* { return world_.find(id); };
-    outside.links_changed = [this] { world_.links_changed(); };
-    outside.custom = [this](const read_fault& fault) {
+    hooks.seed = world_.seed_of("nemesis");
+    hooks.find = [this](node_id id) -> node* { return world_.find(id); };
+    hooks.links_changed = [this] { world_.links_changed(); };
+    hooks.custom = [this](const read_fault& fault) {
         return apply_custom(*schedule_.application, world_, fault);
     };
-    return outside;
+    return hooks;
 }
 
 outcome trial_run::run() {
     driver_.guard([this] {
         const application& application = *schedule_.application;
-        world_.start(schedule_.nodes, [&](node& fresh) {
+        world_.start(schedule_.nodes, [&](node& host) {
             count_progress();
-            nemesis_.attach(fresh);
-            if (!application.overlays.empty()) know_overlays(fresh, application.overlays);
-            if (application.start) application.start(fresh, schedule_.settings);
+            nemesis_.attach(host);
+            if (!application.overlays.empty()) know_overlays(host, application.overlays);
+            if (application.start) application.start(host, schedule_.settings);
         });
         if (recorded_ != nullptr) {
-            follow_recording();  // and the first step says when it begins
+            follow_recording();  // also determines when the first step begins
         } else if (schedule_.overlay) {
             wait_for_members();
         } else if (!world_.is_connected()) {
@@ -226,80 +227,82 @@ outcome trial_run::run() {
         }
         driver_.play();
     });
-    outcome made = std::move(driver_.so_far);
-    choices_.report(made);
-    if (races_ != nullptr) races_->report(made);
-    made.unobservable = nemesis_.unobservable();
-    made.named_holds = nemesis_.waits().named();
-    if (meter_) take_tally(made);
-    made.counters = {world_.trace().size(), world_.now().time_since_epoch()};
-    made.virtual_time = made.counters.virtual_time;
-    made.overlapping = overlapping_in(made.history);
-    made.trace_hash = world_.trace().hash();
-    return made;
+    outcome report = std::move(driver_.so_far);
+    choices_.report(report);
+    if (races_ != nullptr) races_->report(report);
+    report.unobservable = nemesis_.unobservable();
+    report.named_holds = nemesis_.waits().named();
+    if (meter_) take_tally(report);
+    report.counters = {world_.trace().size(), world_.now().time_since_epoch()};
+    report.virtual_time = report.counters.virtual_time;
+    report.overlapping = overlapping_in(report.history);
+    report.trace_hash = world_.trace().hash();
+    return report;
 }
 
-void trial_run::take_tally(outcome& into) {
-    meter_->report(into.tally);
-    into.tally.time = world_.now().time_since_epoch();
-    const std::vector<command_definition>& known = schedule_.application->commands;
-    into.tally.commands.resize(known.size());
-    for (const operation& each : into.history) {
-        const auto which = schedule_.application->find_command(each.command.name) - known.data();
-        ++into.tally.commands[static_cast<std::size_t>(which)]
-                             [static_cast<std::size_t>(each.response.kind)];
+void trial_run::take_tally(outcome& report) {
+    meter_->report(report.tally);
+    report.tally.time = world_.now().time_since_epoch();
+    const std::vector<command_definition>& commands = schedule_.application->commands;
+    report.tally.commands.resize(commands.size());
+    for (const operation& each : report.history) {
+        const auto index = schedule_.application->find_command(each.command.name) - commands.data();
+        ++report.tally.commands[static_cast<std::size_t>(index)]
+                               [static_cast<std::size_t>(each.response.kind)];
         if (each.response.kind == response_kind::ok)
-            into.tally.slowest = std::max(into.tally.slowest, each.responded - each.invoked);
+            report.tally.slowest = std::max(report.tally.slowest, each.responded - each.invoked);
     }
 }
 
-/// Whether there is a way over connections from every node to every other.
+/// Whether the graph of connections is connected.
 bool trial_run::holds_together() {
     std::set<node_id> reached{schedule_.nodes.front()};
-    std::vector<node_id> left{schedule_.nodes.front()};
-    while (!left.empty()) {
-        const node* const running = world_.find(left.back());
-        left.pop_back();
-        if (running == nullptr) return false;
-        for (const node_id each : running->connected()) {
-            if (reached.insert(each).second) left.push_back(each);
+    std::vector<node_id> frontier{schedule_.nodes.front()};
+    while (!frontier.empty()) {
+        const node* const host = world_.find(frontier.back());
+        frontier.pop_back();
+        if (host == nullptr) return false;
+        for (const node_id each : host->connected()) {
+            if (reached.insert(each).second) frontier.push_back(each);
         }
     }
     return reached.size() == schedule_.nodes.size();
 }
 
-/// Steps begin when every node knows every other (without an overlay: when those are connected who
-/// want to be), as they would begin in an orderly start of a real cluster; where each knows a few,
-/// when the connections hold all together; under faults that keep them from it, after a while.
+/// Waits until every node knows and can reach every other, as in the orderly start of a real
+/// cluster. With partial views, waits until the cluster is connected. Gives up after a bound if
+/// faults prevent that.
 void trial_run::wait_for_members() {
     constexpr duration bound = std::chrono::seconds(30);
-    const std::vector<node_id>& all = schedule_.nodes;
-    node* const first = world_.find(all.front());
+    const std::vector<node_id>& nodes = schedule_.nodes;
+    node* const first = world_.find(nodes.front());
     const bool some_know_all = first == nullptr || first->overlay().knows_all();
-    // Of guests of a server it is enough that they have one.
-    const auto is_guest = [&](node& here) { return some_know_all && !here.overlay().knows_all(); };
-    auto missing = all.begin();  // who did not know all when last asked
+    // A client of a server only needs to know a server.
+    const auto is_guest = [&](node& member) {
+        return some_know_all && !member.overlay().knows_all();
+    };
+    auto missing = nodes.begin();  // the node that failed the last check
     const auto complete = [&] {
         const auto knows_all = [&](node_id id) {
-            node* const running = world_.find(id);
-            if (running == nullptr) return false;
-            const std::size_t known = running->members().size();
-            return known == all.size() || (known > 1 && is_guest(*running));
+            node* const host = world_.find(id);
+            if (host == nullptr) return false;
+            const std::size_t count = host->members().size();
+            return count == nodes.size() || (count > 1 && is_guest(*host));
         };
         const auto reaches_all = [&](node_id id) {
-            const overlay& ways = world_.find(id)->overlay();
-            if (is_guest(*world_.find(id))) return ways.next_hop(all.front()).has_value();
-            return std::all_of(all.begin(), all.end(), [&](node_id other) {
-                return other == id || ways.next_hop(other).has_value();
+            const overlay& routes = world_.find(id)->overlay();
+            if (is_guest(*world_.find(id))) return routes.next_hop(nodes.front()).has_value();
+            return std::all_of(nodes.begin(), nodes.end(), [&](node_id other) {
+                return other == id || routes.next_hop(other).has_value();
             });
         };
-        // Asked after each event: the dear question only when the cheap one is answered, and that
-        // by all only when it is by the one who was the last to say no.
+        // This runs after every event, so test the cheapest condition first: the node that failed
+        // last, then the membership of all nodes, then the routes.
         if (!knows_all(*missing)) return false;
-        missing = std::find_if_not(all.begin(), all.end(), knows_all);
-        if (missing != all.end()) return false;
-        missing = all.begin();
-        return std::all_of(all.begin(), all.end(), reaches_all);
+        missing = std::find_if_not(nodes.begin(), nodes.end(), knows_all);
+        if (missing != nodes.end()) return false;
+        missing = nodes.begin();
+        return std::all_of(nodes.begin(), nodes.end(), reaches_all);
     };
     const time_point limit = later(world_.now(), bound);
     constexpr duration pause = std::chrono::seconds(1);
@@ -315,12 +318,12 @@ std::optional<trial_end> trial_run::end() {
     return end_by(world_.end()->kind, world_.end()->node, world_.end()->text);
 }
 
-/// With a recording, a step begins when it began there.
+/// In a replay, advances to the recorded start of the step.
 void trial_run::begin_step() {
     at_rest_ = false;
     if (recorded_ == nullptr || steps_ >= recorded_->step_times.size()) return;
-    const time_point at = recorded_->step_times[steps_++];
-    if (at > world_.now()) world_.run_for(at - world_.now());
+    const time_point start = recorded_->step_times[steps_++];
+    if (start > world_.now()) world_.run_for(start - world_.now());
 }
 
 void trial_run::follow_recording() {
@@ -332,8 +335,8 @@ void trial_run::follow_recording() {
 void trial_run::follow(const recorded_change& change) {
     node_control_port& control = world_.control();
     if (change.kind == event_kind::restart) return control.restart(change.node);
-    running_node* const running = world_.find(change.node);
-    if (running == nullptr) return;
+    running_node* const host = world_.find(change.node);
+    if (host == nullptr) return;
     switch (change.kind) {
         case event_kind::crash:
             nemesis_.waits().lose(change.node);
@@ -348,21 +351,21 @@ void trial_run::follow(const recorded_change& change) {
         case event_kind::delay: {
             const bool held = change.kind == event_kind::delay;
             envelope_ptr next = timers_.at(change.node)->take_next(held);
-            if (next) running->deliver_timer(std::move(next));
+            if (next) host->deliver_timer(std::move(next));
             return;
         }
         case event_kind::deliver:
             if (change.news.reason.empty()) {
-                running->join(change.news.peer);
+                host->join(change.news.peer);
             } else {
-                (void)switch_overlay(*running, change.news.reason);
+                (void)switch_overlay(*host, change.news.reason);
             }
             if (!recorded_->has_timers) return;
-            if (envelope_ptr own = timers_.at(change.node)->take_last())
-                running->deliver_timer(std::move(own));
+            if (envelope_ptr message = timers_.at(change.node)->take_last())
+                host->deliver_timer(std::move(message));
             return;
         default:
-            return running->hear(change.news);
+            return host->hear(change.news);
     }
 }
 
@@ -374,8 +377,8 @@ bool trial_run::quiescent() {
     return at_rest_ || (!waits && world_.quiescent());
 }
 
-time_point trial_run::limit_of(time_point usual) const {
-    if (recorded_ == nullptr) return usual;
+time_point trial_run::limit_of(time_point fallback) const {
+    if (recorded_ == nullptr) return fallback;
     return steps_ < recorded_->step_times.size() ? recorded_->step_times[steps_] : recorded_->end;
 }
 
@@ -408,24 +411,24 @@ std::size_t trial_run::begin(const command_definition& definition, const command
     if (recorded_ == nullptr) {
         world_.deliver_released(id);
         const duration pause = nemesis_.before_command(number + 1);
-        // Who restarts now does so before anything else happens.
+        // Complete the restarts that are due before anything else happens.
         world_.run_until([] { return true; }, world_.now());
         if (pause > duration{0}) world_.run_for(pause);
     }
-    client& mine = *clients_.emplace_back(std::make_unique<client>(id));
-    mine.done.invoked = world_.now();
-    mine.done.invoked_position = ++position_;
+    client& caller = *clients_.emplace_back(std::make_unique<client>(id));
+    caller.done.invoked = world_.now();
+    caller.done.invoked_position = ++position_;
     world_.events().record(
-        {event_kind::invoke, mine.done.invoked, id, {}, nullptr, {}, driver_.command_text});
-    node* const where = world_.find(id);
-    if (where == nullptr || world_.is_paused(id)) {
-        respond(mine, response::unknown(where == nullptr ? "node down" : "node paused"));
+        {event_kind::invoke, caller.done.invoked, id, {}, nullptr, {}, driver_.command_text});
+    node* const host = world_.find(id);
+    if (host == nullptr || world_.is_paused(id)) {
+        respond(caller, response::unknown(host == nullptr ? "node down" : "node paused"));
         return number;
     }
-    mine.host = where;
-    mine.life = where->incarnation();
-    // A name of its own, so that no actor loses its name and no two commands draw alike.
-    where->spawn_fiber("command " + std::to_string(number + 1), [&](fiber_context& self) {
+    caller.host = host;
+    caller.life = host->incarnation();
+    // A unique name displaces no actor and gives each command its own random numbers.
+    host->spawn_fiber("command " + std::to_string(number + 1), [&](fiber_context& self) {
         response answer;
         try {
             answer = definition.run(self, command, schedule_.settings);
@@ -433,55 +436,60 @@ std::size_t trial_run::begin(const command_definition& definition, const command
             if (!bad_argument_) bad_argument_ = error.what();
             answer = response::fail("bad argument");
         }
-        if (mine.responded()) return;  // nobody waited so long
+        if (caller.responded()) return;  // the client has stopped waiting
         if (command.background) {
-            respond(mine, std::move(answer));
+            respond(caller, std::move(answer));
         } else {
-            mine.answer = std::move(answer);  // told once the fiber is through
+            caller.answer = std::move(answer);  // recorded after the fiber ends
         }
     });
     nemesis_.after_command(id, number + 1);
     return number;
 }
 
-/// A crash takes the client with it: then nobody knows whether the command happened.
-bool trial_run::is_gone(const client& mine) {
-    const node* const now = world_.find(mine.where);
-    return now != mine.host || now->incarnation() != mine.life;
+/// Whether the client's node has crashed, which makes the outcome of the command unknown.
+bool trial_run::is_gone(const client& caller) {
+    const node* const host = world_.find(caller.where);
+    return host != caller.host || host->incarnation() != caller.life;
 }
 
-void trial_run::respond(client& mine, response answer) {
-    mine.done.responded = world_.now();
-    mine.done.responded_position = ++position_;
-    world_.events().record(
-        {event_kind::respond, mine.done.responded, mine.where, {}, nullptr, {}, to_text(answer)});
-    mine.done.response = answer;
-    mine.answer = std::move(answer);
+void trial_run::respond(client& caller, response answer) {
+    caller.done.responded = world_.now();
+    caller.done.responded_position = ++position_;
+    world_.events().record({event_kind::respond,
+                            caller.done.responded,
+                            caller.where,
+                            {},
+                            nullptr,
+                            {},
+                            to_text(answer)});
+    caller.done.response = answer;
+    caller.answer = std::move(answer);
 }
 
-bool trial_run::is_finished(std::size_t begun) {
-    const client& mine = *clients_[begun];
+bool trial_run::is_finished(std::size_t handle) {
+    const client& caller = *clients_[handle];
     if (recorded_ != nullptr) world_.run_until([] { return false; }, limit_of({}));
-    return mine.responded() || is_gone(mine);
+    return caller.responded() || is_gone(caller);
 }
 
-std::optional<operation> trial_run::finish(std::size_t begun) {
-    client& mine = *clients_[begun];
-    if (mine.responded()) return mine.done;
-    // Where heartbeats go on, a message that waits does not use up the time of the command.
-    time_point from = mine.done.invoked;
-    while (!world_.run_until([&] { return mine.answer || is_gone(mine); },
-                             limit_of(later(from, schedule_.application->bounds.command_max))) &&
+std::optional<operation> trial_run::finish(std::size_t handle) {
+    client& caller = *clients_[handle];
+    if (caller.responded()) return caller.done;
+    // With heartbeats, a held message must not use up the command's time bound.
+    time_point start = caller.done.invoked;
+    while (!world_.run_until([&] { return caller.answer || is_gone(caller); },
+                             limit_of(later(start, schedule_.application->bounds.command_max))) &&
            recorded_ == nullptr && !world_.end() && nemesis_.waits().end_all())
-        from = world_.now();
-    if (mine.responded()) return mine.done;
-    if (is_gone(mine)) mine.answer = response::unknown("node down");
-    if (!mine.answer && world_.is_paused(mine.where)) {
-        mine.answer = response::unknown("node paused");
+        start = world_.now();
+    if (caller.responded()) return caller.done;
+    if (is_gone(caller)) caller.answer = response::unknown("node down");
+    if (!caller.answer && world_.is_paused(caller.where)) {
+        caller.answer = response::unknown("node paused");
     }
-    if (world_.end() || !mine.answer) return std::nullopt;
-    respond(mine, *mine.answer);
-    return mine.done;
+    if (world_.end() || !caller.answer) return std::nullopt;
+    respond(caller, *caller.answer);
+    return caller.done;
 }
 
 void trial_run::settle() {
@@ -504,20 +512,20 @@ void trial_run::settle() {
     };
     for (;;) {
         // A node that restarts late has as much time as the others had.
-        const time_point from = std::max(world_.now(), nemesis_.last_fault());
-        const time_point half = limit_of(later(from, bounds.settle_max / 2));
+        const time_point start = std::max(world_.now(), nemesis_.last_fault());
+        const time_point half = limit_of(later(start, bounds.settle_max / 2));
         at_rest_ = world_.run_until(only_repeats, half);
         if (at_rest_ || world_.end()) return;
         if (recorded_ == nullptr) {
             if (world_.is_idle()) return;
             if (jumps_beyond(half)) continue;
-            // Where heartbeats go on, it is never quiet: nothing waits for that any longer.
+            // With heartbeats the world is never idle, so end the waits for quiescence.
             nemesis_.waits().allow(false);
             nemesis_.waits().end_all();
             (void)nemesis_.restart_oldest();
         }
-        at_rest_ = world_.run_until(only_repeats, limit_of(later(from, bounds.settle_max)));
-        if (at_rest_ || world_.end() || nemesis_.last_fault() <= from) return;
+        at_rest_ = world_.run_until(only_repeats, limit_of(later(start, bounds.settle_max)));
+        if (at_rest_ || world_.end() || nemesis_.last_fault() <= start) return;
     }
 }
 

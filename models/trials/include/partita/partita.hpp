@@ -1,9 +1,9 @@
 #pragma once
 
-/// All that the author of an application under test writes against: define_application, actors and
-/// messages, and what properties look at. To run and search trials from code of one's own there are
-/// <partita/trials/run.hpp> and <partita/trials/explore.hpp>; the stock applications and the
-/// program have headers of their own.
+/// The API for writing an application under test: define_application, actors, messages and the
+/// inputs of properties. To run and search trials from your own code, include
+/// `<partita/trials/run.hpp>` and `<partita/trials/explore.hpp>`. The stock applications and the
+/// program have separate headers.
 
 #include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/context.hpp>

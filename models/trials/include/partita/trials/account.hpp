@@ -14,11 +14,11 @@ struct traced_event;
                                     const traced_event& note);
 
 template <described Note>
-application_builder& application_builder::tells(std::function<std::string(const Note&)> in_words) {
+application_builder& application_builder::tells(std::function<std::string(const Note&)> format) {
     return tells({message_type_of<Note>.hash,
-                  [in_words = std::move(in_words)](std::span<const std::byte> bytes) {
+                  [format = std::move(format)](std::span<const std::byte> bytes) {
                       Note note{};
-                      return decode(bytes, note) ? in_words(note) : std::string();
+                      return decode(bytes, note) ? format(note) : std::string();
                   }});
 }
 

@@ -11,15 +11,15 @@ namespace detail {
 struct argument_source;
 }  // namespace detail
 
-/// Draws arguments for random workloads: a value, made of the functions below. The default draws
-/// none: what it belongs to is only written by hand.
+/// Generates arguments for random workloads. Create one with the functions below. A
+/// default-constructed generator excludes its command or fault from random schedules.
 class argument_generator {
    public:
     argument_generator() = default;
     explicit argument_generator(std::shared_ptr<const detail::argument_source> source)
         : source_(std::move(source)) {}
     explicit operator bool() const { return source_ != nullptr; }
-    /// How they are drawn, which only the engine knows. Requires: not the default.
+    /// For internal use. Requires: not default-constructed.
     [[nodiscard]] const detail::argument_source& source() const { return *source_; }
 
    private:
@@ -30,9 +30,9 @@ class argument_generator {
 [[nodiscard]] argument_generator no_arguments();
 /// One integer in [low, high]; each limit at least one time in 16. Requires: low <= high.
 [[nodiscard]] argument_generator one_integer(int low, int high);
-/// One of these words; one that is there more often comes more often. Requires: at least one.
-[[nodiscard]] argument_generator one_of(std::vector<std::string> words);
-/// The arguments of each of these, in order: `each_of(one_of({"x", "y"}), one_integer(1, 9))`.
+/// One of `choices`; repeating an entry raises its probability. Requires: not empty.
+[[nodiscard]] argument_generator one_of(std::vector<std::string> choices);
+/// Concatenates arguments: `each_of(one_of({"x", "y"}), one_integer(1, 9))`.
 [[nodiscard]] argument_generator each_of(const argument_generator& first,
                                          const argument_generator& second);
 template <typename... More>
@@ -41,9 +41,9 @@ template <typename... More>
                                          const argument_generator& third, const More&... more) {
     return each_of(each_of(first, second), third, more...);
 }
-/// What a function makes of the words drawn, for arguments that depend on each other.
+/// Applies `make` to the generated arguments, for arguments that depend on each other.
 [[nodiscard]] argument_generator made_from(
-    const argument_generator& drawn,
+    const argument_generator& generator,
     std::function<std::vector<std::string>(std::vector<std::string>)> make);
 
 }  // namespace partita

@@ -8,7 +8,7 @@
 #include <partita/schedules/schedule.hpp>
 #include <partita/trials/history.hpp>
 
-/// Giving a running `partita node` a command of its application, as `partita ask` does:
+/// Sends an application command to a running `partita node`, as `partita ask` does:
 ///
 ///     const auto node = partita::client::open({.address = "127.0.0.1:9001"});
 ///     const auto answer = partita::ask(**node, "write x 1", 5s);
@@ -18,19 +18,19 @@ namespace partita {
 PARTITA_MESSAGE(command, node, name, arguments, background)
 PARTITA_MESSAGE(response, kind, value)
 
-/// What a node says to a command.
+/// A node's reply to a command.
 struct asked_response {
-    std::string refused;  ///< not empty: it was not run, and why
+    std::string refused;  ///< if not empty, why the command was not run
     partita::response response;
-    bool is_ending = false;  ///< not run: the node takes no more, and whoever comes after it will
+    bool is_ending = false;  ///< not run: the node is stopping; its successor will accept it
 };
 PARTITA_MESSAGE(asked_response, refused, response, is_ending)
 
-/// `write x 1`, as a schedule has it but without a node, or what was expected.
+/// Parses a schedule command without a node: `write x 1`. The error names the expected form.
 [[nodiscard]] tl::expected<command, std::string> parse_command(std::string_view line);
 
-/// The response; of kind `unknown` when there is none, for the command may have been run all the
-/// same. An error, one line: the node refuses the command, which was not run.
+/// Returns the response. If none arrives, its kind is `unknown`, because the command may have run.
+/// Returns a one-line error if the command was rejected and did not run.
 [[nodiscard]] tl::expected<response, std::string> ask(client& node, std::string_view line,
                                                       duration timeout);
 

@@ -5,9 +5,9 @@
 
 namespace partita {
 
-/// What the parameter `overlay` asks for: empty for `none`; else each node is told of all others,
-/// so that none has to live long enough to introduce them, or of n1 where that is the server. With
-/// a partial view a few are enough. Requires: settings_of has checked it.
+/// Returns the factory for the parameter `overlay`; empty for `none`. All nodes are contacts, so
+/// joining does not depend on any single node. With a server only n1 is a contact, and with a
+/// partial view a few nodes are. Requires: settings_of has validated the settings.
 [[nodiscard]] overlay_factory overlay_of(const application&, const settings&);
 
 }  // namespace partita

@@ -9,16 +9,16 @@
 
 namespace partita {
 
-/// What the clients of a trial did, for checkers. A process is the client of one node, and each
-/// command in the background one of its own; after a command of unknown outcome a node has a new
-/// client, as nobody knows when the old one was through. Function: the name of the command. Key:
-/// its first argument. Argument: its second, or all others as a list. Result: what it gave back.
-/// All that reads like a whole number is one, other words are texts; nothing is nothing.
+/// Converts the history of a trial for the checkers. Each node's client is a process, and so is
+/// each background command. After an unknown outcome the node gets a new client, because the
+/// command may still take effect. The function is the command's name, the key its first argument,
+/// and the argument its second (a list if there are more). Canonical integers become numbers, empty
+/// values null, and all others strings.
 [[nodiscard]] client_history clients_of(const history&);
 
-/// What a property makes of a check: nothing when it holds. A history that the checker cannot read
-/// is a finding, too. Throws bound_reached where the check gave up, so that the trial is
-/// inconclusive.
+/// Converts a check's outcome for a property: nullopt if it holds. A history that the checker
+/// rejects is also a finding. If the check is inconclusive, throws bound_reached, which makes the
+/// trial inconclusive.
 [[nodiscard]] std::optional<finding> finding_of(const result<check_outcome>&);
 
 }  // namespace partita

@@ -17,9 +17,9 @@ namespace partita {
 struct explore_options {
     std::uint64_t seed = 0;
     std::uint64_t trials_max = 10'000;
-    /// Commands in one workload; 0 = as many as the application says.
+    /// Maximum commands per workload; 0: application::commands_most.
     std::size_t commands_max = 0;
-    /// Told of the failing trial before anything is shrunk.
+    /// Called with the failing trial before it is shrunk.
     std::function<void(const schedule&, const trial_report&)> found{};
     /// Every trial has these steps and deviations, and random faults in addition.
     std::optional<schedule> base{};
@@ -36,28 +36,27 @@ struct explore_outcome {
     std::vector<std::uint64_t> occurred;
     std::optional<schedule> found;       ///< the failing schedule; shrink() makes it smaller
     std::optional<trial_report> report;  ///< of `found`
-    bool interrupted = false;  ///< the runner was told to stop: this is what was there by then
-    /// What all trials did: how many different behaviours, what became of commands and what faults
-    /// did (see trial_tally), and in which trial something happened for the first time last.
+    bool interrupted = false;            ///< the runner was stopped, so the results are partial
+    /// Totals over all trials: distinct behaviours, the last trial that showed a new one, effects
+    /// of faults and outcomes of commands (see trial_tally).
     std::uint64_t behaviours = 0;
     std::uint64_t last_fresh = 0;
     std::array<std::uint64_t, 8> effects{};
     std::vector<std::array<std::uint64_t, 3>> commands;
-    /// The longest time and the most clients of a trial, and the kinds of events of all.
+    /// The maximum time and clients of any trial, and the union of their event kinds.
     trial_tally most{};
-    /// What two commands that overlapped violated without a fault, in an application that does not
-    /// say that they may (application_builder::clients_most). It is no finding.
+    /// A violation caused by overlapping commands without a fault, in an application that does not
+    /// call application_builder::clients_most. It does not count as a failure.
     std::optional<violation> overlap_violation{};
     std::uint64_t abandoned = 0;  ///< trials that reached a bound after a long wait was drawn
 };
 
-/// Guided random search: draws whole schedules, the workload by the application's model and the
-/// faults by the plan (fault steps with work and time between them, and deviations at sites that
-/// earlier trials met), runs them until one fails, and varies those that showed new behaviour. The
-/// plan's tolerance counts the nodes that are faulty at once. Equal seeds, applications and plans
-/// give equal outcomes, whatever the runner does in parallel. `reference` gives the parameters of
-/// every trial; throws std::invalid_argument when the application does not know them,
-/// or the plan changes overlays and they say that there is none.
+/// Guided random search. Generates schedules, runs them until one fails, and mutates those that
+/// showed new behaviour. Workloads follow the application's model. Faults follow the plan: fault
+/// steps between commands and waits, and deviations at sites of earlier trials. The plan's
+/// tolerance limits simultaneously faulty nodes. The outcome is determined by seed, application and
+/// plan, regardless of parallelism. `reference` holds the parameters of every trial. Throws
+/// std::invalid_argument if they are invalid, or if the plan changes overlays and there is none.
 [[nodiscard]] explore_outcome explore(const application&, const application_reference& reference,
                                       const fault_plan&, const explore_options&, runner&,
                                       const progress_function& = {});
@@ -66,22 +65,20 @@ struct explore_outcome {
 [[nodiscard]] explore_outcome explore(const application&, const application_reference& reference,
                                       const fault_plan&, const explore_options&);
 
-/// A random search gives some schedules a jittering latency and a seed of their own, which explain
-/// nothing. This is the same failure without them where there is one, if need be with one message
-/// late instead, if the plan has delays; else the schedule as it is. Runs at most two trials a
-/// message.
-[[nodiscard]] schedule steadied(const schedule& failing, runner&,
-                                const fault_plan* within = nullptr);
+/// Removes the latency jitter and world seed that a random search added, if the same failure occurs
+/// without them. May delay one message instead, if `plan` allows that. Otherwise returns `failing`
+/// unchanged. Runs at most two trials per message.
+[[nodiscard]] schedule steadied(const schedule& failing, runner&, const fault_plan* plan = nullptr);
 
-/// For shrink_options::last_resort: the same without one command or one of the faults that last, in
-/// many other worlds. It may matter only for what chance made of it, such as who was elected. None
-/// of a few steps, which are understood as they are.
+/// For shrink_options::last_resort: removes one command or lasting fault and pairs each result with
+/// many world seeds. The step may matter only through a random choice, such as which node was
+/// elected. Returns no candidates for a schedule that is already short.
 [[nodiscard]] std::vector<schedule> less_in_other_worlds(const schedule& failing);
 
-/// For shrink_options::weaken: the steps of faults/weaken.hpp, with the messages that faults made
-/// disappear taken from a trial of the schedule in this process. With a plan, no kind of fault
-/// comes in that it does not allow. The application must outlive it.
+/// For shrink_options::weaken: the reductions of faults/weaken.hpp. Runs the schedule in this
+/// process to find the messages that faults dropped. Adds no fault kind that `plan` forbids. The
+/// application must outlive the returned function.
 [[nodiscard]] reduction_function weakenings(const application&,
-                                            std::optional<fault_plan> within = {});
+                                            std::optional<fault_plan> plan = {});
 
 }  // namespace partita

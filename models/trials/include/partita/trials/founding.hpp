@@ -10,12 +10,12 @@
 #include <partita/runtime/describe.hpp>
 #include <partita/runtime/node_events.hpp>
 
-/// The first nodes of a cluster, where an application must know them and nobody named them.
+/// Cluster bootstrap: agreement on the initial members when they are not configured.
 namespace partita {
 
-/// What a node has on its disk, and tells others.
+/// The state that a node persists and sends to its peers.
 struct first_nodes {
-    std::vector<std::string> names;  ///< in order; empty: it has not chosen yet
+    std::vector<std::string> names;  ///< sorted; empty: not chosen yet
     bool is_settled = false;         ///< all of them have chosen the same
 };
 PARTITA_MESSAGE(first_nodes, names, is_settled)
@@ -24,23 +24,23 @@ struct founding_due {};
 PARTITA_MESSAGE(founding_due)
 
 struct founding_options {
-    std::size_t count = 1;  ///< how many the first nodes are
-    /// Called once in each life of the node, when it is known who they are.
+    std::size_t count = 1;  ///< number of initial members
+    /// Called once per incarnation, when the initial members are known.
     std::function<void(const std::vector<std::string>&)> settled;
-    /// Told in a line what it waits for, now and then. Null: nobody is.
+    /// Called periodically with a one-line status while the node waits. May be null.
     std::function<void(const std::string&)> waits{};
-    /// Until it looks for the first time who is there; then ever longer, up to a second.
+    /// Delay before the first membership check. Doubles after each check, up to one second.
     duration pause = std::chrono::milliseconds(250);
 };
 
-/// Agrees with its namesakes on the first nodes. Each chooses once, for good: the members that its
-/// overlay knows when they are `count`. A set is settled when all of it have chosen it. So of two
-/// sets that share a node one at most ever is, whatever is lost, late or repeated and whoever
-/// crashes, as long as disks keep what was synced. Who comes later takes what was settled.
+/// Agrees on the initial members with the actors of the same name on other nodes. Each node chooses
+/// once: the members of its overlay when there are exactly `count`. A set is settled when all its
+/// nodes have chosen it, so at most one of two overlapping sets settles, despite message loss,
+/// delay, duplication and crashes, if synced data is durable. Later nodes adopt the settled set.
 ///
-/// Where more than `count` nodes start at once they may choose differently: then nothing is
-/// settled, and each says so. Two groups that never met while they were `count` each settle on
-/// themselves; when they meet, both say that, too.
+/// If more than `count` nodes start at once, they may choose differently. Then no set settles, and
+/// each node reports that. Two disjoint groups of `count` nodes settle independently, and both
+/// report the conflict when they meet.
 ///
 /// Requires: a name, and an overlay that knows all members.
 class founder {
@@ -65,11 +65,11 @@ class founder {
     void say_what_it_waits_for(context&);
 
     founding_options options_;
-    first_nodes mine_;
+    first_nodes choice_;
     std::set<node_id> agreed_;  // others that have chosen the same
-    std::string other_;         // what somebody else has chosen, in words
+    std::string peer_choice_;   // a peer's different choice, formatted
     duration pause_;
-    duration waited_{0};  // since it last told what for
+    duration waited_{0};  // since the last status report
 };
 
 }  // namespace partita

@@ -12,7 +12,7 @@
 
 namespace partita {
 
-/// What a command gave back: how it ended and a value in words ("1", "TIMEOUT", "not_primary").
+/// The outcome of a command and its value as text ("1", "TIMEOUT", "not_primary").
 struct response {
     response_kind kind = response_kind::ok;
     std::string value;
@@ -20,11 +20,11 @@ struct response {
     [[nodiscard]] static response ok(std::string value = {}) {
         return {response_kind::ok, std::move(value)};
     }
-    [[nodiscard]] static response fail(std::string why) {
-        return {response_kind::fail, std::move(why)};
+    [[nodiscard]] static response fail(std::string reason) {
+        return {response_kind::fail, std::move(reason)};
     }
-    [[nodiscard]] static response unknown(std::string why) {
-        return {response_kind::unknown, std::move(why)};
+    [[nodiscard]] static response unknown(std::string reason) {
+        return {response_kind::unknown, std::move(reason)};
     }
     bool operator==(const response&) const = default;
 };
@@ -41,11 +41,11 @@ struct operation {
     time_point invoked;
     time_point responded;
     partita::response response;
-    /// Where in the order of all invocations and responses, from 1: virtual times are often equal.
+    /// Positions among all invocations and responses, from 1, since virtual times are often equal.
     std::uint64_t invoked_position = 0;
     std::uint64_t responded_position = 0;
     std::size_t step = 0;  ///< of the schedule, from 0
-    std::string shown{};   ///< the response in words; see command_definition::show
+    std::string shown{};   ///< the formatted response; see command_definition::show
 };
 
 /// In order of invocation.

@@ -10,15 +10,15 @@ application_builder& application_builder::rewrite(std::string_view name,
                                                   std::function<void(Message&)> alter) {
     return rewrite(name, message_type_of<Message>.hash,
                    [alter = std::move(alter)](std::span<const std::byte> bytes) {
-                       payload altered;
+                       payload output;
                        Message message{};
                        if (!decode(bytes, message)) {
-                           altered.assign(bytes);
-                           return altered;
+                           output.assign(bytes);
+                           return output;
                        }
                        alter(message);
-                       encode(altered, message);
-                       return altered;
+                       encode(output, message);
+                       return output;
                    });
 }
 

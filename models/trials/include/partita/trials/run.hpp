@@ -20,17 +20,17 @@
 
 namespace partita {
 
-/// How much happened in a trial.
+/// The size of a trial.
 struct counters {
     std::uint64_t events = 0;  ///< of the trace
     duration virtual_time{0};  ///< from start to the last event
     bool operator==(const counters&) const = default;
 };
 
-/// How a trial went, command by command.
+/// The progress of a trial through its schedule.
 struct trial_course {
     partita::history history;
-    std::size_t steps_taken = 0;                ///< of the schedule, that the trial came to
+    std::size_t steps_taken = 0;                ///< number of schedule steps reached
     std::optional<std::size_t> failed_check{};  ///< the step that decided it, if it is a check
     partita::counters counters;
     /// When the verdict was certain; see finding::decided.
@@ -39,73 +39,72 @@ struct trial_course {
     std::vector<std::uint64_t> step_starts{};
 };
 
-/// All that a trial returns: plain data. Searches and shrinks see the report alone.
+/// The full result of a trial, as plain data. Searching and shrinking use only the report.
 struct outcome : trial_report, trial_course {
     partita::trace trace;
 };
 
-/// Something that befell a whole node, or that it heard of its peers.
+/// A recorded event of a whole node, or a notification about one of its peers.
 struct recorded_change {
     time_point at;
     node_id node;
-    /// Or crash, restart, pause, resume; or deliver: it was told to join that peer, or to move to
-    /// the overlay that is the `reason`; or fire: the next timer or message arrived that waited on
-    /// the node; or delay: the next that a receive hook held back; or fault: a wait ended.
+    /// Other kinds: crash, restart, pause, resume; deliver: a request to join the peer, or to
+    /// switch to the overlay in `reason`; fire: the next timer or local message arrived; delay: the
+    /// next message held by a receive hook arrived; fault: a wait ended.
     event_kind kind = event_kind::arrive;
     peer_change news;  ///< what arrived
 };
 
-/// What real nodes and their network did, for a trial that is to do it again.
+/// A recording of real nodes and their network, for replay in a trial.
 struct recorded_network {
-    /// Of each message; see world_options::fate. The schedule's faults of messages and of whole
-    /// nodes that begin and end with a step are in it and in `changes`: such steps do nothing. Its
-    /// deviations do as always.
+    /// The fate of each message; see world_options::fate. Together with `changes` it includes the
+    /// effects of fault steps on messages and whole nodes, so the replay ignores those steps.
+    /// Deviations apply as usual.
     std::function<std::optional<message_fate>(const envelope&)> fate;
     std::vector<recorded_change> changes;
-    bool has_timers = true;  ///< the changes say when timers fired; otherwise they fire in time
-    /// When each step began, and at the end, when the settling did.
+    bool has_timers = true;  ///< `changes` records when timers fired; false: they fire when due
+    /// The start time of each step, followed by that of settling.
     std::vector<time_point> step_times;
-    time_point end = time_point::max();  ///< when it was over
+    time_point end = time_point::max();  ///< of the recording
 };
 
 struct run_options {
     trace_detail detail = trace_detail::full;
     bool record_sites = true;
-    /// Also sent every event as it happens; for a trial that may not return.
+    /// Also receives every event immediately. Useful if the trial may not return.
     observer* listener = nullptr;
     const recorded_network* recorded = nullptr;  ///< null: the schedule's latency model
 };
 
-/// One trial: the application under one schedule. Pure: equal arguments give equal outcomes, on
-/// every machine and in every build. A schedule that check_schedule refuses gives `inconclusive`
-/// with what is wrong as the violation ("bad schedule"). An application that runs for ever inside
-/// one handler keeps this function from returning; the program partita runs trials under a watchdog
-/// for that.
+/// Runs one trial of the application under a schedule. Equal arguments give equal outcomes on every
+/// machine and in every build. A schedule that check_schedule rejects is `inconclusive`, with the
+/// error as the violation ("bad schedule"). Does not return if a handler loops indefinitely; the
+/// partita program uses a watchdog for that case.
 [[nodiscard]] outcome run(const application&, const schedule&, const run_options& = {});
-/// The same in memory that is used again.
+/// The same, reusing the memory of a workspace.
 [[nodiscard]] outcome run(const application&, const schedule&, const run_options&, workspace&);
 
-/// Runs trials in this process, one at a time, in memory that is used again: the engine below every
-/// search. A schedule that check_schedule refuses is reported as run() does.
+/// Runs trials sequentially in this process, reusing memory. All searches build on it. Invalid
+/// schedules are reported as in run().
 class local_runner final : public runner {
    public:
-    /// The plan bounds what is offered. The application must outlive the runner.
+    /// The plan limits the offered decisions. The application must outlive the runner.
     explicit local_runner(const application&, fault_plan = {});
     ~local_runner() override;
 
-    void run(std::span<const trial_request>, const sink& done) override;
+    void run(std::span<const trial_request>, const sink& on_report) override;
     [[nodiscard]] schedule describe(const trial_request&) const override;
     [[nodiscard]] decision renamed(const decision&, const name_map&) const override;
     [[nodiscard]] std::size_t batch_size() const override { return 1'024; }
 
-    // What run() does, for those who do more about each trial.
+    // The stages of run(), for callers that need control over each trial.
 
     /// Makes this the schedule that run_prepared() varies.
     void prepare(const schedule& base);
-    /// One trial. The listener is sent every event as it happens.
+    /// Runs one trial. `listener` receives every event immediately.
     [[nodiscard]] trial_report run_prepared(std::span<const decision>, wanted,
                                             observer* listener = nullptr);
-    /// The words of what was offered and met so far.
+    /// The names of the sites and actions offered or reached so far.
     [[nodiscard]] vocabulary& words();
 
    private:
@@ -113,9 +112,9 @@ class local_runner final : public runner {
     std::unique_ptr<engine> engine_;
 };
 
-/// The two traces of one schedule run twice, with the heap laid out differently in between, where
-/// they first differ. Nothing when the trial is deterministic as far as this shows: what one
-/// standard library always does alike, it cannot see.
+/// Runs a schedule repeatedly with different heap layouts and returns the first difference between
+/// the traces, or nullopt. Cannot detect a dependence on unspecified behaviour that is stable
+/// within one standard library.
 [[nodiscard]] std::optional<divergence> check_determinism(const application&, const schedule&);
 
 }  // namespace partita

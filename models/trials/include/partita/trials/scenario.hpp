@@ -13,7 +13,7 @@
 
 namespace partita {
 
-/// One line of a scenario that says what to do.
+/// One executable line of a scenario.
 struct scenario_directive {
     enum class kind { takes_step, deviates, shows_verdict, shows_notes };
     kind what = kind::takes_step;
@@ -21,18 +21,18 @@ struct scenario_directive {
     std::size_t line = 0;   ///< in the file, from 1
 };
 
-/// Directives, and what they are expected to show.
+/// Directives and their expected output.
 struct scenario_block {
     std::vector<scenario_directive> directives;
     std::vector<std::string> expected;
-    /// Where `----` stands, from 1; 0: nothing is expected of this block.
+    /// The line of `----`, from 1; 0: the block has no expected output.
     std::size_t rule_line = 0;
 };
 
-/// A schedule told as a story, in blocks: lines of the text form, `----`, what they show, an empty
-/// line. All blocks are one trial. `verdict`, at most once and behind all steps, shows how it ends;
-/// a scenario that does not say it ends with `holds`. `show notes` shows what actors have noted
-/// since the previous one.
+/// A schedule with expected output. Each block has schedule lines, `----`, their output and an
+/// empty line. All blocks form one trial. `verdict` prints the verdict and may appear once, after
+/// all steps; without it `holds` is expected. `show notes` prints the actors' notes since the
+/// previous `show notes`.
 ///
 ///     # A minority cannot reach a quorum.
 ///     app kv
@@ -52,25 +52,25 @@ struct scenario {
     std::vector<told_note> note_formats{};
     std::size_t steps_before = 0;  ///< that the trial takes before those of the scenario
 
-    /// Whether it says what it expects.
+    /// Whether any block has expected output.
     [[nodiscard]] bool has_expectations() const;
 };
 
-/// Reads a scenario; a schedule as parse_schedule reads it is one, of one block. Errors name file,
-/// line and column.
+/// Parses a scenario. A plain schedule is a scenario with one block. Errors name file, line and
+/// column.
 [[nodiscard]] result<scenario> parse_scenario(std::string_view text, std::string_view source,
                                               const parse_bounds& = {});
 
-/// The lines of a scenario that are its schedule, all others empty, so that numbers of lines stay.
+/// Blanks the lines that are not part of the schedule, which preserves line numbers.
 [[nodiscard]] std::string schedule_text(std::string_view text);
 
-/// What each block shows of a trial of its schedule, line by line: a step or deviation as the
-/// text form writes it; behind a command ` : ` and its response, or `NO RESPONSE`; behind a check
-/// ` : OK` or what is wrong; behind a deviation ` : NOT MET` if so; and for what a trial that was
-/// decided earlier did not come to, ` : NOT REACHED`.
+/// Returns the output lines of each block: every step or deviation in schedule syntax, with a
+/// suffix. A command gets ` : ` and its response or `NO RESPONSE`; a check gets ` : OK` or the kind
+/// of violation; an unused deviation gets ` : NOT MET`; a step after the end of the trial gets ` :
+/// NOT REACHED`.
 [[nodiscard]] std::vector<std::vector<std::string>> shown(const scenario&, const outcome&);
 
-/// Where a trial and the expectations part.
+/// A difference between expected and actual output.
 struct scenario_mismatch {
     std::size_t line = 0;  ///< of the file
     std::string message;   ///< expected and shown, one line each, with `-` and `+`
@@ -78,8 +78,8 @@ struct scenario_mismatch {
 /// The first mismatch. Nothing is compared in a block without `----`.
 [[nodiscard]] std::optional<scenario_mismatch> mismatch(const scenario&, const outcome&);
 
-/// The text of the scenario with what a trial shows in place of its expectations. A block without
-/// `----` gets one, and the last a `verdict` when the trial does not hold and none is there.
+/// Returns the scenario's text with the actual output as its expectations. Adds `----` where it is
+/// missing, and a final `verdict` if the trial does not hold and there is none.
 [[nodiscard]] std::string rewritten(const scenario&, const outcome&);
 
 }  // namespace partita

@@ -7,9 +7,8 @@
 
 namespace partita {
 
-/// Leaves the allocator's free lists in another order than it found them, so that code whose
-/// effects hang on addresses shows itself: a trial is a function of its schedule, and nothing of
-/// this may show in its trace. Holds some blocks for as long as it lives.
+/// Shuffles the allocator's free lists to expose code that depends on addresses. The trace of a
+/// deterministic trial is unaffected. Holds some blocks until it is destroyed.
 class shaken_heap {
    public:
     struct options {
@@ -21,7 +20,7 @@ class shaken_heap {
     explicit shaken_heap(const options&);
 
    private:
-    std::vector<std::unique_ptr<std::byte[]>> kept_;
+    std::vector<std::unique_ptr<std::byte[]>> blocks_;
 };
 
 }  // namespace partita

@@ -9,7 +9,7 @@
 #include <partita/trials/application.hpp>
 #include <partita/trials/run.hpp>
 
-/// Where a trial takes place, and what drives it there: a simulated world, or real nodes.
+/// The environment in which a trial runs (a simulated world or real nodes), and its driver.
 namespace partita {
 
 /// A verdict that needs no property: user code failed, or a bound was hit.
@@ -17,39 +17,39 @@ struct trial_end {
     partita::verdict verdict = partita::verdict::holds;
     partita::violation violation;
 };
-/// What an event of kind failure or bound comes to.
+/// Returns the verdict for an event of kind failure or bound.
 [[nodiscard]] trial_end end_by(event_kind, node_id, std::string_view text);
 
-/// What a driver needs of the place where a trial happens.
+/// The interface through which a driver controls a trial.
 class venue {
    public:
     virtual ~venue() = default;
-    /// Lets that time pass.
+    /// Lets the nodes run for this long.
     virtual void wait(duration) = 0;
-    /// Begins or ends a fault. An error: the fault makes no sense here.
+    /// Begins or ends a fault. Returns an error if it does not apply to this venue.
     virtual result<void> inject(const read_fault&) = 0;
-    /// Starts a command on its node, and returns a number for it. The command must live until it is
-    /// finished. Both ends of it are events of the trace.
-    virtual std::size_t begin(const command_definition&, const command&, node_id where) = 0;
-    /// Waits until that command responds; nothing when its bound of time is over. A node that is
-    /// down or goes down meanwhile gives `unknown`. To be called once for each. What the schedule
-    /// and the application know of an operation is for the driver to fill in.
-    virtual std::optional<operation> finish(std::size_t begun) = 0;
+    /// Starts a command on a node and returns a handle. The command must stay valid until it is
+    /// finished. Its invocation and response are recorded in the trace.
+    virtual std::size_t begin(const command_definition&, const command&, node_id id) = 0;
+    /// Waits for the response; returns nullopt at the command's time bound. The response is
+    /// `unknown` if the node is down or goes down. Call once per handle. The driver fills in the
+    /// fields that come from the schedule and the application.
+    virtual std::optional<operation> finish(std::size_t handle) = 0;
     /// Whether finish() would not wait.
-    [[nodiscard]] virtual bool is_finished(std::size_t begun) = 0;
-    /// Lifts the faults and waits until nothing is left to happen, within the application's bound.
+    [[nodiscard]] virtual bool is_finished(std::size_t handle) = 0;
+    /// Ends the faults and waits for quiescence, within the application's bound.
     virtual void settle() = 0;
-    /// Nothing is left to happen.
+    /// Whether no event is pending.
     [[nodiscard]] virtual bool quiescent() = 0;
-    /// Set once the trial cannot go on.
+    /// Set once the trial cannot continue.
     [[nodiscard]] virtual std::optional<trial_end> end() = 0;
-    /// All that happened. Asked last.
+    /// All events. Called last.
     [[nodiscard]] virtual const partita::trace& trace() = 0;
 };
 
-/// Takes the steps of a schedule at a venue, one after the other, lets it settle and checks the
-/// properties. What the application throws is a violation. A schedule that check_schedule refuses
-/// is inconclusive, as in run(). Which sites were met is for the venue to tell.
+/// Executes the steps of a schedule at a venue, lets it settle and checks the properties. An
+/// exception from the application is a violation. An invalid schedule is inconclusive, as in run().
+/// The venue is responsible for reporting which sites were reached.
 [[nodiscard]] outcome drive(const application&, const schedule&, venue&);
 
 }  // namespace partita

@@ -7,8 +7,8 @@
 
 namespace partita {
 
-/// What the worklist search is told of an application: what a person noted about its protocol, and
-/// the message types that are never omitted for their own sake.
+/// Input for the worklist search: manual annotations of the protocol, and the message types that
+/// the search never selects for omission.
 struct worklist_notes {
     worklist_protocol protocol;
     std::vector<std::string> background{};
