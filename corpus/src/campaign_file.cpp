@@ -19,7 +19,7 @@ namespace store = detail::store;
 
 namespace {
 
-// Beside the tables of a corpus. Numbers of 64 bits without a sign are text, as there.
+// Added to the corpus tables. As there, unsigned 64-bit numbers are stored as text.
 constexpr const char* tables = R"(
     CREATE TABLE campaign (
         id TEXT PRIMARY KEY NOT NULL,
@@ -55,56 +55,57 @@ constexpr const char* tables = R"(
 
 std::int64_t signed_of(std::uint64_t number) { return static_cast<std::int64_t>(number); }
 
-/// Inserts one row; texts and numbers in the order of the columns.
+/// Inserts one row; `values` are in column order.
 template <typename... Values>
-result<void> insert(const store::database& into, const std::string& table,
+result<void> insert(const store::database& file, const std::string& table,
                     const Values&... values) {
-    std::string places;
-    for (std::size_t at = 0; at < sizeof...(values); ++at) places += at == 0 ? "?" : ", ?";
-    auto row = into.prepare("INSERT INTO " + table + " VALUES (" + places + ")");
+    std::string placeholders;
+    for (std::size_t column = 0; column < sizeof...(values); ++column)
+        placeholders += column == 0 ? "?" : ", ?";
+    auto row = file.prepare("INSERT INTO " + table + " VALUES (" + placeholders + ")");
     if (!row) return tl::unexpected(row.error());
     int index = 0;
     (row->bind(++index, values), ...);
     return row->step().map([](bool) {});
 }
 
-result<void> insert_unit(const store::database& into, const campaign_unit& unit) {
+result<void> insert_unit(const store::database& file, const campaign_unit& unit) {
     const std::int64_t number = signed_of(unit.number);
     const std::string digest = to_hex(unit.digest);
-    auto done =
-        insert(into, "campaign_units", number, std::string_view(unit.command),
+    auto status =
+        insert(file, "campaign_units", number, std::string_view(unit.command),
                signed_of(unit.trials), signed_of(unit.failing), signed_of(unit.inconclusive),
                std::string_view(digest), to_text(unit.end), std::string_view(unit.note));
     for (const std::string& id : unit.found) {
-        done = done.and_then(
-            [&] { return insert(into, "campaign_found", number, std::string_view(id)); });
+        status = status.and_then(
+            [&] { return insert(file, "campaign_found", number, std::string_view(id)); });
     }
-    return done;
+    return status;
 }
 
-result<void> insert_all(const store::database& into, const campaign_results& results) {
-    auto done = insert(into, "campaign", std::string_view(results.campaign),
-                       std::string_view(results.program));
+result<void> insert_all(const store::database& file, const campaign_results& results) {
+    auto status = insert(file, "campaign", std::string_view(results.campaign),
+                         std::string_view(results.program));
     std::int64_t number = 0;
     for (const campaign_search& each : results.searches) {
-        done = done.and_then([&] {
-            return insert(into, "campaign_searches", ++number, std::string_view(each.line),
+        status = status.and_then([&] {
+            return insert(file, "campaign_searches", ++number, std::string_view(each.line),
                           signed_of(each.units));
         });
     }
     for (const campaign_shard& each : results.shards) {
-        done = done.and_then([&] {
-            return insert(into, "campaign_shards", signed_of(each.number), signed_of(each.count));
+        status = status.and_then([&] {
+            return insert(file, "campaign_shards", signed_of(each.number), signed_of(each.count));
         });
     }
     for (const campaign_unit& each : results.units)
-        done = done.and_then([&] { return insert_unit(into, each); });
+        status = status.and_then([&] { return insert_unit(file, each); });
     for (const counterexample& each : results.found) {
-        done = done.and_then([&] { return store::check_storable(each, into); }).and_then([&] {
-            return store::put_row(into, each);
+        status = status.and_then([&] { return store::check_storable(each, file); }).and_then([&] {
+            return store::put_row(file, each);
         });
     }
-    return done;
+    return status;
 }
 
 result<std::string> bytes_of(const store::database& file) {
@@ -117,30 +118,30 @@ result<std::string> bytes_of(const store::database& file) {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-/// Reads rows until something is wrong, and then none.
+/// Reads rows until the first error.
 class row_reader {
    public:
     explicit row_reader(const store::database& file) : file_(file) {}
 
-    /// What `read` makes of each row of a query.
+    /// Maps `read` over the rows of a query.
     template <typename Read>
     auto rows(const std::string& query, const Read& read)
         -> std::vector<std::invoke_result_t<Read, const store::statement&>> {
         std::vector<std::invoke_result_t<Read, const store::statement&>> all;
-        auto found = file_.prepare(query);
-        auto more = found ? found->step() : tl::unexpected(found.error());
-        for (; !wrong_ && more && *more; more = found->step()) all.push_back(read(*found));
+        auto cursor = file_.prepare(query);
+        auto more = cursor ? cursor->step() : tl::unexpected(cursor.error());
+        for (; !error_ && more && *more; more = cursor->step()) all.push_back(read(*cursor));
         if (!more) refuse(more.error());
         return all;
     }
-    void refuse(const error& why) {
-        if (!wrong_) wrong_ = why;
+    void refuse(const error& failure) {
+        if (!error_) error_ = failure;
     }
-    [[nodiscard]] const std::optional<error>& wrong() const { return wrong_; }
+    [[nodiscard]] const std::optional<error>& wrong() const { return error_; }
 
    private:
     const store::database& file_;
-    std::optional<error> wrong_;
+    std::optional<error> error_;
 };
 
 std::uint64_t count_in(const store::statement& row, int column) {
@@ -168,46 +169,47 @@ struct found_row {
 };
 
 bool has(const std::vector<counterexample>& found, const std::string& id) {
-    const auto place = std::lower_bound(
+    const auto it = std::lower_bound(
         found.begin(), found.end(), id,
-        [](const counterexample& each, const std::string& wanted) { return each.id < wanted; });
-    return place != found.end() && place->id == id;
+        [](const counterexample& each, const std::string& key) { return each.id < key; });
+    return it != found.end() && it->id == id;
 }
 
-/// The units that there should be, of the shards that are in.
-result<void> check_units(const store::database& file, const campaign_results& read) {
+/// Checks that the units match the included shards.
+result<void> check_units(const store::database& file, const campaign_results& results) {
     constexpr std::uint64_t units_max = 100'000'000;
     std::uint64_t total = 0;
-    for (const campaign_search& each : read.searches) total += std::min(each.units, units_max);
+    for (const campaign_search& each : results.searches) total += std::min(each.units, units_max);
     if (total > units_max) return file.failure(error_code::bad_input, "damaged: too many units");
     std::vector<std::uint64_t> expected;
     for (const campaign_shard& each :
-         read.shards.empty() ? std::vector{campaign_shard{}} : read.shards) {
+         results.shards.empty() ? std::vector{campaign_shard{}} : results.shards) {
         if (each.count == 0 || each.number == 0 || each.number > each.count)
             return file.failure(error_code::bad_input, "damaged: no shard is " + to_text(each));
-        const auto own = units_of(each, total);
-        expected.insert(expected.end(), own.begin(), own.end());
+        const auto units = units_of(each, total);
+        expected.insert(expected.end(), units.begin(), units.end());
     }
     std::sort(expected.begin(), expected.end());
-    const bool alike = std::equal(
-        expected.begin(), expected.end(), read.units.begin(), read.units.end(),
+    const bool matches = std::equal(
+        expected.begin(), expected.end(), results.units.begin(), results.units.end(),
         [](std::uint64_t number, const campaign_unit& unit) { return unit.number == number; });
-    if (alike) return {};
+    if (matches) return {};
     return file.failure(error_code::bad_input,
-                        "damaged: has " + counted(read.units.size(), "unit") +
+                        "damaged: has " + counted(results.units.size(), "unit") +
                             " of work, expected " + std::to_string(expected.size()));
 }
 
 result<void> add_findings(const store::database& file, const std::vector<found_row>& rows,
-                          campaign_results& to) {
+                          campaign_results& results) {
     for (const found_row& each : rows) {
         const auto unit = std::lower_bound(
-            to.units.begin(), to.units.end(), each.unit,
-            [](const campaign_unit& one, std::uint64_t wanted) { return one.number < wanted; });
-        if (unit == to.units.end() || unit->number != each.unit || !has(to.found, each.id)) {
+            results.units.begin(), results.units.end(), each.unit,
+            [](const campaign_unit& one, std::uint64_t key) { return one.number < key; });
+        if (unit == results.units.end() || unit->number != each.unit ||
+            !has(results.found, each.id)) {
             return file.failure(error_code::bad_input,
                                 "lacks counterexample " + escaped(each.id) + ", which '" +
-                                    (unit == to.units.end() ? "" : unit->command) + "' found");
+                                    (unit == results.units.end() ? "" : unit->command) + "' found");
         }
         unit->found.push_back(each.id);
     }
@@ -215,46 +217,46 @@ result<void> add_findings(const store::database& file, const std::vector<found_r
 }
 
 result<campaign_results> read_all(const store::database& file) {
-    const auto is_there = file.integer(
+    const auto table_count = file.integer(
         "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'campaign'");
-    if (!is_there) return tl::unexpected(is_there.error());
-    if (*is_there == 0) {
+    if (!table_count) return tl::unexpected(table_count.error());
+    if (*table_count == 0) {
         return file.failure(error_code::bad_input,
                             "a corpus, but not of a campaign (corpus merge takes in any)");
     }
-    campaign_results read;
-    row_reader from(file);
-    const auto identity = from.rows("SELECT id, program FROM campaign", [](const auto& row) {
+    campaign_results results;
+    row_reader reader(file);
+    const auto identity = reader.rows("SELECT id, program FROM campaign", [](const auto& row) {
         return std::pair(row.text(0), row.text(1));
     });
-    read.searches =
-        from.rows("SELECT line, units FROM campaign_searches ORDER BY number", [](const auto& row) {
-            return campaign_search{row.text(0), count_in(row, 1)};
-        });
-    read.shards =
-        from.rows("SELECT number, count FROM campaign_shards ORDER BY number", [](const auto& row) {
-            return campaign_shard{count_in(row, 0), count_in(row, 1)};
-        });
-    read.units = from.rows(
+    results.searches = reader.rows("SELECT line, units FROM campaign_searches ORDER BY number",
+                                   [](const auto& row) {
+                                       return campaign_search{row.text(0), count_in(row, 1)};
+                                   });
+    results.shards = reader.rows("SELECT number, count FROM campaign_shards ORDER BY number",
+                                 [](const auto& row) {
+                                     return campaign_shard{count_in(row, 0), count_in(row, 1)};
+                                 });
+    results.units = reader.rows(
         "SELECT number, command, trials, failing, inconclusive, digest, end, note "
         "FROM campaign_units ORDER BY number",
         unit_in);
-    const auto found =
-        from.rows("SELECT unit, counterexample FROM campaign_found ORDER BY unit, counterexample",
-                  [](const auto& row) {
-                      return found_row{count_in(row, 0), row.text(1)};
-                  });
-    read.found = from.rows(store::select_rows("ORDER BY id"), [&](const auto& row) {
+    const auto findings =
+        reader.rows("SELECT unit, counterexample FROM campaign_found ORDER BY unit, counterexample",
+                    [](const auto& row) {
+                        return found_row{count_in(row, 0), row.text(1)};
+                    });
+    results.found = reader.rows(store::select_rows("ORDER BY id"), [&](const auto& row) {
         auto entry = store::read_row(row, file);
-        if (!entry) from.refuse(entry.error());
+        if (!entry) reader.refuse(entry.error());
         return std::move(entry).value_or(counterexample{});
     });
-    if (from.wrong()) return tl::unexpected(*from.wrong());
+    if (reader.wrong()) return tl::unexpected(*reader.wrong());
     if (identity.size() != 1) return file.failure(error_code::bad_input, "damaged: no campaign");
-    std::tie(read.campaign, read.program) = identity.front();
-    return check_units(file, read)
-        .and_then([&] { return add_findings(file, found, read); })
-        .map([&] { return std::move(read); });
+    std::tie(results.campaign, results.program) = identity.front();
+    return check_units(file, results)
+        .and_then([&] { return add_findings(file, findings, results); })
+        .map([&] { return std::move(results); });
 }
 
 }  // namespace

@@ -8,11 +8,11 @@
 namespace partita {
 namespace {
 
-/// As much of a digest as people compare.
+/// Abbreviates a digest for messages.
 std::string short_digest(const std::string& digest) { return digest.substr(0, 12); }
 
-tl::unexpected<error> refuse(const named_results& which, const std::string& what) {
-    return fail(error_code::conflict, which.name + ": " + what);
+tl::unexpected<error> refuse(const named_results& input, const std::string& reason) {
+    return fail(error_code::conflict, input.name + ": " + reason);
 }
 
 result<void> check_alike(const named_results& first, const named_results& other) {
@@ -34,14 +34,14 @@ result<void> check_alike(const named_results& first, const named_results& other)
     return {};
 }
 
-/// Adds units; the ones there already must have come out the same.
-result<void> add_units(const named_results& from, std::map<std::uint64_t, campaign_unit>& to) {
-    for (const campaign_unit& each : from.results.units) {
-        const auto [place, fresh] = to.emplace(each.number, each);
-        if (!fresh && place->second != each) {
-            return refuse(from, "'" + each.command +
-                                    "' came out otherwise than in a file before: "
-                                    "what it runs is no function of its schedule");
+/// Adds units. Fails if a duplicate has a different result.
+result<void> add_units(const named_results& input, std::map<std::uint64_t, campaign_unit>& units) {
+    for (const campaign_unit& each : input.results.units) {
+        const auto [entry, is_new] = units.emplace(each.number, each);
+        if (!is_new && entry->second != each) {
+            return refuse(input, "'" + each.command +
+                                     "' came out otherwise than in a file before: "
+                                     "what it runs is no function of its schedule");
         }
     }
     return {};
@@ -49,8 +49,8 @@ result<void> add_units(const named_results& from, std::map<std::uint64_t, campai
 
 void add_found(const std::vector<counterexample>& from, std::map<std::string, counterexample>& to) {
     for (const counterexample& each : from) {
-        const auto [place, fresh] = to.emplace(each.id, each);
-        if (!fresh) place->second = detail::store::merged(place->second, each);
+        const auto [entry, is_new] = to.emplace(each.id, each);
+        if (!is_new) entry->second = detail::store::merged(entry->second, each);
     }
 }
 
@@ -61,10 +61,10 @@ auto values_of(Map map) {
     return values;
 }
 
-/// Once all shards are in there are none any more: it does not matter how many there were.
-std::vector<campaign_shard> joined_shards(const std::vector<named_results>& all) {
+/// Returns the union of the shards, or an empty list if it is complete.
+std::vector<campaign_shard> joined_shards(const std::vector<named_results>& inputs) {
     std::vector<campaign_shard> shards;
-    for (const named_results& each : all) {
+    for (const named_results& each : inputs) {
         if (each.results.shards.empty()) return {};
         shards.insert(shards.end(), each.results.shards.begin(), each.results.shards.end());
     }
@@ -98,56 +98,59 @@ std::string_view to_text(unit_end end) {
     return "";
 }
 
-void add_unit(campaign_results& to, campaign_unit unit, const std::vector<counterexample>& found) {
+void add_unit(campaign_results& results, campaign_unit unit,
+              const std::vector<counterexample>& found) {
     for (const counterexample& each : found) {
         unit.found.push_back(each.id);
-        const auto place = std::lower_bound(
-            to.found.begin(), to.found.end(), each.id,
-            [](const counterexample& one, const std::string& wanted) { return one.id < wanted; });
-        if (place == to.found.end() || place->id != each.id) {
-            to.found.insert(place, each);
+        const auto it = std::lower_bound(
+            results.found.begin(), results.found.end(), each.id,
+            [](const counterexample& one, const std::string& id) { return one.id < id; });
+        if (it == results.found.end() || it->id != each.id) {
+            results.found.insert(it, each);
         } else {
-            *place = detail::store::merged(*place, each);
+            *it = detail::store::merged(*it, each);
         }
     }
     std::sort(unit.found.begin(), unit.found.end());
     unit.found.erase(std::unique(unit.found.begin(), unit.found.end()), unit.found.end());
-    to.units.push_back(std::move(unit));
+    results.units.push_back(std::move(unit));
 }
 
-std::vector<campaign_shard> missing_shards(const campaign_results& of) {
+std::vector<campaign_shard> missing_shards(const campaign_results& results) {
     std::vector<campaign_shard> missing;
-    if (of.shards.empty()) return missing;
-    const std::uint64_t count = of.shards.front().count;
+    if (results.shards.empty()) return missing;
+    const std::uint64_t count = results.shards.front().count;
     for (std::uint64_t number = 1; number <= count; ++number) {
         const campaign_shard each{number, count};
-        if (!std::binary_search(of.shards.begin(), of.shards.end(), each)) missing.push_back(each);
+        if (!std::binary_search(results.shards.begin(), results.shards.end(), each))
+            missing.push_back(each);
     }
     return missing;
 }
 
-result<campaign_results> merged(std::vector<named_results> all) {
-    // Whole ones say nothing of shards: one that does tells of an overlap.
-    const auto sharded = std::find_if(all.begin(), all.end(), [](const named_results& each) {
+result<campaign_results> merged(std::vector<named_results> inputs) {
+    // Compare against a sharded input: complete results cannot reveal an overlap.
+    const auto sharded = std::find_if(inputs.begin(), inputs.end(), [](const named_results& each) {
         return !each.results.shards.empty();
     });
-    const named_results& first = sharded == all.end() ? all.front() : *sharded;
+    const named_results& first = sharded == inputs.end() ? inputs.front() : *sharded;
     std::map<std::uint64_t, campaign_unit> units;
     std::map<std::string, counterexample> found;
-    for (const named_results& each : all) {
-        if (const auto alike = check_alike(first, each); !alike)
-            return tl::unexpected(alike.error());
-        if (const auto added = add_units(each, units); !added) return tl::unexpected(added.error());
+    for (const named_results& each : inputs) {
+        if (const auto status = check_alike(first, each); !status)
+            return tl::unexpected(status.error());
+        if (const auto status = add_units(each, units); !status)
+            return tl::unexpected(status.error());
         add_found(each.results.found, found);
     }
-    campaign_results whole;
-    whole.shards = joined_shards(all);
-    whole.campaign = first.results.campaign;
-    whole.program = first.results.program;
-    whole.searches = first.results.searches;
-    whole.units = values_of(std::move(units));
-    whole.found = values_of(std::move(found));
-    return whole;
+    campaign_results total;
+    total.shards = joined_shards(inputs);
+    total.campaign = first.results.campaign;
+    total.program = first.results.program;
+    total.searches = first.results.searches;
+    total.units = values_of(std::move(units));
+    total.found = values_of(std::move(found));
+    return total;
 }
 
 }  // namespace partita

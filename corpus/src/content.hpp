@@ -10,15 +10,15 @@ namespace partita::detail::store {
 
 inline constexpr std::size_t id_length = 64;
 
-/// SHA-256 (FIPS 180-4) of the bytes, in 64 hexadecimal digits. Throws std::runtime_error when the
-/// machine's OpenSSL offers none.
+/// Returns the SHA-256 (FIPS 180-4) of `bytes` as 64 hexadecimal digits. Throws std::runtime_error
+/// if OpenSSL lacks SHA-256.
 [[nodiscard]] std::string sha256_hex(std::string_view bytes);
 
-/// What keeps a counterexample from being one: an id that is not its content's (both are named), a
-/// verdict of `holds`, a signature of another form. Empty when nothing does.
+/// Returns why a counterexample is invalid: a mismatched id (both ids are named), a verdict of
+/// `holds`, or a malformed signature. Empty if it is valid.
 [[nodiscard]] std::string fault_in(const counterexample&);
 
-/// The enum value whose to_text is `text`; false when there is none.
+/// Inverses of to_text. Return false for an unknown name.
 [[nodiscard]] bool parse_status(std::string_view text, counterexample_status&);
 [[nodiscard]] bool parse_verdict(std::string_view text, verdict&);
 

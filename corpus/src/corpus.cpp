@@ -26,43 +26,42 @@ struct corpus::connection {
         return store::transaction::begin(file, store::transaction::kind::immediate);
     }
 
-    /// Runs one statement that must change the row of the first argument, in a transaction of its
-    /// own.
+    /// Runs one statement in its own transaction. It must change the row whose id is the first
+    /// argument.
     [[nodiscard]] result<void> change_row(std::string_view one_statement,
                                           std::initializer_list<std::string_view> arguments) const {
-        auto begun = change();
+        auto update = change();
         auto row = file.prepare(one_statement);
-        if (!begun || !row) {
-            return tl::unexpected(begun ? row.error() : begun.error());
+        if (!update || !row) {
+            return tl::unexpected(update ? row.error() : update.error());
         }
         int index = 0;
         for (const std::string_view argument : arguments) {
             row->bind(++index, argument);
         }
-        if (const auto done = row->step(); !done) {
-            return tl::unexpected(done.error());
+        if (const auto status = row->step(); !status) {
+            return tl::unexpected(status.error());
         }
         if (sqlite3_changes(file.handle()) == 0) {
             return file.failure(error_code::not_found,
                                 "no counterexample " + escaped(*arguments.begin()));
         }
-        return begun->commit();
+        return update->commit();
     }
 };
 
-corpus::corpus(std::unique_ptr<connection> opened) : connection_(std::move(opened)) {}
+corpus::corpus(std::unique_ptr<connection> handle) : connection_(std::move(handle)) {}
 corpus::corpus(corpus&&) noexcept = default;
 corpus& corpus::operator=(corpus&&) noexcept = default;
 corpus::~corpus() = default;
 
-result<corpus> corpus::open(const std::filesystem::path& path, access wanted,
+result<corpus> corpus::open(const std::filesystem::path& path, access mode,
                             const corpus_options& options) {
-    return store::open_corpus_file({.path = path,
-                                    .write = wanted == access::write,
-                                    .busy_timeout = options.busy_timeout})
+    return store::open_corpus_file(
+               {.path = path, .write = mode == access::write, .busy_timeout = options.busy_timeout})
         .map([&](store::database&& file) {
             return corpus(
-                std::make_unique<connection>(connection{std::move(file), path, wanted, options}));
+                std::make_unique<connection>(connection{std::move(file), path, mode, options}));
         });
 }
 
@@ -75,10 +74,10 @@ result<bool> corpus::add(const counterexample& finding) {
     if (!change) {
         return tl::unexpected(change.error());
     }
-    counterexample there;
-    const auto known = store::find_row(file, finding.id, there);
-    if (!known || *known) {
-        return known.map([](bool) { return false; });
+    counterexample entry;
+    const auto exists = store::find_row(file, finding.id, entry);
+    if (!exists || *exists) {
+        return exists.map([](bool) { return false; });
     }
     return store::put_row(file, finding).and_then([&change] { return change->commit(); }).map([] {
         return true;
@@ -90,19 +89,19 @@ result<std::vector<counterexample>> corpus::list(std::vector<error>* damaged) co
     if (!rows) {
         return tl::unexpected(rows.error());
     }
-    std::vector<counterexample> all;
+    std::vector<counterexample> entries;
     auto more = rows->step();
     for (; more && *more; more = rows->step()) {
         auto row = store::read_row(*rows, connection_->file);
         if (row) {
-            all.push_back(std::move(*row));
+            entries.push_back(std::move(*row));
         } else if (damaged != nullptr) {
             damaged->push_back(std::move(row.error()));
         } else {
             return tl::unexpected(row.error());
         }
     }
-    return more.map([&all](bool) { return std::move(all); });
+    return more.map([&entries](bool) { return std::move(entries); });
 }
 
 result<counterexample> corpus::find(std::string_view prefix) const {
@@ -113,8 +112,8 @@ result<counterexample> corpus::find(std::string_view prefix) const {
         return tl::unexpected(snapshot.error());
     }
     return store::resolve_prefix(file, prefix).and_then([&](const std::string& id) {
-        counterexample found;
-        return store::find_row(file, id, found).map([&found](bool) { return std::move(found); });
+        counterexample entry;
+        return store::find_row(file, id, entry).map([&entry](bool) { return std::move(entry); });
     });
 }
 
@@ -138,8 +137,8 @@ result<std::size_t> corpus::merge(const std::filesystem::path& other) {
     }
     return store::open_corpus_file(
                {.path = other, .busy_timeout = connection_->options.busy_timeout})
-        .and_then([this](const store::database& from) {
-            return store::merge_rows(connection_->file, from);
+        .and_then([this](const store::database& source) {
+            return store::merge_rows(connection_->file, source);
         });
 }
 

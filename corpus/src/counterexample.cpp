@@ -23,20 +23,20 @@ namespace detail::store {
 namespace {
 
 template <typename Enum, std::size_t Size>
-bool parse_enum(std::string_view text, const std::array<Enum, Size>& all, Enum& found) {
-    for (const Enum each : all) {
+bool parse_enum(std::string_view text, const std::array<Enum, Size>& values, Enum& value) {
+    for (const Enum each : values) {
         if (to_text(each) == text) {
-            found = each;
+            value = each;
             return true;
         }
     }
     return false;
 }
 
-std::string in_apostrophes(std::string_view found) { return "'" + escaped(found) + "'"; }
+std::string in_apostrophes(std::string_view text) { return "'" + escaped(text) + "'"; }
 
-/// The id that the content of a counterexample has, whatever its `id` says: a digest of an object
-/// with sorted keys and without blanks.
+/// Computes the id from the content: the digest of a JSON object with sorted keys and no
+/// whitespace.
 std::string id_of(const counterexample& finding) {
     const schedule content = canonical(finding.schedule);
     return sha256_hex(json_object{}
@@ -52,10 +52,10 @@ std::string id_of(const counterexample& finding) {
 /// One `# key: value` line.
 struct header_field {
     std::string_view key;
-    std::string_view expected;  ///< empty where any text will do
+    std::string_view expected;  ///< empty if any text is valid
 };
 
-/// In the order in which they are written.
+/// In output order.
 constexpr std::array<header_field, 12> header_fields{
     {{"id", "64 hexadecimal digits"},
      {"property", ""},
@@ -70,7 +70,7 @@ constexpr std::array<header_field, 12> header_fields{
      {"build", ""},
      {"found_at", ""}}};
 
-/// The member that a line holds as it is. Requires: the line holds no verdict, status or hash.
+/// Returns the string member for `key`. Requires: `key` is not verdict, status or trace_hash.
 template <typename Finding>
 auto& text_under(std::string_view key, Finding& finding) {
     return key == "id"            ? finding.id
@@ -91,9 +91,9 @@ std::string value_under(std::string_view key, const counterexample& finding) {
     return text_under(key, finding);
 }
 
-/// Takes the value of a line over; false when it is not what was expected.
+/// Stores a header value in `finding`. Returns false if it is invalid.
 bool take_value(std::string_view key, const std::string& text, counterexample& finding) {
-    // A finding that holds is none: that is the verdict's range here.
+    // `holds` is not a valid verdict for a counterexample.
     if (key == "verdict") {
         return parse_verdict(text, finding.verdict) && finding.verdict != verdict::holds;
     }
@@ -109,7 +109,7 @@ bool take_value(std::string_view key, const std::string& text, counterexample& f
     return true;
 }
 
-// Reads the header line by line; the schedule below it is parse_schedule's.
+// Parses the header. parse_schedule handles the rest.
 class header_parser {
    public:
     header_parser(std::string_view text, std::string_view source)
@@ -118,14 +118,14 @@ class header_parser {
     result<counterexample> read() {
         while (rest_.starts_with('#')) {
             ++line_;
-            if (auto done = read_line(take_line()); !done) {
-                return tl::unexpected(done.error());
+            if (auto status = read_line(take_line()); !status) {
+                return tl::unexpected(status.error());
             }
         }
         return check_complete().map([this] { return std::move(finding_); });
     }
 
-    // A fault that the whole file has is told at its id.
+    // Errors about the whole file are reported at the id line.
     [[nodiscard]] tl::unexpected<error> fail_at_id(const std::string& message) const {
         return fail_at(id_line_, 1, message);
     }
@@ -166,11 +166,11 @@ class header_parser {
 
     result<void> read_field(std::size_t index, std::string_view line, std::size_t begin) {
         const header_field& field = header_fields[index];
-        if (seen_[index]) {
+        if (keys_[index]) {
             return fail_at(line_, 3,
                            "the header key '" + std::string(field.key) + "' is given twice");
         }
-        seen_.set(index);
+        keys_.set(index);
         if (field.key == "id") {
             id_line_ = line_;
         }
@@ -195,7 +195,7 @@ class header_parser {
                            " (a schedule has none until a search or an import makes it one)");
         }
         for (std::size_t index = 0; index < header_fields.size(); ++index) {
-            if (!seen_[index]) {
+            if (!keys_[index]) {
                 return fail_at(line_ + 1, 1,
                                "the header lacks the line '# " +
                                    std::string(header_fields[index].key) + ": ...'");
@@ -208,7 +208,7 @@ class header_parser {
     std::string_view source_;
     std::size_t line_ = 0;
     std::size_t id_line_ = 1;
-    std::bitset<header_fields.size()> seen_;
+    std::bitset<header_fields.size()> keys_;
     counterexample finding_;
 };
 
@@ -217,8 +217,8 @@ class header_parser {
 std::string sha256_hex(std::string_view bytes) {
     std::array<std::byte, EVP_MAX_MD_SIZE> digest{};
     unsigned int size = 0;
-    auto* const into = reinterpret_cast<unsigned char*>(digest.data());
-    if (EVP_Digest(bytes.data(), bytes.size(), into, &size, EVP_sha256(), nullptr) != 1) {
+    auto* const output = reinterpret_cast<unsigned char*>(digest.data());
+    if (EVP_Digest(bytes.data(), bytes.size(), output, &size, EVP_sha256(), nullptr) != 1) {
         throw std::runtime_error("OpenSSL offers no SHA-256");
     }
     return to_hex(std::span(digest).first(size));
@@ -238,14 +238,14 @@ std::string fault_in(const counterexample& finding) {
                                         ", but the content has the id " + in_apostrophes(expected);
 }
 
-bool parse_status(std::string_view text, counterexample_status& found) {
+bool parse_status(std::string_view text, counterexample_status& value) {
     using enum counterexample_status;
-    return parse_enum(text, std::array{open, reproduces, fixed, stale}, found);
+    return parse_enum(text, std::array{open, reproduces, fixed, stale}, value);
 }
 
-bool parse_verdict(std::string_view text, verdict& found) {
+bool parse_verdict(std::string_view text, verdict& value) {
     using enum verdict;
-    return parse_enum(text, std::array{holds, violated, inconclusive}, found);
+    return parse_enum(text, std::array{holds, violated, inconclusive}, value);
 }
 
 }  // namespace detail::store
@@ -264,17 +264,17 @@ std::string_view to_text(counterexample_status status) {
     return "open";
 }
 
-counterexample make_counterexample(schedule found, verdict said, violation broken,
+counterexample make_counterexample(schedule plan, verdict judgement, violation failure,
                                    std::uint64_t trace_hash, provenance origin) {
-    counterexample made;
-    made.schedule = canonical(std::move(found));
-    made.verdict = said;
-    made.violation = std::move(broken);
-    made.trace_hash = trace_hash;
-    made.provenance = std::move(origin);
-    made.signature = signature_of(made.schedule, made.violation);
-    made.id = detail::store::id_of(made);
-    return made;
+    counterexample finding;
+    finding.schedule = canonical(std::move(plan));
+    finding.verdict = judgement;
+    finding.violation = std::move(failure);
+    finding.trace_hash = trace_hash;
+    finding.provenance = std::move(origin);
+    finding.signature = signature_of(finding.schedule, finding.violation);
+    finding.id = detail::store::id_of(finding);
+    return finding;
 }
 
 std::string to_text(const counterexample& finding) {
@@ -293,11 +293,11 @@ result<counterexample> parse_counterexample(std::string_view text, std::string_v
     if (!finding) {
         return finding;
     }
-    auto below = parse_schedule(text, source);
-    if (!below) {
-        return tl::unexpected(std::move(below.error()));
+    auto plan = parse_schedule(text, source);
+    if (!plan) {
+        return tl::unexpected(std::move(plan.error()));
     }
-    finding->schedule = canonical(std::move(*below));
+    finding->schedule = canonical(std::move(*plan));
     if (const std::string fault = detail::store::fault_in(*finding); !fault.empty()) {
         return parser.fail_at_id(fault);
     }

@@ -8,7 +8,7 @@
 namespace partita::detail::store {
 namespace {
 
-// What the operating system said, with its reason appended to ours; empty when it said nothing.
+// Returns the operating system's error as a message suffix; empty if there is none.
 std::string system_reason(sqlite3* connection) {
     const int number = connection == nullptr ? 0 : sqlite3_system_errno(connection);
     return number == 0 ? std::string{} : ": " + std::generic_category().message(number);
@@ -19,22 +19,21 @@ std::string sqlite_reason(int code, sqlite3* connection) {
     return " (" + escaped(text) + ")";
 }
 
-// A file shorter than its own page count says so when it is read.
+// A short read means that the file is shorter than its page count.
 bool is_damage(int code) {
     return (code & 0xff) == SQLITE_CORRUPT || code == SQLITE_IOERR_SHORT_READ ||
            code == SQLITE_IOERR_CORRUPTFS || code == SQLITE_IOERR_DATA;
 }
 
-// SQLite has a code of its own for it, but not everywhere: shared memory on a full disk, say.
+// A full disk does not always give SQLITE_FULL, for example with shared memory.
 bool is_full(int code, sqlite3* connection) {
     const int number = connection == nullptr ? 0 : sqlite3_system_errno(connection);
     return (code & 0xff) == SQLITE_FULL ||
            ((code & 0xff) == SQLITE_IOERR && (number == ENOSPC || number == EDQUOT));
 }
 
-/// What an (extended) SQLite result code means to the user of a corpus, on one line that begins
-/// with the file's name. Total: a code of a later SQLite gets a line as well. `connection` may be
-/// null.
+/// Converts any (extended) SQLite result code, including future ones, to a one-line error that
+/// begins with the file name. `connection` may be null.
 error sqlite_failure(int code, sqlite3* connection, const std::string& name) {
     using enum error_code;
     if (is_damage(code)) {
@@ -128,12 +127,12 @@ database::database(std::unique_ptr<sqlite3, closer> handle, std::string name)
 result<database> database::open(const std::string& file, int flags, std::string name) {
     sqlite3* handle = nullptr;
     const int code = sqlite3_open_v2(file.c_str(), &handle, flags, nullptr);
-    database opened(std::unique_ptr<sqlite3, closer>(handle), std::move(name));
+    database db(std::unique_ptr<sqlite3, closer>(handle), std::move(name));
     if (code != SQLITE_OK) {
-        return opened.failure(code);
+        return db.failure(code);
     }
     sqlite3_extended_result_codes(handle, 1);
-    return opened;
+    return db;
 }
 
 result<void> database::execute(const std::string& statements) {
@@ -155,19 +154,17 @@ result<statement> database::prepare(std::string_view one_statement) const {
 }
 
 result<std::int64_t> database::integer(std::string_view query) const {
-    return prepare(query).and_then([](statement&& asked) {
-        return asked.step().map([&asked](bool) { return asked.integer(0); });
-    });
+    return prepare(query).and_then(
+        [](statement&& row) { return row.step().map([&row](bool) { return row.integer(0); }); });
 }
 
 result<std::string> database::text(std::string_view query) const {
-    return prepare(query).and_then([](statement&& asked) {
-        return asked.step().map([&asked](bool) { return asked.text(0); });
-    });
+    return prepare(query).and_then(
+        [](statement&& row) { return row.step().map([&row](bool) { return row.text(0); }); });
 }
 
-tl::unexpected<error> database::failure(error_code code, std::string_view what) const {
-    return fail(code, *name_ + ": " + std::string(what));
+tl::unexpected<error> database::failure(error_code code, std::string_view reason) const {
+    return fail(code, *name_ + ": " + std::string(reason));
 }
 
 tl::unexpected<error> database::failure(int code) const {
@@ -181,15 +178,15 @@ void transaction::rollback::operator()(const database* target) const {
     }
 }
 
-result<transaction> transaction::begin(const database& target, kind how) {
-    if (const int code = run(target, begin_statement(how)); code != SQLITE_OK) {
+result<transaction> transaction::begin(const database& target, kind mode) {
+    if (const int code = run(target, begin_statement(mode)); code != SQLITE_OK) {
         return target.failure(code);
     }
-    transaction begun(target);
-    if (how != kind::deferred && has_moved(target)) {
+    transaction guard(target);
+    if (mode != kind::deferred && has_moved(target)) {
         return target.failure(error_code::unavailable, "moved or deleted while it was open");
     }
-    return begun;
+    return guard;
 }
 
 result<void> transaction::commit() {

@@ -23,7 +23,7 @@ class statement {
     /// Makes the statement ready to be bound and stepped again.
     void reset();
 
-    /// The column of this row, from 0, whatever bytes it holds.
+    /// Returns the raw bytes of a column (from 0) of the current row.
     [[nodiscard]] std::string text(int column) const;
     [[nodiscard]] std::int64_t integer(int column) const;
 
@@ -38,7 +38,7 @@ class statement {
     const std::string* name_;
 };
 
-/// A connection to one SQLite file; closes it. `name` is what errors call the file.
+/// Owns a connection to one SQLite file. `name` identifies the file in errors.
 class database {
    public:
     /// Opens with the flags of sqlite3_open_v2. Reads no more than the first page's header, and
@@ -46,7 +46,7 @@ class database {
     [[nodiscard]] static result<database> open(const std::string& file, int flags,
                                                std::string name);
 
-    /// Runs statements that give no rows, or whose rows do not matter.
+    /// Runs statements and discards any rows.
     [[nodiscard]] result<void> execute(const std::string& statements);
     [[nodiscard]] result<statement> prepare(std::string_view one_statement) const;
     /// The first column of a query's first row. Requires: there is one.
@@ -55,9 +55,9 @@ class database {
 
     [[nodiscard]] sqlite3* handle() const { return handle_.get(); }
     [[nodiscard]] const std::string& name() const { return *name_; }
-    /// An error about this file: its name, then what is wrong.
-    [[nodiscard]] tl::unexpected<error> failure(error_code, std::string_view what) const;
-    /// The error that a result code of SQLite stands for.
+    /// Returns an error prefixed with the file name.
+    [[nodiscard]] tl::unexpected<error> failure(error_code, std::string_view reason) const;
+    /// Converts a SQLite result code to an error.
     [[nodiscard]] tl::unexpected<error> failure(int code) const;
 
    private:
@@ -67,16 +67,15 @@ class database {
     database(std::unique_ptr<sqlite3, closer> handle, std::string name);
 
     std::unique_ptr<sqlite3, closer> handle_;
-    std::unique_ptr<const std::string> name_;  // statements point to it while the database moves
+    std::unique_ptr<const std::string> name_;  // stable address for statements across moves
 };
 
 /// A transaction that is rolled back unless commit() succeeds. Must not outlive its database.
 class transaction {
    public:
-    /// `immediate` takes the write lock at once, `exclusive` keeps readers out as well (outside
-    /// WAL); both wait for up to the busy timeout. `deferred` reads one snapshot. The first two
-    /// fail when the file has been moved or deleted since it was opened: what is written to it
-    /// would be lost.
+    /// `immediate` takes the write lock at once; `exclusive` also blocks readers (outside WAL).
+    /// Both wait up to the busy timeout, and fail if the file was moved or deleted since it was
+    /// opened, because writes would be lost. `deferred` reads one snapshot.
     enum class kind { deferred, immediate, exclusive };
     [[nodiscard]] static result<transaction> begin(const database&, kind);
     [[nodiscard]] result<void> commit();

@@ -17,17 +17,17 @@
 namespace partita::detail::store {
 namespace {
 
-// ---- where it is, before anything is opened ----------------------------------------------------
+// ---- locating the file -------------------------------------------------------------------------
 
-/// Where a corpus is or will be, as the file system tells without opening anything. (To open and
-/// close a file that SQLite has open in this process would drop SQLite's locks on it.)
+/// The location of a corpus, determined without opening it. Opening and closing a file that SQLite
+/// has open in this process would drop SQLite's locks.
 struct place {
-    /// absolute, symbolic links resolved: what SQLite names its files by
+    /// absolute, symbolic links resolved, as SQLite names its files
     std::filesystem::path file;
-    std::string name;  ///< what errors call it: the path as given, on one line
+    std::string name;  ///< for errors: the caller's path, on one line
     bool exists = false;
     std::uintmax_t size = 0;  ///< of the file, in bytes
-    bool log = false;         ///< a journal or write-ahead log lies beside it
+    bool log = false;         ///< a journal or write-ahead log exists
     bool directory_writable = false;
     bool writable = false;  ///< the file and its directory
 };
@@ -40,7 +40,7 @@ bool may_write(const fs::path& path) {
 
 fs::path beside(const fs::path& file, const char* suffix) { return fs::path(file) += suffix; }
 
-// A closed writer leaves a journal of no bytes in some journal modes; it says nothing.
+// Ignores the empty journal that some journal modes leave after a clean close.
 bool has_log(const fs::path& file) {
     std::error_code ignored;
     const auto journal_size = fs::file_size(beside(file, "-journal"), ignored);
@@ -52,18 +52,18 @@ std::string directory_of(const fs::path& path) {
     return path.has_parent_path() ? path.parent_path().string() : ".";
 }
 
-// Why there can be no corpus at the path; empty when there can.
+// Returns why the path cannot hold a corpus; empty if it can.
 std::string obstacle(const fs::path& path) {
     std::error_code failure;
-    const fs::file_status found = fs::status(path, failure);
-    if (found.type() == fs::file_type::none) {
+    const fs::file_status status = fs::status(path, failure);
+    if (status.type() == fs::file_type::none) {
         return "cannot be opened: " + failure.message();
     }
-    if (fs::is_directory(found)) {
+    if (fs::is_directory(status)) {
         return "a directory, expected a file";
     }
-    if (fs::exists(found)) {
-        return fs::is_regular_file(found) ? "" : "not a regular file";
+    if (fs::exists(status)) {
+        return fs::is_regular_file(status) ? "" : "not a regular file";
     }
     if (fs::is_symlink(fs::symlink_status(path, failure))) {
         return "a symbolic link to nothing";
@@ -74,29 +74,29 @@ std::string obstacle(const fs::path& path) {
                : "the directory " + escaped(directory) + " does not exist";
 }
 
-/// unavailable when no corpus can be there: no such directory, not a regular file, no permission.
+/// Returns unavailable for a missing directory, a non-regular file, or denied permission.
 result<place> locate(const fs::path& path) {
-    place found;
-    found.name = escaped(path.string());
+    place location;
+    location.name = escaped(path.string());
     if (path.empty() || !path.has_filename()) {
-        return fail(error_code::bad_input, found.name + ": expected the path of a corpus file");
+        return fail(error_code::bad_input, location.name + ": expected the path of a corpus file");
     }
     if (const std::string reason = obstacle(path); !reason.empty()) {
-        return fail(error_code::unavailable, found.name + ": " + reason);
+        return fail(error_code::unavailable, location.name + ": " + reason);
     }
     std::error_code failure;
-    found.exists = fs::exists(path, failure);
+    location.exists = fs::exists(path, failure);
     const fs::path directory = fs::canonical(directory_of(path), failure);
-    found.file = found.exists ? fs::canonical(path, failure) : directory / path.filename();
+    location.file = location.exists ? fs::canonical(path, failure) : directory / path.filename();
     if (failure) {
         return fail(error_code::unavailable,
-                    found.name + ": cannot be opened: " + failure.message());
+                    location.name + ": cannot be opened: " + failure.message());
     }
-    found.size = found.exists ? fs::file_size(found.file, failure) : 0;
-    found.log = found.exists && has_log(found.file);
-    found.directory_writable = may_write(found.file.parent_path());
-    found.writable = found.directory_writable && found.exists && may_write(found.file);
-    return found;
+    location.size = location.exists ? fs::file_size(location.file, failure) : 0;
+    location.log = location.exists && has_log(location.file);
+    location.directory_writable = may_write(location.file.parent_path());
+    location.writable = location.directory_writable && location.exists && may_write(location.file);
+    return location;
 }
 
 // ---- the first bytes ---------------------------------------------------------------------------
@@ -112,9 +112,9 @@ constexpr std::uint32_t leaf_page = 13;
 
 using header = std::array<unsigned char, header_size>;
 
-std::uint32_t big_endian(const header& bytes, std::size_t at, std::size_t size) {
+std::uint32_t big_endian(const header& bytes, std::size_t offset, std::size_t size) {
     std::uint32_t value = 0;
-    for (std::size_t index = at; index < at + size; ++index) {
+    for (std::size_t index = offset; index < offset + size; ++index) {
         value = (value << 8U) | bytes[index];
     }
     return value;
@@ -125,8 +125,7 @@ bool has_no_tables(const header& bytes) {
            big_endian(bytes, cell_count_at, 2) == 0;
 }
 
-// Through SQLite's own handle: closing another one of the same file would drop SQLite's locks on
-// it.
+// Uses SQLite's own handle: closing a second one would drop SQLite's locks.
 int read_header(sqlite3* handle, header& bytes, sqlite3_int64& size) {
     sqlite3_file* file = nullptr;
     sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file);
@@ -136,36 +135,36 @@ int read_header(sqlite3* handle, header& bytes, sqlite3_int64& size) {
                : file->pMethods->xRead(file, bytes.data(), static_cast<int>(bytes.size()), 0);
 }
 
-/// Looks at the first bytes of a file just opened, before SQLite acts on a journal or a log that
-/// may lie beside it: whatever is not a corpus is refused untouched. Passes a corpus, and a SQLite
-/// file with neither tables nor an application_id, and a file with no bytes.
-result<void> check_file_header(const database& opened) {
+/// Checks the header before SQLite can apply a journal or log, so that other files are rejected
+/// unmodified. Accepts a corpus, an empty file, or a SQLite file with neither tables nor an
+/// application_id.
+result<void> check_file_header(const database& file) {
     header bytes{};
     sqlite3_int64 size = 0;
-    const int code = read_header(opened.handle(), bytes, size);
+    const int code = read_header(file.handle(), bytes, size);
     if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) {
-        return opened.failure(code);
+        return file.failure(code);
     }
     if (size == 0) {
         return {};
     }
-    // A short read fills up with zeros: what is too short for its magic is no database either.
+    // A short read is zero-filled, so a file shorter than the magic fails here too.
     if (std::string_view(reinterpret_cast<const char*>(bytes.data()), magic.size()) != magic) {
-        return opened.failure(error_code::bad_input, "not a database");
+        return file.failure(error_code::bad_input, "not a database");
     }
     if (code == SQLITE_IOERR_SHORT_READ) {
-        return opened.failure(SQLITE_CORRUPT);
+        return file.failure(SQLITE_CORRUPT);
     }
     const std::uint32_t application = big_endian(bytes, application_id_at, 4);
     if (application == corpus_application_id || (application == 0 && has_no_tables(bytes))) {
         return {};
     }
-    return opened.failure(error_code::bad_input, "a SQLite database, but not a corpus");
+    return file.failure(error_code::bad_input, "a SQLite database, but not a corpus");
 }
 
 // ---- files that are new ------------------------------------------------------------------------
 
-// Two that switch at once can both fail, each with the other's read lock in its way.
+// Concurrent switches to WAL can both fail, each blocked by the other's read lock.
 constexpr int switches_max = 10;
 
 bool has_rows(const database& file) {
@@ -182,63 +181,63 @@ bool is_busy(const database& file) {
            (sqlite3_extended_errcode(file.handle()) & 0xff) == SQLITE_BUSY;
 }
 
-/// Puts the file into WAL mode, in which readers and the writer do not wait for each other. Not for
-/// safety: where the file system offers no shared memory, or others keep the file busy, it stays in
-/// its journal mode until the next open.
+/// Switches to WAL mode, in which readers and the writer do not block each other. Not needed for
+/// safety: without shared memory, or if the file stays busy, it keeps its journal mode until the
+/// next open.
 void use_write_ahead_log(database& file) {
     for (int number = 0; number < switches_max; ++number) {
         if (file.execute("PRAGMA journal_mode = WAL") || !is_busy(file)) {
             return;
         }
-        // Waits, up to the busy timeout, until whoever is in the way has finished.
+        // Wait up to the busy timeout for the lock holder to finish.
         if (!transaction::begin(file, transaction::kind::immediate)) {
             return;
         }
     }
 }
 
-/// After a corpus could not be made where no byte was before: takes away what was begun, unless
-/// somebody else uses it or has put something into it.
-void discard_unused(const place& where) {
+/// Undoes a failed attempt to create a corpus, unless another process is using the file or has
+/// added rows.
+void discard_unused(const place& location) {
     std::error_code ignored;
-    if (!std::filesystem::exists(where.file, ignored)) {
+    if (!std::filesystem::exists(location.file, ignored)) {
         return;
     }
-    auto file = database::open(where.file.string(), SQLITE_OPEN_READWRITE, where.name);
+    auto file = database::open(location.file.string(), SQLITE_OPEN_READWRITE, location.name);
     // The exclusive mode needs no shared memory, for which there may be no space.
     if (!file || !file->execute("PRAGMA locking_mode = EXCLUSIVE")) {
         return;
     }
-    // Whoever waits for this lock to use the file asks next whether it has moved.
+    // A process waiting for this lock will then check whether the file has moved.
     const auto lock = transaction::begin(*file, transaction::kind::exclusive);
     if (!lock || has_rows(*file)) {
         return;
     }
-    if (where.exists) {
-        std::filesystem::resize_file(where.file, 0, ignored);
+    if (location.exists) {
+        std::filesystem::resize_file(location.file, 0, ignored);
     } else {
-        std::filesystem::remove(where.file, ignored);
+        std::filesystem::remove(location.file, ignored);
     }
 }
 
 // ---- one attempt -------------------------------------------------------------------------------
 
-// Above this size open does not read the whole file to check it; damage is found where it is read.
+// Open skips the integrity check above this size; damage is then detected on read.
 constexpr std::int64_t checked_bytes_max = 64 << 20;
 // The magic that a SQLite file begins with.
 constexpr std::uintmax_t smallest_header = 16;
-// Each attempt after the first means that another process removed the file it had failed to make.
+// A retry means that another process removed the file after failing to initialize it.
 constexpr int attempts_max = 10;
 
-// A file name as a URI (RFC 3986), which is how SQLite is told that nobody writes the file.
+// Returns a URI (RFC 3986) that declares the file immutable to SQLite.
 std::string immutable_uri(const std::string& file) {
     std::string uri = "file:";
-    for (const char letter : file) {
-        const auto byte = static_cast<unsigned char>(letter);
+    for (const char c : file) {
+        const auto byte = static_cast<unsigned char>(c);
         const bool plain = (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-                           (byte >= '0' && byte <= '9') || letter == '/' || letter == '.';
+                           (byte >= '0' && byte <= '9') || c == '/' || c == '.';
         if (plain) {
-            uri += letter;
+            uri += c;
         } else {
             uri += '%';
             uri += hex_digits[byte >> 4];
@@ -248,24 +247,24 @@ std::string immutable_uri(const std::string& file) {
     return uri + "?immutable=1";
 }
 
-// A reader, too, opens for writing if it may: closing then leaves no log behind, and a log left by
-// a crash can be read. Who may not write and finds no log takes the file as it lies.
-result<database> connect(const place& where, bool write) {
-    const std::string file = where.file.string();
-    if (!write && !where.writable && !where.log) {
+// Readers also open read-write if permitted, so that they can recover a log after a crash and leave
+// none on close. With no write permission and no log, the file is opened as immutable.
+result<database> connect(const place& location, bool write) {
+    const std::string file = location.file.string();
+    if (!write && !location.writable && !location.log) {
         return database::open(immutable_uri(file), SQLITE_OPEN_READONLY | SQLITE_OPEN_URI,
-                              where.name);
+                              location.name);
     }
-    const int flags = SQLITE_OPEN_READWRITE | (write && !where.exists ? SQLITE_OPEN_CREATE : 0);
-    return database::open(file, flags, where.name);
+    const int flags = SQLITE_OPEN_READWRITE | (write && !location.exists ? SQLITE_OPEN_CREATE : 0);
+    return database::open(file, flags, location.name);
 }
 
-void set_option(const database& file, int option, bool on) {
-    sqlite3_db_config(file.handle(), option, on ? 1 : 0, nullptr);
+void set_option(const database& file, int option, bool enable) {
+    sqlite3_db_config(file.handle(), option, enable ? 1 : 0, nullptr);
 }
 
-// EXTRA is FULL in WAL mode, and as durable while the file is not in WAL mode yet. The rest keeps a
-// file from a stranger from running anything: its triggers, its views, its functions.
+// EXTRA equals FULL in WAL mode and is equally durable before the switch to WAL. The other settings
+// stop an untrusted file from running triggers, views or functions.
 result<void> configure(database& file, const open_request& request) {
     const auto wait = std::clamp<std::int64_t>(request.busy_timeout.count(), 0, INT_MAX);
     sqlite3_busy_timeout(file.handle(), static_cast<int>(wait));
@@ -295,11 +294,11 @@ result<void> check_intact(const database& file) {
     if (*pages * *page_size > checked_bytes_max) {
         return {};
     }
-    const auto found = file.text("PRAGMA quick_check(1)");
-    if (!found) {
-        return tl::unexpected(found.error());
+    const auto report = file.text("PRAGMA quick_check(1)");
+    if (!report) {
+        return tl::unexpected(report.error());
     }
-    return *found == "ok" ? result<void>() : result<void>(file.failure(SQLITE_CORRUPT));
+    return *report == "ok" ? result<void>() : result<void>(file.failure(SQLITE_CORRUPT));
 }
 
 result<void> check_version(const database& file, const open_request& request) {
@@ -340,67 +339,67 @@ result<void> check_layout(const database& file) {
     return rows->step().map([](bool) {});
 }
 
-result<void> prepare(database& file, const place& where, const open_request& request) {
-    // Not to move a crashed writer's log into a file that is refused in the end.
-    set_option(file, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, where.log);
-    auto prepared = check_file_header(file)
-                        .and_then([&] { return check_writable(file, request); })
-                        .and_then([&] { return configure(file, request); })
-                        .and_then([&] { return check_version(file, request); })
-                        .and_then([&] { return check_intact(file); })
-                        .and_then([&] { return migrate_for_writing(file, request); })
-                        .and_then([&] { return check_layout(file); });
-    if (prepared && request.write) {
+result<void> prepare(database& file, const place& location, const open_request& request) {
+    // Do not checkpoint a crashed writer's log into a file that may yet be rejected.
+    set_option(file, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, location.log);
+    auto status = check_file_header(file)
+                      .and_then([&] { return check_writable(file, request); })
+                      .and_then([&] { return configure(file, request); })
+                      .and_then([&] { return check_version(file, request); })
+                      .and_then([&] { return check_intact(file); })
+                      .and_then([&] { return migrate_for_writing(file, request); })
+                      .and_then([&] { return check_layout(file); });
+    if (status && request.write) {
         set_option(file, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, false);
     }
-    return prepared;
+    return status;
 }
 
-// What can be told without opening the file.
-result<void> check_place(const place& where, const open_request& request) {
-    if (where.size == 0 && !request.write) {
-        return fail(error_code::not_found, where.name + ": no corpus there");
+// Checks that do not need to open the file.
+result<void> check_place(const place& location, const open_request& request) {
+    if (location.size == 0 && !request.write) {
+        return fail(error_code::not_found, location.name + ": no corpus there");
     }
     // SQLite takes a file of one byte for an empty one and would write over it.
-    if (where.size > 0 && where.size < smallest_header) {
-        return fail(error_code::bad_input, where.name + ": not a database");
+    if (location.size > 0 && location.size < smallest_header) {
+        return fail(error_code::bad_input, location.name + ": not a database");
     }
-    if (request.write && !where.directory_writable) {
+    if (request.write && !location.directory_writable) {
         return fail(error_code::unavailable,
-                    where.name + ": read-only, its directory may not be written");
+                    location.name + ": read-only, its directory may not be written");
     }
     return {};
 }
 
-// One attempt; `moved` tells that the file was taken away while it was being prepared.
-result<database> attempt(const place& where, const open_request& request, bool& moved) {
-    auto file = connect(where, request.write);
+// Tries to open once. Sets `moved` if the file was removed during the attempt.
+result<database> attempt(const place& location, const open_request& request, bool& moved) {
+    auto file = connect(location, request.write);
     if (!file) {
         return file;
     }
-    auto prepared = prepare(*file, where, request);
-    if (prepared) {
+    auto status = prepare(*file, location, request);
+    if (status) {
         return file;
     }
     moved = has_moved(*file);
-    return tl::unexpected(std::move(prepared.error()));
+    return tl::unexpected(std::move(status.error()));
 }
 
 }  // namespace
 
 result<database> open_corpus_file(const open_request& request) {
     for (int number = 1;; ++number) {
-        const auto where = locate(request.path);
-        const auto possible =
-            where.and_then([&](const place& found) { return check_place(found, request); });
-        if (!possible) {
-            return tl::unexpected(possible.error());
+        const auto location = locate(request.path);
+        const auto status =
+            location.and_then([&](const place& target) { return check_place(target, request); });
+        if (!status) {
+            return tl::unexpected(status.error());
         }
         bool moved = false;
-        auto file = attempt(*where, request, moved);
+        auto file = attempt(*location, request, moved);
         if (file || !moved || number == attempts_max) {
-            if (!file && where->size == 0) {
-                discard_unused(*where);
+            if (!file && location->size == 0) {
+                discard_unused(*location);
             }
             return file;
         }

@@ -9,7 +9,7 @@
 
 namespace partita::detail::store {
 
-/// How to open a corpus file. The tests bring a schema chain of their own.
+/// How to open a corpus file. Tests supply their own migrations.
 struct open_request {
     std::filesystem::path path;
     bool write = false;
@@ -17,8 +17,8 @@ struct open_request {
     std::span<const migration> schema = corpus_migrations();
 };
 
-/// Opens a corpus, checked and in the newest schema; makes it when `write` and it is absent. On an
-/// error the file is as it was, or still absent.
+/// Opens and checks a corpus with the newest schema. With `write`, creates it if missing. On error,
+/// the file is unchanged or still missing.
 [[nodiscard]] result<database> open_corpus_file(const open_request&);
 
 }  // namespace partita::detail::store

@@ -56,7 +56,7 @@ std::array<std::string, columns> values_of(const counterexample& finding) {
             std::string(to_text(finding.status))};
 }
 
-// What the row says apart from the schedule; false when a name or number in it is none.
+// Reads all fields except the schedule. Returns false for an invalid name or number.
 bool read_fields(const statement& row, counterexample& finding) {
     finding.id = row.text(id);
     finding.violation = {row.text(property), row.text(kind), row.text(explanation)};
@@ -81,55 +81,55 @@ std::string select_rows(std::string_view clauses) {
 result<counterexample> read_row(const statement& row, const database& file) {
     counterexample finding;
     const bool readable = read_fields(row, finding);
-    const std::string place = row_name(finding.id) + " is damaged: ";
+    const std::string prefix = row_name(finding.id) + " is damaged: ";
     if (!readable) {
-        return file.failure(error_code::bad_input, place + "a field of it has no such value");
+        return file.failure(error_code::bad_input, prefix + "a field of it has no such value");
     }
-    auto stored = parse_schedule_json(row.text(schedule_json), "its schedule");
-    if (!stored) {
-        return file.failure(error_code::bad_input, place + stored.error().message);
+    auto plan = parse_schedule_json(row.text(schedule_json), "its schedule");
+    if (!plan) {
+        return file.failure(error_code::bad_input, prefix + plan.error().message);
     }
-    finding.schedule = std::move(*stored);
+    finding.schedule = std::move(*plan);
     if (row.text(application) != finding.schedule.application.name) {
         return file.failure(error_code::bad_input,
-                            place + "its schedule is for another application");
+                            prefix + "its schedule is for another application");
     }
     if (const std::string fault = fault_in(finding); !fault.empty()) {
-        return file.failure(error_code::bad_input, place + fault);
+        return file.failure(error_code::bad_input, prefix + fault);
     }
     return finding;
 }
 
-result<bool> find_row(const database& file, std::string_view wanted, counterexample& found) {
+result<bool> find_row(const database& file, std::string_view key, counterexample& entry) {
     auto query = file.prepare(select_rows("WHERE id = ?1"));
     if (!query) {
         return tl::unexpected(query.error());
     }
-    query->bind(1, wanted);
-    return query->step().and_then([&](bool there) -> result<bool> {
-        if (!there) {
+    query->bind(1, key);
+    return query->step().and_then([&](bool exists) -> result<bool> {
+        if (!exists) {
             return false;
         }
-        return read_row(*query, file).map([&found](counterexample&& row) {
-            found = std::move(row);
+        return read_row(*query, file).map([&entry](counterexample&& row) {
+            entry = std::move(row);
             return true;
         });
     });
 }
 
 result<void> check_storable(const counterexample& finding, const database& file) {
-    const std::string place = "cannot store " + row_name(finding.id) + ": ";
+    const std::string prefix = "cannot store " + row_name(finding.id) + ": ";
     if (const std::string fault = fault_in(finding); !fault.empty()) {
-        return file.failure(error_code::bad_input, place + fault);
+        return file.failure(error_code::bad_input, prefix + fault);
     }
     const schedule content = canonical(finding.schedule);
-    const auto back = parse_schedule_json(to_json(content), "its schedule");
-    if (!back) {
-        return file.failure(error_code::bad_input, place + back.error().message);
+    const auto copy = parse_schedule_json(to_json(content), "its schedule");
+    if (!copy) {
+        return file.failure(error_code::bad_input, prefix + copy.error().message);
     }
-    return *back == content ? result<void>()
+    return *copy == content ? result<void>()
                             : result<void>(file.failure(error_code::bad_input,
-                                                        place + "its schedule has no JSON form"));
+                                                        prefix + "its schedule has no JSON form"));
 }
 
 result<void> put_row(const database& file, const counterexample& finding) {
@@ -146,7 +146,7 @@ result<void> put_row(const database& file, const counterexample& finding) {
     return change->step().map([](bool) {});
 }
 
-// ---- by the beginning of an id -----------------------------------------------------------------
+// ---- lookup by id prefix -----------------------------------------------------------------------
 
 namespace {
 
@@ -155,11 +155,11 @@ constexpr std::size_t abbreviation_length_min = 8;
 constexpr std::size_t candidates_shown_max = 8;
 
 std::string lower_case(std::string_view text) {
-    std::string lowered(text);
-    for (char& letter : lowered) {
-        letter = letter >= 'A' && letter <= 'F' ? static_cast<char>(letter - 'A' + 'a') : letter;
+    std::string lower(text);
+    for (char& c : lower) {
+        c = c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
     }
-    return lowered;
+    return lower;
 }
 
 bool is_prefix(std::string_view text) {
@@ -183,43 +183,44 @@ result<std::vector<std::string>> ids_below(const database& file, std::string_vie
     return more.map([&ids](bool) { return std::move(ids); });
 }
 
-// How long an abbreviation must be for all of these to differ. Requires: sorted, no two equal.
+// Returns the prefix length that distinguishes all `ids`. Requires: sorted and unique.
 std::size_t distinct_length(const std::vector<std::string>& ids) {
     std::size_t length = abbreviation_length_min;
     for (std::size_t index = 1; index < ids.size(); ++index) {
-        const auto [here, there] =
+        const auto [position, previous] =
             std::mismatch(ids[index].begin(), ids[index].end(), ids[index - 1].begin());
-        length = std::max(length, static_cast<std::size_t>(here - ids[index].begin()) + 1);
+        length = std::max(length, static_cast<std::size_t>(position - ids[index].begin()) + 1);
     }
     return length;
 }
 
 std::string candidates(const std::vector<std::string>& ids) {
     const std::size_t length = distinct_length(ids);
-    const std::size_t told = std::min(ids.size(), candidates_shown_max);
-    const std::string list = joined_names(std::span(ids).first(told),
+    const std::size_t count = std::min(ids.size(), candidates_shown_max);
+    const std::string list = joined_names(std::span(ids).first(count),
                                           [&](const auto& id) { return id.substr(0, length); });
-    return told == ids.size() ? list : list + " and " + std::to_string(ids.size() - told) + " more";
+    return count == ids.size() ? list
+                               : list + " and " + std::to_string(ids.size() - count) + " more";
 }
 
 }  // namespace
 
 result<std::string> resolve_prefix(const database& file, std::string_view prefix) {
-    const std::string wanted = lower_case(prefix);
-    if (!is_prefix(wanted)) {
+    const std::string key = lower_case(prefix);
+    if (!is_prefix(key)) {
         return file.failure(
             error_code::bad_input,
             "expected 4 to 64 hexadecimal digits of an id, found '" + escaped(prefix) + "'");
     }
-    auto ids = ids_below(file, wanted);
+    auto ids = ids_below(file, key);
     if (!ids) {
         return tl::unexpected(ids.error());
     }
     if (ids->empty()) {
-        return file.failure(error_code::not_found, "no counterexample " + wanted);
+        return file.failure(error_code::not_found, "no counterexample " + key);
     }
     if (ids->size() > 1) {
-        return file.failure(error_code::conflict, wanted + " fits " + std::to_string(ids->size()) +
+        return file.failure(error_code::conflict, key + " fits " + std::to_string(ids->size()) +
                                                       " counterexamples: " + candidates(*ids));
     }
     return std::move(ids->front());
@@ -229,8 +230,8 @@ result<std::string> resolve_prefix(const database& file, std::string_view prefix
 
 namespace {
 
-// The account of a finding is one thing, chosen whole: who found it first, then field by field. A
-// date that nobody noted comes after all others.
+// Sort key of a finding's metadata, which is chosen as a whole: earliest date first, then field by
+// field. A missing date sorts last.
 auto account_of(const counterexample& finding) {
     const provenance& origin = finding.provenance;
     return std::tuple<bool, const std::string&, const std::string&, const std::string&,
@@ -240,7 +241,7 @@ auto account_of(const counterexample& finding) {
         finding.verdict, finding.violation.explanation, finding.trace_hash, finding.signature);
 }
 
-// What asks for attention wins: a merge never hides that somebody saw it fail.
+// The lowest rank wins, so a merge never hides an observed failure.
 int rank(counterexample_status status) {
     switch (status) {
         case counterexample_status::reproduces:
@@ -258,46 +259,46 @@ int rank(counterexample_status status) {
 }  // namespace
 
 counterexample merged(const counterexample& left, const counterexample& right) {
-    counterexample chosen = account_of(right) < account_of(left) ? right : left;
-    chosen.status = rank(right.status) < rank(left.status) ? right.status : left.status;
-    return chosen;
+    counterexample winner = account_of(right) < account_of(left) ? right : left;
+    winner.status = rank(right.status) < rank(left.status) ? right.status : left.status;
+    return winner;
 }
 
 namespace {
 
 // Merges one row; true when it was new.
-result<bool> merge_row(const database& into, const counterexample& row) {
-    counterexample there;
-    const auto known = find_row(into, row.id, there);
-    if (!known) {
-        return known;
+result<bool> merge_row(const database& target, const counterexample& row) {
+    counterexample current;
+    const auto exists = find_row(target, row.id, current);
+    if (!exists) {
+        return exists;
     }
-    const counterexample wanted = *known ? merged(there, row) : row;
-    if (*known && wanted == there) {
+    const counterexample entry = *exists ? merged(current, row) : row;
+    if (*exists && entry == current) {
         return false;
     }
-    return put_row(into, wanted).map([&known] { return !*known; });
+    return put_row(target, entry).map([&exists] { return !*exists; });
 }
 
 }  // namespace
 
-result<std::size_t> merge_rows(const database& into, const database& from) {
-    auto change = transaction::begin(into, transaction::kind::immediate);
-    auto rows = from.prepare(select_rows("ORDER BY id"));
+result<std::size_t> merge_rows(const database& target, const database& source) {
+    auto change = transaction::begin(target, transaction::kind::immediate);
+    auto rows = source.prepare(select_rows("ORDER BY id"));
     if (!change || !rows) {
         return tl::unexpected(change ? rows.error() : change.error());
     }
-    std::size_t added = 0;
+    std::size_t new_rows = 0;
     for (auto more = rows->step(); !more || *more; more = rows->step()) {
         const auto is_new =
-            more.and_then([&](bool) { return read_row(*rows, from); })
-                .and_then([&](const counterexample& row) { return merge_row(into, row); });
+            more.and_then([&](bool) { return read_row(*rows, source); })
+                .and_then([&](const counterexample& row) { return merge_row(target, row); });
         if (!is_new) {
             return tl::unexpected(is_new.error());
         }
-        added += *is_new ? 1 : 0;
+        new_rows += *is_new ? 1 : 0;
     }
-    return change->commit().map([added] { return added; });
+    return change->commit().map([new_rows] { return new_rows; });
 }
 
 }  // namespace partita::detail::store

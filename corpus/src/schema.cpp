@@ -7,8 +7,8 @@
 namespace partita::detail::store {
 namespace {
 
-// Hexadecimal text for what has 64 bits without a sign: SQLite's integers are signed. STRICT, since
-// a column that takes any type would need a check at every read.
+// Unsigned 64-bit values are hexadecimal text because SQLite's integers are signed. STRICT avoids a
+// type check on every read.
 constexpr std::array<migration, 1> migrations{{
     {1, R"(
         CREATE TABLE counterexamples (
@@ -37,14 +37,14 @@ std::string set_identity(int version) {
            "; PRAGMA user_version = " + std::to_string(version);
 }
 
-// Requires: a transaction, so that the three answers are about one moment.
+// Requires: a transaction, so that the three queries see one snapshot.
 result<int> version_at_this_moment(const database& file) {
     const auto application = file.integer("PRAGMA application_id");
     const auto version = file.integer("PRAGMA user_version");
     const auto tables = file.integer("SELECT count(*) FROM sqlite_schema");
-    for (const auto* asked : {&application, &version, &tables}) {
-        if (!*asked) {
-            return tl::unexpected(asked->error());
+    for (const auto* value : {&application, &version, &tables}) {
+        if (!*value) {
+            return tl::unexpected(value->error());
         }
     }
     if (*application == 0 && *tables == 0) {
@@ -86,21 +86,21 @@ result<void> migrate(database& file, std::span<const migration> chain) {
     if (!change) {
         return tl::unexpected(change.error());
     }
-    // Asked again: whoever held the lock may have done the work.
-    const auto before = version_at_this_moment(file);
-    if (!before) {
-        return tl::unexpected(before.error());
+    // Check again: the previous lock holder may have migrated the file.
+    const auto version = version_at_this_moment(file);
+    if (!version) {
+        return tl::unexpected(version.error());
     }
-    if (auto known = check_not_newer(file, *before, chain); !known) {
-        return known;
+    if (auto status = check_not_newer(file, *version, chain); !status) {
+        return status;
     }
-    for (const migration& link : chain) {
-        if (link.version > *before) {
-            const auto done = file.execute(link.statements).and_then([&] {
-                return file.execute(set_identity(link.version));
+    for (const migration& step : chain) {
+        if (step.version > *version) {
+            const auto status = file.execute(step.statements).and_then([&] {
+                return file.execute(set_identity(step.version));
             });
-            if (!done) {
-                return done;
+            if (!status) {
+                return status;
             }
         }
     }

@@ -13,49 +13,48 @@ namespace partita {
 
 /// How a corpus is opened.
 struct corpus_options {
-    /// How long a call waits for another process that holds the file; then it is unavailable.
+    /// How long a call waits for another process's lock before it returns unavailable.
     std::chrono::milliseconds busy_timeout{5'000};
 };
 
-/// The store of counterexamples: one SQLite file (WAL), its schema versioned and migrated on open.
-/// Every change is one transaction, durable when the call returns: neither kill -9 nor a power cut
-/// loses what was added. Several processes may use one file; a writer waits up to `busy_timeout`
-/// for another. Each object belongs to one thread at a time, and to the process that opened it:
-/// after a fork the child opens its own. Errors name the file and say what is wrong: not a
-/// database, truncated or damaged, a newer schema, locked, read-only, no space left. A file that
-/// cannot be opened is left as it was, and none is made.
+/// The store of counterexamples: one SQLite file (WAL) with a versioned schema, migrated on open.
+/// Every change is one transaction, durable against kill -9 and power loss when the call returns.
+/// Several processes may share a file; a writer waits up to `busy_timeout` for another. An object
+/// may be used by one thread at a time, and only in the process that opened it: after a fork, the
+/// child must open its own. Errors name the file and the problem: not a database, truncated or
+/// damaged, a newer schema, locked, read-only, no space left. A failed open neither changes nor
+/// creates a file.
 class corpus {
    public:
     enum class access { read, write };
 
-    /// Opens the file; with access::write makes it when absent, with access::read an absent file is
-    /// not_found. An empty file counts as absent. Only access::write migrates an older schema;
-    /// access::read answers unsupported, as both do to a newer one.
+    /// Opens the file. If it is missing or empty, access::write creates it and access::read returns
+    /// not_found. If its schema is older, access::write migrates it and access::read returns
+    /// unsupported. Both return unsupported for a newer schema.
     [[nodiscard]] static result<corpus> open(const std::filesystem::path&, access,
                                              const corpus_options& = {});
 
-    /// Adds; false when the id is there already (status and provenance of the first stay).
-    /// bad_input when the id is not that of the content, the verdict is `holds`, or the schedule is
-    /// past the default parse_bounds.
+    /// Adds a counterexample. Returns false if the id exists; its status and provenance are kept.
+    /// Returns bad_input if the id does not match the content, the verdict is `holds`, or the
+    /// schedule exceeds the default parse_bounds.
     [[nodiscard]] result<bool> add(const counterexample&);
-    /// All, in order of id. A damaged one is an error; with `damaged`, it is told there and left
-    /// out.
+    /// Returns all entries, sorted by id. A damaged entry fails the call or, if `damaged` is not
+    /// null, is reported there and skipped.
     [[nodiscard]] result<std::vector<counterexample>> list(
         std::vector<error>* damaged = nullptr) const;
-    /// The one whose id begins with `prefix` (at least 4 digits). not_found, or conflict naming the
-    /// candidates; bad_input when `prefix` is anything else.
+    /// Returns the entry whose id begins with `prefix` (at least 4 digits). Errors: not_found,
+    /// conflict (lists the candidates), bad_input for an invalid prefix.
     [[nodiscard]] result<counterexample> find(std::string_view prefix) const;
-    /// Removes the one with this whole id, or not_found.
+    /// Removes the entry with this full id, or returns not_found.
     [[nodiscard]] result<void> remove(std::string_view id);
-    /// Changes the status of the one with this whole id, or not_found.
+    /// Sets the status of the entry with this full id, or returns not_found.
     [[nodiscard]] result<void> set_status(std::string_view id, counterexample_status);
-    /// The same for its trace hash: another build may write the same failure down otherwise.
+    /// Likewise for the trace hash, which may differ between builds for the same failure.
     [[nodiscard]] result<void> set_trace_hash(std::string_view id, std::uint64_t hash);
-    /// Adds all of another corpus in one transaction: commutative, associative and idempotent.
-    /// Returns how many were new. An id that both have keeps the account (provenance, explanation,
-    /// trace hash) found first, and ties go to the smaller one field by field; of two statuses the
-    /// one that asks for more attention stays: reproduces, stale, fixed, open. On an error nothing
-    /// has changed.
+    /// Merges another corpus in one transaction: commutative, associative and idempotent. Returns
+    /// the number of new entries. For an id in both, keeps the metadata (provenance, explanation,
+    /// trace hash) of the earlier finding; ties go to the smaller one, field by field. Statuses
+    /// take precedence in this order: reproduces, stale, fixed, open. On error, nothing changes.
     [[nodiscard]] result<std::size_t> merge(const std::filesystem::path& other);
 
     corpus(corpus&&) noexcept;

@@ -10,11 +10,11 @@
 
 namespace partita {
 
-/// What the last replay of a counterexample said. `open`: not replayed since it was stored.
+/// The result of a counterexample's last replay. `open`: not replayed since it was stored.
 enum class counterexample_status { open, reproduces, fixed, stale };
 [[nodiscard]] std::string_view to_text(counterexample_status);
 
-/// Where a counterexample comes from: enough to find it again, nothing that decides anything.
+/// The origin of a counterexample: enough to find it again. Informational only.
 struct provenance {
     std::string strategy;  ///< "random", "static", "dynamic", "worklist", "scenario", "import"
     std::string seed;      ///< of a random search; empty otherwise
@@ -43,22 +43,22 @@ struct counterexample {
 [[nodiscard]] counterexample make_counterexample(schedule, verdict, violation,
                                                  std::uint64_t trace_hash, provenance);
 
-/// One reviewable text file a counterexample: `# key: value` lines for id, property, kind,
-/// explanation, verdict, trace hash, signature, status and provenance, then the schedule's text
-/// form, a deviation a line. Equal counterexamples give equal bytes, and the whole is a schedule
-/// file too. A value stands on one line: backslashes, control characters, bytes that are no UTF-8,
-/// letters that turn the direction of the line, and blanks at either end are written as
-/// `\\ \n \t \xHH`.
+/// Formats a counterexample as a text file: `# key: value` lines for id, property, kind,
+/// explanation, verdict, trace hash, signature, status and provenance, then the schedule, one
+/// deviation per line. Equal counterexamples give equal bytes, and the result is also a valid
+/// schedule file. Each value takes one line: backslashes, control characters, invalid UTF-8,
+/// bidirectional controls, and leading or trailing spaces are escaped as
+/// `\\`, `\n`, `\t` or `\xHH`.
 [[nodiscard]] std::string to_text(const counterexample&);
-/// Reads that file; checks the id against the content. The header is the lines before the first
-/// that does not begin with `#`; each key stands there once, in any order; comments belong below
-/// it. `source` names the file in errors.
+/// Parses that format and checks the id against the content. The header consists of the leading `#`
+/// lines; each key appears once, in any order. Comments must follow the header. `source` names the
+/// file in errors.
 [[nodiscard]] result<counterexample> parse_counterexample(std::string_view text,
                                                           std::string_view source);
 
-/// The JSON object that `corpus list|show --json` prints: the fields above, `trace_hash` as 16
-/// hexadecimal digits, bytes that are no UTF-8 replaced. Without blanks and with sorted keys, as it
-/// is, its application, kind, property and schedule are what the id digests.
+/// Returns the JSON object that `corpus list|show --json` prints: the fields above, `trace_hash` as
+/// 16 hexadecimal digits, invalid UTF-8 replaced, keys sorted, no whitespace. The id is the digest
+/// of application, kind, property and schedule in this form.
 [[nodiscard]] std::string to_json(const counterexample&);
 
 }  // namespace partita
