@@ -23,16 +23,16 @@ using addresses = std::vector<std::string>;
 constexpr duration shortest = std::chrono::milliseconds(1);
 
 addresses listed_in(const static_discovery& source) {
-    addresses listed = source.addresses;
-    std::sort(listed.begin(), listed.end());
-    listed.erase(std::unique(listed.begin(), listed.end()), listed.end());
-    return listed;
+    addresses list = source.addresses;
+    std::sort(list.begin(), list.end());
+    list.erase(std::unique(list.begin(), list.end()), list.end());
+    return list;
 }
 
 tl::expected<addresses, std::string> discover_until(const discovery_options& options,
                                                     const detail::stop_signal* stop) {
-    if (const auto wrong = detail::objection_to(options.source)) {
-        return tl::unexpected("discovery " + to_text(options) + ": " + *wrong);
+    if (const auto problem = detail::objection_to(options.source)) {
+        return tl::unexpected("discovery " + to_text(options) + ": " + *problem);
     }
     const duration timeout = std::max(options.lookup_timeout, shortest);
     const auto look_up = [&](const auto& source) -> tl::expected<addresses, std::string> {
@@ -61,8 +61,8 @@ void detail::stop_signal::set() const { eventfd_write(descriptor_, 1); }
 bool detail::stop_signal::wait_for(duration time) const {
     const deadline end(time);
     do {
-        pollfd polled{descriptor_, POLLIN, 0};
-        if (poll(&polled, 1, end.milliseconds_left()) > 0) return true;
+        pollfd entry{descriptor_, POLLIN, 0};
+        if (poll(&entry, 1, end.milliseconds_left()) > 0) return true;
     } while (!end.passed());
     return false;
 }
@@ -96,12 +96,12 @@ class discovery_agent::poller {
     }
 
     void look_up() {
-        auto now = discover_until(options_, &stop_);
+        auto current = discover_until(options_, &stop_);
         if (stop_.wait_for(duration::zero())) return;
-        if (!now) {
-            if (callbacks_.failed) callbacks_.failed(now.error());
-        } else if (*now != last_) {
-            last_ = std::move(*now);
+        if (!current) {
+            if (callbacks_.failed) callbacks_.failed(current.error());
+        } else if (*current != last_) {
+            last_ = std::move(*current);
             if (callbacks_.found) callbacks_.found(last_);
         }
     }

@@ -15,12 +15,12 @@
 namespace partita::detail {
 namespace {
 
-// Of one answer: the targets to ask the addresses of, and the addresses with their ports, of which
-// a hostile server could make the product of all its names and numbers.
+// Limits per answer on the targets to resolve and on the resulting endpoints. A hostile server
+// could otherwise produce the product of all its addresses and ports.
 constexpr std::size_t targets_max = 1'024;
 constexpr std::size_t addresses_max = 65'536;
 
-/// One look-up: the question, and for services those about their targets.
+/// One look-up: the query and, for SRV, the queries for its targets.
 class lookup {
    public:
     using addresses = tl::expected<std::vector<std::string>, std::string>;
@@ -36,7 +36,7 @@ class lookup {
     [[nodiscard]] addresses run_services(const dns_message&);
     [[nodiscard]] std::optional<std::string> find_hosts_of_targets(hosts_by_name&);
     [[nodiscard]] std::string explained(int status) const;
-    [[nodiscard]] tl::unexpected<std::string> failure(const std::string& what) const;
+    [[nodiscard]] tl::unexpected<std::string> failure(const std::string& reason) const;
 
     const dns_discovery& source_;
     duration timeout_;
@@ -55,9 +55,9 @@ record_type type_of(dns_record record) {
 }
 
 std::string upper(std::string_view text) {
-    std::string all(text);
-    for (char& letter : all) letter = static_cast<char>(letter - 'a' + 'A');
-    return all;
+    std::string output(text);
+    for (char& c : output) c = static_cast<char>(c - 'a' + 'A');
+    return output;
 }
 
 std::string endpoint(const std::string& host, std::uint16_t port) {
@@ -93,10 +93,10 @@ std::string lookup::explained(int status) const {
     }
 }
 
-tl::unexpected<std::string> lookup::failure(const std::string& what) const {
+tl::unexpected<std::string> lookup::failure(const std::string& reason) const {
     const std::string server = source_.server.empty() ? "the system's server" : source_.server;
     return tl::unexpected("no " + upper(name_of(source_.record)) + " records of " + source_.name +
-                          " from " + server + ": " + what);
+                          " from " + server + ": " + reason);
 }
 
 lookup::addresses lookup::run() {
@@ -104,14 +104,14 @@ lookup::addresses lookup::run() {
     std::vector<question> questions;
     questions.push_back({.name = source_.name, .type = type_of(source_.record), .searched = true});
     resolver_.ask(questions);
-    const question& asked = questions.front();
-    if (asked.status != ARES_SUCCESS) return failure(explained(asked.status));
-    if (source_.record == dns_record::srv) return run_services(asked.answer);
+    const question& query = questions.front();
+    if (query.status != ARES_SUCCESS) return failure(explained(query.status));
+    if (source_.record == dns_record::srv) return run_services(query.answer);
 
-    std::set<std::string> found;
-    for (const std::string& host : asked.hosts()) found.insert(endpoint(host, source_.port));
-    if (found.empty()) return failure(explained(ARES_ENODATA));
-    return std::vector<std::string>(found.begin(), found.end());
+    std::set<std::string> endpoints;
+    for (const std::string& host : query.hosts()) endpoints.insert(endpoint(host, source_.port));
+    if (endpoints.empty()) return failure(explained(ARES_ENODATA));
+    return std::vector<std::string>(endpoints.begin(), endpoints.end());
 }
 
 lookup::addresses lookup::run_services(const dns_message& answer) {
@@ -119,7 +119,7 @@ lookup::addresses lookup::run_services(const dns_message& answer) {
     hosts_by_name hosts;
     const std::string_view owner = answer.canonical_name();
     for (const auto& service : answer.services) {
-        // The root as target says that there is no such service; port 0 nobody can connect to.
+        // A root target means that there is no such service. Port 0 is unusable.
         if (service.owner != owner) continue;
         if (service.target.empty() || service.port == 0) continue;
         services.push_back(service);
@@ -131,25 +131,25 @@ lookup::addresses lookup::run_services(const dns_message& answer) {
             target->second.push_back(extra.host);
         }
     }
-    if (const auto wrong = find_hosts_of_targets(hosts)) return failure(*wrong);
+    if (const auto problem = find_hosts_of_targets(hosts)) return failure(*problem);
 
-    std::set<std::string> found;
+    std::set<std::string> endpoints;
     for (const auto& service : services) {
         for (const auto& host : hosts[service.target]) {
-            found.insert(endpoint(host, service.port));
-            if (found.size() > addresses_max) return failure("more than 65,536 addresses");
+            endpoints.insert(endpoint(host, service.port));
+            if (endpoints.size() > addresses_max) return failure("more than 65,536 addresses");
         }
     }
-    if (found.empty()) return failure("none of their targets has an address");
-    return std::vector<std::string>(found.begin(), found.end());
+    if (endpoints.empty()) return failure("none of their targets has an address");
+    return std::vector<std::string>(endpoints.begin(), endpoints.end());
 }
 
-/// Asks for the targets that came without an address. One that has none is left out: the service of
-/// a node that has just gone. One that we heard nothing of fails the whole: the node may be there.
+/// Resolves targets that came without an address. A target with no records is skipped: its node has
+/// just left. An unanswered query fails the look-up, because the node may exist.
 std::optional<std::string> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
     std::vector<question> questions;
-    for (const auto& [target, known] : hosts) {
-        if (!known.empty()) continue;
+    for (const auto& [target, target_hosts] : hosts) {
+        if (!target_hosts.empty()) continue;
         for (const auto type : {record_type::a, record_type::aaaa}) {
             questions.push_back({.name = target, .type = type});
         }
@@ -158,12 +158,12 @@ std::optional<std::string> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
         return "more than " + std::to_string(targets_max) + " targets without addresses";
     }
     resolver_.ask(questions);
-    for (const question& one : questions) {
-        for (std::string& host : one.hosts()) hosts[one.name].push_back(std::move(host));
+    for (const question& query : questions) {
+        for (std::string& host : query.hosts()) hosts[query.name].push_back(std::move(host));
     }
-    for (const question& one : questions) {
-        if (hosts[one.name].empty() && !one.denied()) {
-            return "address of " + one.name + ": " + explained(one.status);
+    for (const question& query : questions) {
+        if (hosts[query.name].empty() && !query.denied()) {
+            return "address of " + query.name + ": " + explained(query.status);
         }
     }
     return std::nullopt;

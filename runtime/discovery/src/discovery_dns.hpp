@@ -11,8 +11,8 @@
 
 namespace partita::detail {
 
-/// discover() for DNS. Ends early, with an error, when the signal is set; it may be null. Requires:
-/// a source without objections, a timeout of 1 ms or more.
+/// discover() for DNS. Fails early if the signal, which may be null, is set. Requires: a valid
+/// source and a timeout of at least 1 ms.
 [[nodiscard]] tl::expected<std::vector<std::string>, std::string> discover_by_dns(
     const dns_discovery&, duration timeout, const stop_signal*);
 

@@ -11,23 +11,23 @@ namespace partita::detail {
 namespace {
 
 constexpr std::uint16_t class_internet = 1;
-constexpr std::size_t aliases_max = 16;  // one after the other
-// RFC 1035, section 2.3.4, when each letter takes four (\000). Compression could make more.
+constexpr std::size_t aliases_max = 16;  // length of a CNAME chain
+// RFC 1035, section 2.3.4, with every byte escaped (\000). Compression could exceed it.
 constexpr std::size_t name_letters_max = 255 * 4;
 
-/// Reads forward; after the first thing that does not fit, everything else is empty and ok() false.
+/// Reads sequentially. After the first error, reads return empty values and ok() is false.
 class cursor {
    public:
     explicit cursor(std::span<const unsigned char> message) : message_(message) {}
     [[nodiscard]] bool ok() const { return ok_; }
-    [[nodiscard]] std::size_t place() const { return place_; }
+    [[nodiscard]] std::size_t place() const { return offset_; }
 
     std::span<const unsigned char> bytes(std::size_t count) {
-        ok_ = ok_ && count <= message_.size() - place_;
+        ok_ = ok_ && count <= message_.size() - offset_;
         if (!ok_) return {};
-        const auto taken = message_.subspan(place_, count);
-        place_ += count;
-        return taken;
+        const auto part = message_.subspan(offset_, count);
+        offset_ += count;
+        return part;
     }
     std::uint16_t number() {
         const auto two = bytes(2);
@@ -37,16 +37,16 @@ class cursor {
         char* text = nullptr;
         long length = 0;
         ok_ = ok_ &&
-              ares_expand_name(message_.data() + place_, message_.data(),
+              ares_expand_name(message_.data() + offset_, message_.data(),
                                static_cast<int>(message_.size()), &text, &length) == ARES_SUCCESS;
         if (!ok_) return {};
-        place_ += static_cast<std::size_t>(length);
+        offset_ += static_cast<std::size_t>(length);
         std::string lower(text);
         ares_free_string(text);
         ok_ = lower.size() <= name_letters_max;
         if (!ok_) return {};
-        for (char& letter : lower) {
-            if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
+        for (char& c : lower) {
+            if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
         }
         return lower;
     }
@@ -54,7 +54,7 @@ class cursor {
 
    private:
     std::span<const unsigned char> message_;
-    std::size_t place_ = 0;
+    std::size_t offset_ = 0;
     bool ok_ = true;
 };
 
@@ -65,51 +65,52 @@ std::string host_of(record_type type, std::span<const unsigned char> address) {
     return type == record_type::a ? text.data() : "[" + std::string(text.data()) + "]";
 }
 
-void read_address(cursor& from, record_type type, std::string owner, std::size_t length,
-                  std::vector<dns_message::address>& to) {
-    const auto address = from.bytes(length);
-    if (address.size() != (type == record_type::a ? 4u : 16u)) return from.fail();
-    to.push_back({std::move(owner), type, host_of(type, address)});
+void read_address(cursor& input, record_type type, std::string owner, std::size_t length,
+                  std::vector<dns_message::address>& addresses) {
+    const auto address = input.bytes(length);
+    if (address.size() != (type == record_type::a ? 4u : 16u)) return input.fail();
+    addresses.push_back({std::move(owner), type, host_of(type, address)});
 }
 
-/// One resource record; what we have no use for is skipped.
-void read_record(cursor& from, dns_message& into, std::vector<dns_message::address>& addresses) {
-    std::string owner = from.name();
-    const auto type = static_cast<record_type>(from.number());
-    const std::uint16_t record_class = from.number();
-    from.bytes(4);  // how long it may be kept; we ask again anyway
-    const std::size_t length = from.number();
-    const std::size_t end = from.place() + length;
+/// Reads one resource record; skips unused types.
+void read_record(cursor& input, dns_message& message,
+                 std::vector<dns_message::address>& addresses) {
+    std::string owner = input.name();
+    const auto type = static_cast<record_type>(input.number());
+    const std::uint16_t record_class = input.number();
+    input.bytes(4);  // TTL; answers are not cached
+    const std::size_t length = input.number();
+    const std::size_t end = input.place() + length;
     if (record_class != class_internet) {
-        from.bytes(length);
+        input.bytes(length);
         return;
     }
     switch (type) {
         case record_type::a:
         case record_type::aaaa:
-            read_address(from, type, std::move(owner), length, addresses);
+            read_address(input, type, std::move(owner), length, addresses);
             break;
         case record_type::cname:
-            into.aliases.push_back({std::move(owner), from.name()});
+            message.aliases.push_back({std::move(owner), input.name()});
             break;
         case record_type::srv: {
-            from.bytes(4);  // priority and weight: every node is to be found
-            const std::uint16_t port = from.number();
-            into.services.push_back({std::move(owner), from.name(), port});
+            input.bytes(4);  // priority and weight; all nodes are needed
+            const std::uint16_t port = input.number();
+            message.services.push_back({std::move(owner), input.name(), port});
             break;
         }
         default:
-            from.bytes(length);
+            input.bytes(length);
     }
-    if (from.place() != end) from.fail();
+    if (input.place() != end) input.fail();
 }
 
 }  // namespace
 
 std::string_view dns_message::canonical_name() const {
     std::string_view name = question;
-    // The bound ends a circle.
-    for (std::size_t followed = 0; followed < aliases_max; ++followed) {
+    // The bound breaks cycles.
+    for (std::size_t depth = 0; depth < aliases_max; ++depth) {
         const auto next = std::find_if(aliases.begin(), aliases.end(),
                                        [&](const alias& one) { return one.owner == name; });
         if (next == aliases.end()) break;
@@ -119,26 +120,26 @@ std::string_view dns_message::canonical_name() const {
 }
 
 std::optional<dns_message> read_dns_message(std::span<const unsigned char> bytes) {
-    cursor from(bytes);
-    from.bytes(4);  // the number and the flags are the resolver's
-    const std::uint16_t questions = from.number();
-    const std::uint16_t answers = from.number();
-    const std::uint16_t authorities = from.number();
-    const std::uint16_t additional = from.number();
+    cursor input(bytes);
+    input.bytes(4);  // the resolver handles the id and flags
+    const std::uint16_t questions = input.number();
+    const std::uint16_t answers = input.number();
+    const std::uint16_t authorities = input.number();
+    const std::uint16_t additional = input.number();
     dns_message message;
-    message.question = from.name();
-    from.bytes(4);
+    message.question = input.name();
+    input.bytes(4);
     if (questions != 1) return std::nullopt;
 
     dns_message unused;
-    const auto read = [&](std::uint16_t count, dns_message& into, auto& addresses) {
+    const auto read = [&](std::uint16_t count, dns_message& output, auto& addresses) {
         // A record takes bytes or fails: the length of the message bounds the loop.
-        for (; count > 0 && from.ok(); --count) read_record(from, into, addresses);
+        for (; count > 0 && input.ok(); --count) read_record(input, output, addresses);
     };
     read(answers, message, message.addresses);
     read(authorities, unused, unused.addresses);
     read(additional, unused, message.additional);
-    if (!from.ok()) return std::nullopt;
+    if (!input.ok()) return std::nullopt;
     return message;
 }
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-/// An answer of DNS as it came off the wire (RFC 1035, section 4; SRV is RFC 2782). Names are in
-/// lower case, without a dot at their end; the root is empty. Every byte may be an attacker's.
+/// A DNS response (RFC 1035, section 4; SRV is RFC 2782). Names are in lower case, without a
+/// trailing dot; the root is empty. All input is untrusted.
 namespace partita::detail {
 
 enum class record_type : std::uint16_t { a = 1, cname = 5, aaaa = 28, srv = 33 };
@@ -39,7 +39,7 @@ struct dns_message {
     [[nodiscard]] std::string_view canonical_name() const;
 };
 
-/// Nothing for a message that is cut short, has a bad name or lies about a length.
+/// Returns nullopt for a truncated message, an invalid name or a wrong length.
 [[nodiscard]] std::optional<dns_message> read_dns_message(std::span<const unsigned char>);
 
 }  // namespace partita::detail

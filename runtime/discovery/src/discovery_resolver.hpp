@@ -13,24 +13,24 @@
 
 namespace partita::detail {
 
-/// One question to the name servers, and what came of it.
+/// One DNS query and its result.
 struct question {
     std::string name;
     record_type type;
-    bool searched = false;  ///< through the search list
+    bool searched = false;  ///< use the search list
     int status = ARES_ETIMEOUT;
     dns_message answer = {};
-    std::size_t* open = nullptr;  ///< how many questions wait for their answer
+    std::size_t* open = nullptr;  ///< number of pending queries
 
     /// The answer's addresses; none if there is no answer.
     [[nodiscard]] std::vector<std::string> hosts() const;
-    /// The server said that there is nothing, which is something to rely on.
+    /// Whether the answer is definite, so that an empty hosts() means no records.
     [[nodiscard]] bool denied() const {
         return status == ARES_ENOTFOUND || status == ARES_ENODATA || status == ARES_SUCCESS;
     }
 };
 
-/// A c-ares channel that asks many questions at once, blocking.
+/// A blocking c-ares channel that runs queries concurrently.
 class resolver {
    public:
     resolver(const dns_discovery&, duration timeout, const stop_signal*);
@@ -42,7 +42,7 @@ class resolver {
 
     [[nodiscard]] int status() const { return status_; }
     [[nodiscard]] bool has_one_server() const;
-    /// Returns when each has its status: an answer, an error, or cut off by deadline or signal.
+    /// Blocks until each query is answered, fails, or is cancelled by the deadline or signal.
     void ask(std::vector<question>&);
 
    private:

@@ -35,7 +35,7 @@ constexpr std::array<std::pair<std::string_view, dns_record>, 3> records{{
 
 using objection = std::optional<std::string>;
 
-/// What the user wrote, fit for one line of a terminal.
+/// Quotes user input for one terminal line.
 std::string quoted(std::string_view text) {
     constexpr std::size_t bytes_max = 100;
     return '"' + without_controls(text, bytes_max) + (text.size() > bytes_max ? "...\"" : "\"");
@@ -45,15 +45,15 @@ std::string expected_found(std::string_view expected, std::string_view found) {
     return "expected " + std::string(expected) + ", found " + quoted(found);
 }
 
-/// The text before the first `mark`, taken off `rest` together with the mark; else all of it.
+/// Consumes `rest` through the first `mark` and returns the text before it, or else all of it.
 std::string_view taken_until(char mark, std::string_view& rest) {
-    const std::size_t place = std::min(rest.find(mark), rest.size());
-    const std::string_view taken = rest.substr(0, place);
-    rest.remove_prefix(std::min(place + 1, rest.size()));
-    return taken;
+    const std::size_t position = std::min(rest.find(mark), rest.size());
+    const std::string_view part = rest.substr(0, position);
+    rest.remove_prefix(std::min(position + 1, rest.size()));
+    return part;
 }
 
-/// All that stands before, between and behind the marks; at least one, perhaps empty.
+/// Splits at each `mark`. Returns at least one part, possibly empty.
 std::vector<std::string_view> split(std::string_view text, char mark) {
     std::vector<std::string_view> parts;
     for (bool more = true; more;) {
@@ -75,9 +75,9 @@ std::optional<Address> numeric(int family, std::string_view text) {
 }
 
 bool is_label(std::string_view text) {
-    const auto fits = [](char letter) {
-        return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
-               (letter >= '0' && letter <= '9') || letter == '-' || letter == '_';
+    const auto fits = [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+               c == '-' || c == '_';
     };
     return !text.empty() && text.size() <= label_letters_max &&
            std::all_of(text.begin(), text.end(), fits);
@@ -91,10 +91,10 @@ bool is_name(std::string_view text) {
 }
 
 objection objection_to_address(std::string_view text) {
-    const auto read = parse_address(text);
-    const bool has_host =
-        read && (is_name(read->host) || numeric<in6_addr>(AF_INET6, read->host).has_value());
-    if (has_host && port_of(read->port)) return std::nullopt;
+    const auto address = parse_address(text);
+    const bool has_host = address && (is_name(address->host) ||
+                                      numeric<in6_addr>(AF_INET6, address->host).has_value());
+    if (has_host && port_of(address->port)) return std::nullopt;
     return expected_found(
         "HOST:PORT with a port from 1 to 65535, or an IPv6 address in brackets ([::1]:9000)", text);
 }
@@ -102,7 +102,7 @@ objection objection_to_address(std::string_view text) {
 objection objection_of(const static_discovery& list) {
     if (list.addresses.empty()) return "the list of addresses is empty";
     for (const std::string& address : list.addresses) {
-        if (auto wrong = objection_to_address(address)) return wrong;
+        if (auto problem = objection_to_address(address)) return problem;
     }
     return std::nullopt;
 }
@@ -161,12 +161,12 @@ objection set_option(discovery_options& options, std::string_view text) {
     }
     for (const auto& [word, member] : times) {
         if (word != name) continue;
-        const auto found = parse_duration(value);
-        if (!found) return expected_found("a duration such as 1500ms", value);
-        if (found->count() == 0 && member != &discovery_options::initial_delay) {
+        const auto time = parse_duration(value);
+        if (!time) return expected_found("a duration such as 1500ms", value);
+        if (time->count() == 0 && member != &discovery_options::initial_delay) {
             return expected_found("a duration above 0", value);
         }
-        options.*member = *found;
+        options.*member = *time;
         return std::nullopt;
     }
     return expected_found("delay=, interval= or timeout= after /", text);
@@ -185,15 +185,15 @@ tl::expected<discovery_source, std::string> dns_of(std::string_view text) {
     std::string_view question = taken_until('@', rest);
     dns.server = rest;
     const std::string_view record = taken_until(':', question);
-    const auto* const known = std::find_if(records.begin(), records.end(),
+    const auto* const entry = std::find_if(records.begin(), records.end(),
                                            [&](const auto& one) { return one.first == record; });
-    if (known == records.end()) {
+    if (entry == records.end()) {
         return tl::unexpected(expected_found("the record a, aaaa or srv", record));
     }
     if (has_server && rest.empty()) {
         return tl::unexpected(expected_found("a name server's address after @", text));
     }
-    dns.record = known->second;
+    dns.record = entry->second;
     dns.name = taken_until(':', question);
     if (dns.record == dns_record::srv) {
         if (question.empty()) return dns;
@@ -207,11 +207,11 @@ tl::expected<discovery_source, std::string> dns_of(std::string_view text) {
     return dns;
 }
 
-/// What stands before the last mark, and behind it; all of it before if there is none.
+/// Splits at the last `mark`. Without one, the second half is empty.
 std::pair<std::string_view, std::string_view> halves_at_last(char mark, std::string_view text) {
-    const std::size_t place = text.rfind(mark);
-    if (place == std::string_view::npos) return {text, {}};
-    return {text.substr(0, place), text.substr(place + 1)};
+    const std::size_t position = text.rfind(mark);
+    if (position == std::string_view::npos) return {text, {}};
+    return {text.substr(0, position), text.substr(position + 1)};
 }
 
 tl::expected<discovery_source, std::string> pods_of(std::string_view text) {
@@ -252,7 +252,7 @@ tl::expected<discovery_source, std::string> source_of(std::string_view text) {
     return tl::unexpected(expected_found(forms, text));
 }
 
-/// Where the options begin, the first of which bears its slash. A source may have slashes, too.
+/// Returns the offset of the first option's slash. A source may also contain slashes.
 std::size_t end_of_source(std::string_view text) {
     const bool has_slashes = text.starts_with("kubernetes:") || text.starts_with("marathon:");
     if (!has_slashes) return std::min(text.find('/'), text.size());
@@ -269,9 +269,9 @@ tl::expected<discovery_options, std::string> parsed(std::string_view text) {
     auto source = source_of(text.substr(0, end));
     if (!source) return tl::unexpected(source.error());
     options.source = std::move(*source);
-    if (auto wrong = detail::objection_to(options.source)) return tl::unexpected(*wrong);
+    if (auto problem = detail::objection_to(options.source)) return tl::unexpected(*problem);
     for (std::size_t index = 1; index < parts.size(); ++index) {
-        if (auto wrong = set_option(options, parts[index])) return tl::unexpected(*wrong);
+        if (auto problem = set_option(options, parts[index])) return tl::unexpected(*problem);
     }
     return options;
 }
@@ -304,15 +304,15 @@ std::string text_of(const marathon_discovery& tasks) {
 std::optional<detail::server_address> detail::server_address_of(std::string_view text) {
     server_address server;
     const bool has_port = text.find(':') != std::string_view::npos && text.back() != ']';
-    const auto read = parse_address(
+    const auto address = parse_address(
         has_port ? std::string(text) : std::string(text) + ":" + std::to_string(server.port));
-    const auto port = port_of(read ? read->port : std::string());
+    const auto port = port_of(address ? address->port : std::string());
     if (!port) return std::nullopt;
     server.port = *port;
-    if (const auto four = numeric<in_addr>(AF_INET, read->host)) {
-        server.address = *four;
-    } else if (const auto six = numeric<in6_addr>(AF_INET6, read->host)) {
-        server.address = *six;
+    if (const auto ipv4 = numeric<in_addr>(AF_INET, address->host)) {
+        server.address = *ipv4;
+    } else if (const auto ipv6 = numeric<in6_addr>(AF_INET6, address->host)) {
+        server.address = *ipv6;
     } else {
         return std::nullopt;
     }

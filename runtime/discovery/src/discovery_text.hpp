@@ -18,10 +18,10 @@ struct server_address {
     std::uint16_t port = 53;
 };
 
-/// Nothing if the text is no numeric address, with or without a port.
+/// Parses a numeric address with an optional port; nullopt if invalid.
 [[nodiscard]] std::optional<server_address> server_address_of(std::string_view);
 [[nodiscard]] std::string_view name_of(dns_record);
-/// What is invalid, as one line; nothing for a source that can be looked up.
+/// Returns a one-line error, or nullopt if the source is valid.
 [[nodiscard]] std::optional<std::string> objection_to(const discovery_source&);
 
 }  // namespace partita::detail

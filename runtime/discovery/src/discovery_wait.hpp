@@ -7,15 +7,15 @@
 
 namespace partita::detail {
 
-/// A moment on the machine's own clock, `after` from now; the far future if there is no such time.
+/// A time on the steady clock, `delay` from now. Saturates on overflow.
 class deadline {
    public:
-    explicit deadline(duration after) {
+    explicit deadline(duration delay) {
         const auto now = clock::now();
-        end_ = after > clock::time_point::max() - now ? clock::time_point::max() : now + after;
+        end_ = delay > clock::time_point::max() - now ? clock::time_point::max() : now + delay;
     }
     [[nodiscard]] bool passed() const { return clock::now() >= end_; }
-    /// For poll(): rounded up, and an hour at most, after which the caller asks again.
+    /// For poll(): rounded up and capped at one hour, so the caller must loop.
     [[nodiscard]] int milliseconds_left() const {
         using std::chrono::milliseconds;
         const auto left = std::chrono::ceil<milliseconds>(end_ - clock::now());
@@ -28,7 +28,7 @@ class deadline {
     clock::time_point end_;
 };
 
-/// Set once, from any thread; whoever waits in poll() for its descriptor wakes up.
+/// Set once, from any thread. Wakes threads that poll() its descriptor.
 class stop_signal {
    public:
     stop_signal();  ///< Throws std::system_error.
@@ -37,7 +37,7 @@ class stop_signal {
     stop_signal& operator=(const stop_signal&) = delete;
 
     void set() const;
-    /// True as soon as it is set, false after this time.
+    /// Returns true once set, or false on timeout.
     [[nodiscard]] bool wait_for(duration) const;
     [[nodiscard]] int descriptor() const { return descriptor_; }
 

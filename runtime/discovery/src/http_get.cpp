@@ -26,9 +26,9 @@ using transfers = std::unique_ptr<CURLM, released<&curl_multi_cleanup>>;
 using header_list = std::unique_ptr<curl_slist, released<&curl_slist_free_all>>;
 
 std::size_t take(char* bytes, std::size_t size, std::size_t count, void* body) {
-    auto& into = *static_cast<std::string*>(body);
-    if (into.size() + size * count > answer_bytes_max) return 0;  // ends the transfer
-    into.append(bytes, size * count);
+    auto& output = *static_cast<std::string*>(body);
+    if (output.size() + size * count > answer_bytes_max) return 0;  // ends the transfer
+    output.append(bytes, size * count);
     return size * count;
 }
 
@@ -43,62 +43,62 @@ bool is_loopback_url(const std::string& url) {
            (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
 
-/// Nothing while it goes on.
-std::optional<CURLcode> result_of(CURLM* all) {
+/// Returns nullopt while the transfer runs.
+std::optional<CURLcode> result_of(CURLM* multi) {
     int left = 0;
-    const CURLMsg* const told = curl_multi_info_read(all, &left);
-    if (told == nullptr || told->msg != CURLMSG_DONE) return std::nullopt;
-    return told->data.result;
+    const CURLMsg* const message = curl_multi_info_read(multi, &left);
+    if (message == nullptr || message->msg != CURLMSG_DONE) return std::nullopt;
+    return message->data.result;
 }
 
 }  // namespace
 
-tl::expected<std::string, std::string> http_get(const http_question& asked, duration timeout,
+tl::expected<std::string, std::string> http_get(const http_question& request, duration timeout,
                                                 const stop_signal* stop) {
     static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
-    const transfers all(curl_multi_init());
-    const transfer one(curl_easy_init());
-    if (ready != CURLE_OK || !all || !one) return tl::unexpected(std::string("out of memory"));
+    const transfers multi(curl_multi_init());
+    const transfer easy(curl_easy_init());
+    if (ready != CURLE_OK || !multi || !easy) return tl::unexpected(std::string("out of memory"));
     std::string body;
     header_list headers;
-    for (const std::string& each : asked.headers)
+    for (const std::string& each : request.headers)
         headers.reset(curl_slist_append(headers.release(), each.c_str()));
-    curl_easy_setopt(one.get(), CURLOPT_URL, asked.url.c_str());
-    curl_easy_setopt(one.get(), CURLOPT_PROTOCOLS_STR, "http,https");
-    curl_easy_setopt(one.get(), CURLOPT_HTTPHEADER, headers.get());
-    curl_easy_setopt(one.get(), CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(one.get(), CURLOPT_WRITEFUNCTION, &take);
-    curl_easy_setopt(one.get(), CURLOPT_WRITEDATA, &body);
-    if (is_loopback_url(asked.url)) curl_easy_setopt(one.get(), CURLOPT_NOPROXY, "*");
-    if (!asked.certificates.empty()) {
-        curl_easy_setopt(one.get(), CURLOPT_CAINFO, asked.certificates.c_str());
-        curl_easy_setopt(one.get(), CURLOPT_CAPATH, nullptr);  // or the system's count too
+    curl_easy_setopt(easy.get(), CURLOPT_URL, request.url.c_str());
+    curl_easy_setopt(easy.get(), CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(easy.get(), CURLOPT_HTTPHEADER, headers.get());
+    curl_easy_setopt(easy.get(), CURLOPT_NOSIGNAL, 1L);
+    curl_easy_setopt(easy.get(), CURLOPT_WRITEFUNCTION, &take);
+    curl_easy_setopt(easy.get(), CURLOPT_WRITEDATA, &body);
+    if (is_loopback_url(request.url)) curl_easy_setopt(easy.get(), CURLOPT_NOPROXY, "*");
+    if (!request.certificates.empty()) {
+        curl_easy_setopt(easy.get(), CURLOPT_CAINFO, request.certificates.c_str());
+        curl_easy_setopt(easy.get(), CURLOPT_CAPATH, nullptr);  // exclude the system's CAs
     }
-    curl_multi_add_handle(all.get(), one.get());
+    curl_multi_add_handle(multi.get(), easy.get());
     const deadline end(timeout);
     std::optional<CURLcode> result;
-    std::string wrong;
-    while (!result && wrong.empty()) {
+    std::string problem;
+    while (!result && problem.empty()) {
         int running = 0;
-        curl_multi_perform(all.get(), &running);
-        result = result_of(all.get());
+        curl_multi_perform(multi.get(), &running);
+        result = result_of(multi.get());
         if (result) break;
-        curl_waitfd stopped{stop != nullptr ? stop->descriptor() : -1, CURL_WAIT_POLLIN, 0};
-        curl_multi_poll(all.get(), &stopped, stop != nullptr ? 1 : 0, end.milliseconds_left(),
+        curl_waitfd stop_fd{stop != nullptr ? stop->descriptor() : -1, CURL_WAIT_POLLIN, 0};
+        curl_multi_poll(multi.get(), &stop_fd, stop != nullptr ? 1 : 0, end.milliseconds_left(),
                         nullptr);
-        if (stopped.revents != 0) wrong = "stopped";
-        if (end.passed()) wrong = "no answer within " + partita::to_text(timeout);
+        if (stop_fd.revents != 0) problem = "stopped";
+        if (end.passed()) problem = "no answer within " + partita::to_text(timeout);
     }
     long status = 0;
-    curl_easy_getinfo(one.get(), CURLINFO_RESPONSE_CODE, &status);
-    curl_multi_remove_handle(all.get(), one.get());
-    if (result && *result == CURLE_WRITE_ERROR) wrong = "an answer of more than 64 MiB";
-    if (result && *result != CURLE_OK && wrong.empty()) wrong = curl_easy_strerror(*result);
-    if (wrong.empty() && status != 200) {
-        constexpr std::size_t shown = 200;
-        wrong = "status " + std::to_string(status) + ": " + without_controls(body, shown);
+    curl_easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
+    curl_multi_remove_handle(multi.get(), easy.get());
+    if (result && *result == CURLE_WRITE_ERROR) problem = "an answer of more than 64 MiB";
+    if (result && *result != CURLE_OK && problem.empty()) problem = curl_easy_strerror(*result);
+    if (problem.empty() && status != 200) {
+        constexpr std::size_t excerpt_bytes = 200;
+        problem = "status " + std::to_string(status) + ": " + without_controls(body, excerpt_bytes);
     }
-    if (!wrong.empty()) return tl::unexpected(wrong);
+    if (!problem.empty()) return tl::unexpected(problem);
     return body;
 }
 

@@ -14,15 +14,15 @@ namespace partita::detail {
 struct http_question {
     std::string url = {};                   ///< `http://` or `https://`
     std::vector<std::string> headers = {};  ///< `Name: value`
-    std::string certificates = {};          ///< a PEM file of those trusted; empty: the system's
+    std::string certificates = {};          ///< PEM file of trusted CAs; empty: the system's
 };
 
-/// The body of an answer 200. Follows no redirection. Ends early, with an error, when the signal is
-/// set; it may be null. The error is one line, without the address: `no answer within 5s`.
+/// Returns the body of a 200 response. Does not follow redirects. Fails early if the signal, which
+/// may be null, is set. The error is one line, without the URL: `no answer within 5s`.
 [[nodiscard]] tl::expected<std::string, std::string> http_get(const http_question&,
                                                               duration timeout, const stop_signal*);
 
-/// Text as it may stand in the query of an address.
+/// Percent-encodes text for a URL query.
 [[nodiscard]] std::string url_escaped(const std::string&);
 
 }  // namespace partita::detail
