@@ -24,14 +24,14 @@ namespace {
 
 thread_local context* current = nullptr;
 
-/// Of the current actor's files, on a real node. There `system_vfs` does the work, so that locks
-/// and the WAL index are those of all other SQLite programs.
+/// The current actor's directory on a real node. There `system_vfs` does the work, so that locks
+/// and the WAL index are shared with other SQLite programs.
 thread_local std::string_view real_directory;
 sqlite3_vfs* system_vfs = nullptr;
 
 bool is_simulated() { return current != nullptr && real_directory.empty(); }
 
-/// From now on SQLite works for that actor, which may be null.
+/// Binds SQLite calls to `actor`, which may be null.
 void begin_turn(context* actor) {
     const bool was_simulated = is_simulated();
     real_directory = actor == nullptr ? std::string_view() : actor->files().directory();
@@ -43,31 +43,31 @@ void begin_turn(context* actor) {
         sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, is_simulated() ? seed : 0, nullptr);
 }
 
-/// How SQLite calls a function that may have to wait for the disk. Others take their turns
-/// meanwhile; and a fiber that is ended there gets an error, since no exception may pass SQLite.
+/// Wraps a callback that may wait for the disk, while other actors run. A fiber cancelled there
+/// gets an error code, because exceptions must not propagate through SQLite.
 template <auto* function>
 struct called;
 template <typename... Arguments, int (*function)(Arguments...)>
 struct called<function> {
     static int by_sqlite(Arguments... arguments) {
-        context* const mine = current;
+        context* const actor = current;
         int code = SQLITE_IOERR;
         try {
             code = function(arguments...);
         } catch (...) {
         }
-        if (current != mine) begin_turn(mine);
+        if (current != actor) begin_turn(actor);
         return code;
     }
 };
 
-/// What the connections of a node with one database share: locks, and the index of a WAL.
+/// State shared by a node's connections to one database: locks and the WAL index.
 struct open_database {
     const file_port* disk;
     std::string name;
     int readers = 0;
-    const sqlite3_file* writer = nullptr;             ///< who has more than a shared lock
-    bool closed_to_readers = false;                   ///< the writer waits for the last of them
+    const sqlite3_file* writer = nullptr;             ///< holds more than a shared lock
+    bool closed_to_readers = false;                   ///< the writer waits for readers to finish
     std::array<int, SQLITE_SHM_NLOCK> index_locks{};  ///< readers; -1: a writer
     std::vector<std::unique_ptr<std::byte[]>> index;
 };
@@ -81,25 +81,25 @@ struct open_file : sqlite3_file {
 
 open_file& of(sqlite3_file* file) { return *static_cast<open_file*>(file); }
 
-/// SQLITE_OK, or what went wrong: a full disk, or `otherwise`.
+/// Returns SQLITE_OK, SQLITE_FULL for a full disk, or `fallback`.
 template <typename T>
-int code_of(const disk_result<T>& done, int otherwise) {
-    if (done) return SQLITE_OK;
-    return done.error() == disk_error::full ? SQLITE_FULL : otherwise;
+int code_of(const disk_result<T>& status, int fallback) {
+    if (status) return SQLITE_OK;
+    return status.error() == disk_error::full ? SQLITE_FULL : fallback;
 }
 
 std::shared_ptr<open_database> database_of(const file_port& disk, std::string_view name) {
-    thread_local std::vector<std::weak_ptr<open_database>> all;
-    std::erase_if(all, [](const auto& each) { return each.expired(); });
-    for (const auto& each : all) {
-        auto known = each.lock();
-        if (known->disk == &disk && known->name == name) return known;
+    thread_local std::vector<std::weak_ptr<open_database>> databases;
+    std::erase_if(databases, [](const auto& each) { return each.expired(); });
+    for (const auto& each : databases) {
+        auto entry = each.lock();
+        if (entry->disk == &disk && entry->name == name) return entry;
     }
-    auto made = std::make_shared<open_database>();
-    made->disk = &disk;
-    made->name = name;
-    all.push_back(made);
-    return made;
+    auto database = std::make_shared<open_database>();
+    database->disk = &disk;
+    database->name = name;
+    databases.push_back(database);
+    return database;
 }
 
 // ---- an open file ------------------------------------------------------------------------------
@@ -109,17 +109,18 @@ int close_file(sqlite3_file* file) {
     return SQLITE_OK;
 }
 
-int read_file(sqlite3_file* file, void* into, int count, sqlite3_int64 offset) {
-    const std::span<std::byte> all(static_cast<std::byte*>(into), static_cast<std::size_t>(count));
-    const auto done = of(file).file->read(static_cast<std::uint64_t>(offset), all);
-    if (!done) return SQLITE_IOERR_READ;
-    std::ranges::fill(all.subspan(*done), std::byte{0});
-    return *done == all.size() ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
+int read_file(sqlite3_file* file, void* buffer, int count, sqlite3_int64 offset) {
+    const std::span<std::byte> bytes(static_cast<std::byte*>(buffer),
+                                     static_cast<std::size_t>(count));
+    const auto size = of(file).file->read(static_cast<std::uint64_t>(offset), bytes);
+    if (!size) return SQLITE_IOERR_READ;
+    std::ranges::fill(bytes.subspan(*size), std::byte{0});
+    return *size == bytes.size() ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
 }
 
-int write_file(sqlite3_file* file, const void* from, int count, sqlite3_int64 offset) {
-    const std::span all(static_cast<const std::byte*>(from), static_cast<std::size_t>(count));
-    return code_of(of(file).file->write(static_cast<std::uint64_t>(offset), all),
+int write_file(sqlite3_file* file, const void* buffer, int count, sqlite3_int64 offset) {
+    const std::span bytes(static_cast<const std::byte*>(buffer), static_cast<std::size_t>(count));
+    return code_of(of(file).file->write(static_cast<std::uint64_t>(offset), bytes),
                    SQLITE_IOERR_WRITE);
 }
 
@@ -141,62 +142,62 @@ int size_of_file(sqlite3_file* file, sqlite3_int64* bytes) {
 }
 
 /// See "File Locking And Concurrency In SQLite Version 3", section 3.
-int lock_file(sqlite3_file* file, int wanted) {
+int lock_file(sqlite3_file* file, int level) {
     open_file& self = of(file);
-    if (self.lock >= wanted || !self.database) return SQLITE_OK;
+    if (self.lock >= level || !self.database) return SQLITE_OK;
     open_database& shared = *self.database;
-    if (wanted == SQLITE_LOCK_SHARED) {
+    if (level == SQLITE_LOCK_SHARED) {
         if (shared.closed_to_readers) return SQLITE_BUSY;
         ++shared.readers;
     } else {
         if (shared.writer != nullptr && shared.writer != file) return SQLITE_BUSY;
         shared.writer = file;
-        shared.closed_to_readers = wanted == SQLITE_LOCK_EXCLUSIVE;
+        shared.closed_to_readers = level == SQLITE_LOCK_EXCLUSIVE;
         if (shared.closed_to_readers && shared.readers > 1) {
             self.lock = SQLITE_LOCK_PENDING;
             return SQLITE_BUSY;
         }
     }
-    self.lock = wanted;
+    self.lock = level;
     return SQLITE_OK;
 }
 
-int unlock_file(sqlite3_file* file, int left) {
+int unlock_file(sqlite3_file* file, int level) {
     open_file& self = of(file);
-    if (self.lock <= left || !self.database) return SQLITE_OK;
+    if (self.lock <= level || !self.database) return SQLITE_OK;
     open_database& shared = *self.database;
     if (shared.writer == file) {
         shared.writer = nullptr;
         shared.closed_to_readers = false;
     }
-    if (left == SQLITE_LOCK_NONE) --shared.readers;
-    self.lock = left;
+    if (level == SQLITE_LOCK_NONE) --shared.readers;
+    self.lock = level;
     return SQLITE_OK;
 }
 
-int lock_index(sqlite3_file* file, int first, int count, int how) {
+int lock_index(sqlite3_file* file, int first, int count, int flags) {
     const std::span locks =
         std::span(of(file).database->index_locks)
             .subspan(static_cast<std::size_t>(first), static_cast<std::size_t>(count));
-    const bool alone = (how & SQLITE_SHM_EXCLUSIVE) != 0;
-    const bool takes = (how & SQLITE_SHM_LOCK) != 0;
-    const auto taken = [alone](int each) { return alone ? each != 0 : each < 0; };
-    if (takes && std::ranges::any_of(locks, taken)) return SQLITE_BUSY;
-    for (int& each : locks) each += takes == alone ? -1 : 1;
+    const bool exclusive = (flags & SQLITE_SHM_EXCLUSIVE) != 0;
+    const bool is_lock = (flags & SQLITE_SHM_LOCK) != 0;
+    const auto conflicts = [exclusive](int each) { return exclusive ? each != 0 : each < 0; };
+    if (is_lock && std::ranges::any_of(locks, conflicts)) return SQLITE_BUSY;
+    for (int& each : locks) each += is_lock == exclusive ? -1 : 1;
     return SQLITE_OK;
 }
 
-int map_index(sqlite3_file* file, int region, int bytes, int extend, void volatile** at) {
+int map_index(sqlite3_file* file, int region, int bytes, int extend, void volatile** address) {
     auto& index = of(file).database->index;
-    const auto place = static_cast<std::size_t>(region);
-    while (extend != 0 && index.size() <= place)
+    const auto slot = static_cast<std::size_t>(region);
+    while (extend != 0 && index.size() <= slot)
         index.push_back(std::make_unique<std::byte[]>(static_cast<std::size_t>(bytes)));
-    *at = place < index.size() ? index[place].get() : nullptr;
+    *address = slot < index.size() ? index[slot].get() : nullptr;
     return SQLITE_OK;
 }
 
-int unmap_index(sqlite3_file* file, int for_good) {
-    if (for_good != 0) of(file).database->index.clear();
+int unmap_index(sqlite3_file* file, int discard) {
+    if (discard != 0) of(file).database->index.clear();
     return SQLITE_OK;
 }
 
@@ -211,8 +212,8 @@ constexpr sqlite3_io_methods file_methods{
     .xLock = lock_file,
     .xUnlock = unlock_file,
     .xCheckReservedLock =
-        [](sqlite3_file* file, int* taken) {
-            *taken = of(file).database && of(file).database->writer != nullptr ? 1 : 0;
+        [](sqlite3_file* file, int* is_locked) {
+            *is_locked = of(file).database && of(file).database->writer != nullptr ? 1 : 0;
             return SQLITE_OK;
         },
     .xFileControl = [](sqlite3_file*, int, void*) { return SQLITE_NOTFOUND; },
@@ -247,29 +248,29 @@ int full_name(sqlite3_vfs*, const char* name, int size, char* output) {
     return SQLITE_OK;
 }
 
-int open_named(sqlite3_vfs*, const char* name, sqlite3_file* place, int flags, int* flags_now) {
+int open_named(sqlite3_vfs*, const char* name, sqlite3_file* memory, int flags, int* flags_now) {
     if (!real_directory.empty()) {
         // Private, as all files of a node. Closing a descriptor would release the process's locks.
         constexpr int new_database = SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_CREATE;
         if (name != nullptr && (flags & new_database) == new_database)
             (void)::mknod(name, S_IFREG | S_IRUSR | S_IWUSR, 0);
-        return system_vfs->xOpen(system_vfs, name, place, flags, flags_now);
+        return system_vfs->xOpen(system_vfs, name, memory, flags, flags_now);
     }
-    auto* const made = new (place) open_file{};
+    auto* const handle = new (memory) open_file{};
     if (current == nullptr) return SQLITE_CANTOPEN;
     file_port& disk = current->files();
-    const bool passing = name == nullptr || (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
+    const bool is_temporary = name == nullptr || (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
     const auto temporary = name == nullptr ? reserve_temporary_name(disk) : nullptr;
-    const std::string_view called = temporary ? temporary->name.c_str() : name;
+    const std::string_view path = temporary ? temporary->name.c_str() : name;
     const bool creates = (flags & SQLITE_OPEN_CREATE) != 0;
-    auto opened = disk.open(called, creates);
-    if (!opened) return code_of(opened, SQLITE_CANTOPEN);
-    if (passing) (void)disk.remove(called);
-    made->file = std::move(*opened);
+    auto file = disk.open(path, creates);
+    if (!file) return code_of(file, SQLITE_CANTOPEN);
+    if (is_temporary) (void)disk.remove(path);
+    handle->file = std::move(*file);
     constexpr int journals = SQLITE_OPEN_MAIN_JOURNAL | SQLITE_OPEN_SUPER_JOURNAL | SQLITE_OPEN_WAL;
-    made->syncs_names = creates && (flags & journals) != 0;
-    if ((flags & SQLITE_OPEN_MAIN_DB) != 0) made->database = database_of(disk, called);
-    made->pMethods = &file_methods;
+    handle->syncs_names = creates && (flags & journals) != 0;
+    if ((flags & SQLITE_OPEN_MAIN_DB) != 0) handle->database = database_of(disk, path);
+    handle->pMethods = &file_methods;
     if (flags_now != nullptr) *flags_now = flags;
     return SQLITE_OK;
 }
@@ -277,51 +278,51 @@ int open_named(sqlite3_vfs*, const char* name, sqlite3_file* place, int flags, i
 int remove_named(sqlite3_vfs*, const char* name, int sync) {
     if (current == nullptr) return SQLITE_IOERR_DELETE;
     if (!is_simulated()) return system_vfs->xDelete(system_vfs, name, sync);
-    const auto done = current->files().remove(name);
-    if (!done && done.error() == disk_error::not_found) return SQLITE_IOERR_DELETE_NOENT;
-    if (!done || sync == 0) return code_of(done, SQLITE_IOERR_DELETE);
+    const auto status = current->files().remove(name);
+    if (!status && status.error() == disk_error::not_found) return SQLITE_IOERR_DELETE_NOENT;
+    if (!status || sync == 0) return code_of(status, SQLITE_IOERR_DELETE);
     return code_of(current->files().sync_names(), SQLITE_IOERR_DIR_FSYNC);
 }
 
-/// As on Unix, an empty file is as good as none.
-int find_named(sqlite3_vfs*, const char* name, int flags, int* found) {
+/// As on Unix, an empty file counts as missing.
+int find_named(sqlite3_vfs*, const char* name, int flags, int* exists) {
     if (current == nullptr) return SQLITE_IOERR_ACCESS;
-    if (!is_simulated()) return system_vfs->xAccess(system_vfs, name, flags, found);
+    if (!is_simulated()) return system_vfs->xAccess(system_vfs, name, flags, exists);
     const auto size =
         current->files().open(name, false).and_then([](const auto& file) { return file->size(); });
-    *found = size.value_or(0) != 0 ? 1 : 0;
+    *exists = size.value_or(0) != 0 ? 1 : 0;
     return size || size.error() == disk_error::not_found ? SQLITE_OK : SQLITE_IOERR_ACCESS;
 }
 
 int tell_time(sqlite3_vfs*, sqlite3_int64* now) {
     constexpr sqlite3_int64 epoch_ms = 210'866'760'000'000;  // 1970, in Julian days
-    const duration since = current == nullptr ? duration{} : current->now().time_since_epoch();
-    *now = epoch_ms + std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
+    const duration time = current == nullptr ? duration{} : current->now().time_since_epoch();
+    *now = epoch_ms + std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
     return SQLITE_OK;
 }
 
-/// The rest, such as extensions, is the usual VFS's.
+/// Inherits the rest, such as extensions, from the default VFS.
 bool register_vfs() {
     sqlite3_initialize();
     system_vfs = sqlite3_vfs_find(nullptr);
-    static sqlite3_vfs made = *system_vfs;
-    made.iVersion = 2;
-    made.szOsFile = std::max<int>(sizeof(open_file), system_vfs->szOsFile);
-    made.zName = sqlite_vfs;
-    made.xOpen = called<open_named>::by_sqlite;
-    made.xDelete = called<remove_named>::by_sqlite;
-    made.xAccess = called<find_named>::by_sqlite;
-    made.xFullPathname = called<full_name>::by_sqlite;
-    made.xSleep = [](sqlite3_vfs*, int microseconds) {
+    static sqlite3_vfs vfs = *system_vfs;
+    vfs.iVersion = 2;
+    vfs.szOsFile = std::max<int>(sizeof(open_file), system_vfs->szOsFile);
+    vfs.zName = sqlite_vfs;
+    vfs.xOpen = called<open_named>::by_sqlite;
+    vfs.xDelete = called<remove_named>::by_sqlite;
+    vfs.xAccess = called<find_named>::by_sqlite;
+    vfs.xFullPathname = called<full_name>::by_sqlite;
+    vfs.xSleep = [](sqlite3_vfs*, int microseconds) {
         return real_directory.empty() ? 0 : system_vfs->xSleep(system_vfs, microseconds);
     };
-    made.xCurrentTimeInt64 = tell_time;
-    return sqlite3_vfs_register(&made, 0) == SQLITE_OK;
+    vfs.xCurrentTimeInt64 = tell_time;
+    return sqlite3_vfs_register(&vfs, 0) == SQLITE_OK;
 }
 
 }  // namespace
 
-sqlite_turn::sqlite_turn(context& self) : before_(current) {
+sqlite_turn::sqlite_turn(context& self) : previous_(current) {
     static const bool registered = register_vfs();
     (void)registered;
     static const bool has_no_seed = sqlite3_compileoption_used("UNTESTABLE") != 0;
@@ -330,6 +331,6 @@ sqlite_turn::sqlite_turn(context& self) : before_(current) {
     begin_turn(&self);
 }
 
-sqlite_turn::~sqlite_turn() { begin_turn(before_); }
+sqlite_turn::~sqlite_turn() { begin_turn(previous_); }
 
 }  // namespace partita

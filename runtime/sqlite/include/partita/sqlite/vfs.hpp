@@ -14,11 +14,11 @@ namespace partita {
 /// threads and programs can open the database, and random numbers are the system's.
 inline constexpr const char* sqlite_vfs = "partita";
 
-/// While one lives, calls of SQLite in this thread are that actor's: its node's files and clock,
-/// and random numbers of its own. The actor must not wait meanwhile, but for the disk. Needed for
-/// every call but sqlite3_close, which without one leaves a journal to whoever opens the database
-/// next: destructors may close connections. SQLite has one source of random numbers for the whole
-/// process: of trials that run in several threads at once, files may differ in salts and checksums.
+/// While this object exists, SQLite calls on this thread use the actor's files, clock and random
+/// numbers. The actor must not wait during that time, except for the disk. Required for every call
+/// except sqlite3_close, so destructors may close connections; the journal is then left for the
+/// next open. SQLite has one random generator per process, so the files of trials that run on
+/// concurrent threads may differ in salts and checksums.
 class sqlite_turn {
    public:
     explicit sqlite_turn(context& self);
@@ -27,7 +27,7 @@ class sqlite_turn {
     sqlite_turn& operator=(const sqlite_turn&) = delete;
 
    private:
-    context* before_;
+    context* previous_;
 };
 
 }  // namespace partita
