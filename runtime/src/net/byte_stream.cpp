@@ -26,7 +26,7 @@ io_result moved(std::size_t bytes) { return {io_status::moved, bytes, {}}; }
 
 std::string system_reason(int code) { return std::generic_category().message(code); }
 
-/// A system call on the socket that did not do anything, and the state it leaves us in.
+/// Converts errno after a failed socket call to a result.
 io_result stopped_by_system(io_status blocked) {
     if (errno == EAGAIN || errno == EWOULDBLOCK) return {blocked, 0, {}};
     return {io_status::failed, 0, system_reason(errno)};
@@ -42,7 +42,7 @@ std::size_t bytes_of(std::span<const iovec> pieces) {
 class piece_cursor {
    public:
     explicit piece_cursor(std::span<const iovec> pieces) : pieces_(pieces) { skip_empty(); }
-    /// Those of the piece at hand.
+    /// The rest of the current piece.
     [[nodiscard]] std::span<const std::byte> here() const {
         if (pieces_.empty()) return {};
         const auto* start = static_cast<const std::byte*>(pieces_.front().iov_base);
@@ -56,13 +56,13 @@ class piece_cursor {
             skip_empty();
         }
     }
-    /// Copies the next ones without moving on.
-    void peek(std::byte* to, std::size_t bytes) const {
-        for (piece_cursor ahead = *this; bytes != 0;) {
-            const std::size_t step = std::min(bytes, ahead.here().size());
-            std::memcpy(to, ahead.here().data(), step);
-            ahead.skip(step);
-            to += step;
+    /// Copies the next bytes without advancing.
+    void peek(std::byte* buffer, std::size_t bytes) const {
+        for (piece_cursor cursor = *this; bytes != 0;) {
+            const std::size_t step = std::min(bytes, cursor.here().size());
+            std::memcpy(buffer, cursor.here().data(), step);
+            cursor.skip(step);
+            buffer += step;
             bytes -= step;
         }
     }
@@ -80,15 +80,15 @@ class piece_cursor {
 
 }  // namespace
 
-io_result plain_stream::read(std::span<std::byte> to) {
-    if (to.empty()) return moved(0);
-    ssize_t got = 0;
+io_result plain_stream::read(std::span<std::byte> buffer) {
+    if (buffer.empty()) return moved(0);
+    ssize_t count = 0;
     do {
-        got = ::recv(socket_, to.data(), to.size(), 0);
-    } while (got < 0 && errno == EINTR);
-    if (got > 0) return moved(static_cast<std::size_t>(got));
-    return got == 0 ? io_result{io_status::closed, 0, {}}
-                    : stopped_by_system(io_status::would_block_read);
+        count = ::recv(socket_, buffer.data(), buffer.size(), 0);
+    } while (count < 0 && errno == EINTR);
+    if (count > 0) return moved(static_cast<std::size_t>(count));
+    return count == 0 ? io_result{io_status::closed, 0, {}}
+                      : stopped_by_system(io_status::would_block_read);
 }
 
 io_result plain_stream::write(std::span<const iovec> pieces) {
@@ -96,12 +96,12 @@ io_result plain_stream::write(std::span<const iovec> pieces) {
     msghdr message{};
     message.msg_iov = const_cast<iovec*>(pieces.data());  // sendmsg only reads them
     message.msg_iovlen = std::min<std::size_t>(pieces.size(), IOV_MAX);
-    ssize_t sent = 0;
+    ssize_t count = 0;
     do {
-        sent = ::sendmsg(socket_, &message, MSG_NOSIGNAL);
-    } while (sent < 0 && errno == EINTR);
-    return sent >= 0 ? moved(static_cast<std::size_t>(sent))
-                     : stopped_by_system(io_status::would_block_write);
+        count = ::sendmsg(socket_, &message, MSG_NOSIGNAL);
+    } while (count < 0 && errno == EINTR);
+    return count >= 0 ? moved(static_cast<std::size_t>(count))
+                      : stopped_by_system(io_status::would_block_write);
 }
 
 io_result plain_stream::shutdown() {
@@ -116,38 +116,39 @@ tls_stream::tls_stream(std::unique_ptr<SSL, ssl_release> ssl) : ssl_(std::move(s
 io_result tls_stream::handshake() {
     if (!failure_.empty()) return failed(failure_);
     ERR_clear_error();
-    const int returned = SSL_do_handshake(ssl_.get());
-    if (returned != 1) return stopped(returned);
-    // Many records a system call, instead of two calls a record. Not before: what followed the
-    // handshake would be taken off the socket by it, and who then waits for the socket waits long.
+    const int status = SSL_do_handshake(ssl_.get());
+    if (status != 1) return stopped(status);
+    // Read many records per system call instead of using two calls per record. If enabled earlier,
+    // the handshake could buffer later data and a wait on the socket would stall.
     SSL_set_read_ahead(ssl_.get(), 1);
     return moved(0);
 }
 
-io_result tls_stream::read(std::span<std::byte> to) {
+io_result tls_stream::read(std::span<std::byte> buffer) {
     if (!failure_.empty()) return failed(failure_);
     std::size_t total = 0;
-    while (total < to.size()) {
-        std::size_t got = 0;
+    while (total < buffer.size()) {
+        std::size_t count = 0;
         ERR_clear_error();
-        const int returned = SSL_read_ex(ssl_.get(), to.data() + total, to.size() - total, &got);
-        if (returned != 1) {
-            io_result stop = stopped(returned);
-            // What came before the stop comes first; the stop is met again by the next read.
+        const int status =
+            SSL_read_ex(ssl_.get(), buffer.data() + total, buffer.size() - total, &count);
+        if (status != 1) {
+            io_result stop = stopped(status);
+            // Return the data first; the next read reports the condition again.
             return total == 0 ? std::move(stop) : moved(total);
         }
-        total += got;
+        total += count;
     }
     return moved(total);
 }
 
 io_result tls_stream::write(std::span<const iovec> pieces) {
     if (!failure_.empty()) return failed(failure_);
-    const std::size_t offered = std::min(bytes_of(pieces), tls_write_bytes_max);
+    const std::size_t limit = std::min(bytes_of(pieces), tls_write_bytes_max);
     piece_cursor cursor(pieces);
     std::size_t total = 0;
-    while (total < offered) {
-        std::size_t bytes = std::min(offered - total, tls_record_bytes_max);
+    while (total < limit) {
+        std::size_t bytes = std::min(limit - total, tls_record_bytes_max);
         if (unfinished_bytes_ > bytes) return failed("a write that left out what it began");
         if (unfinished_bytes_ != 0) bytes = unfinished_bytes_;
         const std::byte* record = cursor.here().data();
@@ -156,40 +157,40 @@ io_result tls_stream::write(std::span<const iovec> pieces) {
             cursor.peek(gathered_.get(), bytes);
             record = gathered_.get();
         }
-        io_result written = write_record(record, bytes);
-        if (written.status != io_status::moved)
-            return total == 0 ? std::move(written) : moved(total);
-        cursor.skip(written.bytes);
-        total += written.bytes;
+        io_result progress = write_record(record, bytes);
+        if (progress.status != io_status::moved)
+            return total == 0 ? std::move(progress) : moved(total);
+        cursor.skip(progress.bytes);
+        total += progress.bytes;
     }
     return moved(total);
 }
 
-/// At most one record at a time: what OpenSSL left unfinished is then all of what it was offered,
-/// and does not depend on where the bytes lie when they are offered again.
+/// Writes at most one record, so an unfinished write covers all of its input and can be retried
+/// from a different address.
 io_result tls_stream::write_record(const std::byte* record, std::size_t bytes) {
-    std::size_t written = 0;
+    std::size_t count = 0;
     ERR_clear_error();
-    const int returned = SSL_write_ex(ssl_.get(), record, bytes, &written);
-    unfinished_bytes_ = returned == 1 ? 0 : bytes;
-    return returned == 1 ? moved(written) : stopped(returned);
+    const int status = SSL_write_ex(ssl_.get(), record, bytes, &count);
+    unfinished_bytes_ = status == 1 ? 0 : bytes;
+    return status == 1 ? moved(count) : stopped(status);
 }
 
 io_result tls_stream::shutdown() {
     if (!failure_.empty()) return failed(failure_);
     ERR_clear_error();
-    const int returned = SSL_shutdown(ssl_.get());
-    // 0: ours is sent, theirs has not come yet, which only reading should wait for.
-    return returned >= 0 ? moved(0) : stopped(returned);
+    const int status = SSL_shutdown(ssl_.get());
+    // 0: our close_notify is sent. Only reads should wait for the peer's.
+    return status >= 0 ? moved(0) : stopped(status);
 }
 
 namespace {
 
-/// What a failed TLS session has to say, for those who do not know OpenSSL's words.
+/// Describes a TLS failure for users who do not know OpenSSL.
 std::string tls_trouble(const SSL* ssl) {
     const unsigned long code = ERR_peek_last_error();
     const int reason = ERR_SYSTEM_ERROR(code) ? 0 : ERR_GET_REASON(code);
-    const std::string usual = openssl_reason();
+    const std::string text = openssl_reason();
     switch (reason) {
         case SSL_R_CERTIFICATE_VERIFY_FAILED:
             return std::string("the certificate is refused: ") +
@@ -197,22 +198,22 @@ std::string tls_trouble(const SSL* ssl) {
         case SSL_R_WRONG_VERSION_NUMBER:
         case SSL_R_PACKET_LENGTH_TOO_LONG:
         case SSL_R_HTTP_REQUEST:
-            return "the other side does not speak it (" + usual + ")";
+            return "the other side does not speak it (" + text + ")";
         default:
             break;
     }
-    if (reason < SSL_AD_REASON_OFFSET) return usual;
-    // OpenSSL 3.0 has no such words for the alerts of TLS 1.3.
+    if (reason < SSL_AD_REASON_OFFSET) return text;
+    // OpenSSL 3.0 has no descriptions for TLS 1.3 alerts.
     const std::string alert = SSL_alert_desc_string_long(reason - SSL_AD_REASON_OFFSET);
-    return "refused by the other side: " + (alert == "unknown" ? usual : alert);
+    return "refused by the other side: " + (alert == "unknown" ? text : alert);
 }
 
 }  // namespace
 
-/// Why OpenSSL stopped; must follow its call at once.
-io_result tls_stream::stopped(int returned) {
+/// Must be called right after the failed OpenSSL call.
+io_result tls_stream::stopped(int status) {
     const int code = errno;
-    switch (SSL_get_error(ssl_.get(), returned)) {
+    switch (SSL_get_error(ssl_.get(), status)) {
         case SSL_ERROR_WANT_READ:
             return {io_status::would_block_read, 0, {}};
         case SSL_ERROR_WANT_WRITE:
@@ -227,14 +228,13 @@ io_result tls_stream::stopped(int returned) {
     return failed("TLS: " + tls_trouble(ssl_.get()));
 }
 
-io_result tls_stream::failed(std::string why) {
-    failure_ = std::move(why);
+io_result tls_stream::failed(std::string reason) {
+    failure_ = std::move(reason);
     return {io_status::failed, 0, failure_};
 }
 
 bool tls_stream::certificate_names(std::string_view node) const {
-    // What X509_check_host would read otherwise: a leading dot as all names that end so, a length
-    // of 0 as that of a C string.
+    // X509_check_host treats a leading dot as a suffix match, and length 0 as a C string.
     if (node.empty() || node.front() == '.' || node.find('\0') != std::string_view::npos) {
         return false;
     }
@@ -262,21 +262,21 @@ std::string line_of(const ASN1_STRING* name) {
 }
 
 void add_dns_names(X509* certificate, std::vector<std::string>& names) {
-    auto* all = static_cast<GENERAL_NAMES*>(
+    auto* entries = static_cast<GENERAL_NAMES*>(
         X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
-    for (int index = 0; index < sk_GENERAL_NAME_num(all); ++index) {
-        const GENERAL_NAME* name = sk_GENERAL_NAME_value(all, index);
+    for (int index = 0; index < sk_GENERAL_NAME_num(entries); ++index) {
+        const GENERAL_NAME* name = sk_GENERAL_NAME_value(entries, index);
         if (name->type != GEN_DNS) continue;
         names.push_back(line_of(name->d.dNSName));
     }
-    GENERAL_NAMES_free(all);
+    GENERAL_NAMES_free(entries);
 }
 
 void add_common_name(X509* certificate, std::vector<std::string>& names) {
     const X509_NAME* subject = X509_get_subject_name(certificate);
-    const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    if (at < 0) return;
-    const ASN1_STRING* name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
+    const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (index < 0) return;
+    const ASN1_STRING* name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index));
     names.push_back(line_of(name));
 }
 

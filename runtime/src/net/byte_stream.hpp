@@ -11,15 +11,15 @@
 #include <openssl/types.h>
 #include <sys/uio.h>
 
-/// What a connection reads and writes through: a non-blocking socket, plain or under TLS.
+/// Byte streams over a non-blocking socket, plain or with TLS.
 namespace partita::detail {
 
 enum class io_status : std::uint8_t {
-    moved,              ///< `bytes` of them; of a handshake or a shutdown: it is done
-    would_block_read,   ///< try again once the socket is readable, whatever was tried
+    moved,              ///< `bytes` were transferred, or the handshake or shutdown is done
+    would_block_read,   ///< retry the operation once the socket is readable
     would_block_write,  ///< ... writable
-    closed,             ///< the other side sent all it will
-    failed              ///< for ever; `failure` says why, as one line
+    closed,             ///< the peer has finished sending
+    failed              ///< permanently; `failure` has a one-line reason
 };
 
 struct io_result {
@@ -34,20 +34,19 @@ struct io_result {
 class byte_stream {
    public:
     virtual ~byte_stream() = default;
-    /// Requires: done before anything else; repeated while it would block.
+    /// Must complete before any other call. Repeat while it would block.
     [[nodiscard]] virtual io_result handshake() = 0;
-    /// Fills a part of the span or all of it. Only would_block_read says that nothing more has
-    /// come: bytes may wait inside the stream while the socket has none.
+    /// Fills part or all of the span. Only would_block_read means that no data is left: the stream
+    /// may have buffered bytes while the socket has none.
     [[nodiscard]] virtual io_result read(std::span<std::byte>) = 0;
-    /// Writes some of the pieces' bytes, in order. After would_block, the next write offers at
-    /// least the same bytes (from wherever they are by then): TLS may have sealed some already.
+    /// Writes a prefix of the pieces. After would_block, the next write must offer at least the
+    /// same bytes (at any address): TLS may have encrypted some already.
     [[nodiscard]] virtual io_result write(std::span<const iovec>) = 0;
-    /// Says that nothing more will be written; the other side reads `closed`. Requires: no write
-    /// stands unfinished.
+    /// Ends writing; the peer reads `closed`. Requires: no unfinished write.
     [[nodiscard]] virtual io_result shutdown() = 0;
 };
 
-/// The socket itself.
+/// An unencrypted socket.
 class plain_stream final : public byte_stream {
    public:
     explicit plain_stream(int socket) : socket_(socket) {}
@@ -67,13 +66,13 @@ struct ssl_release {
 
 /// One end of a TLS session; tls_context makes it.
 ///
-/// Pieces smaller than a record (16 KiB) are gathered into one, so that many small messages cost
-/// one seal and one system call; from larger ones, records are made where the bytes lie. One call
-/// writes at most tls_write_bytes_max, so that one connection cannot hold up the others.
+/// Pieces smaller than a record (16 KiB) are coalesced, so that small messages share one encryption
+/// and one system call. Larger pieces are not copied. One call writes at most tls_write_bytes_max,
+/// so that one connection cannot starve the others.
 ///
-/// A connection cut without TLS's own goodbye is `failed`, not `closed`: whoever stands between can
-/// end it at any time, but not unnoticed. In TLS 1.3 the dialler's handshake is done before the
-/// acceptor looked at its certificate: a dialler that is turned away learns it from its first read.
+/// A connection that ends without close_notify is `failed`, not `closed`, so truncation by an
+/// attacker is detected. In TLS 1.3 the dialler's handshake completes before the acceptor checks
+/// its certificate: a rejected dialler gets the error on its first read.
 class tls_stream final : public byte_stream {
    public:
     explicit tls_stream(std::unique_ptr<SSL, ssl_release>);
@@ -82,22 +81,22 @@ class tls_stream final : public byte_stream {
     [[nodiscard]] io_result write(std::span<const iovec>) override;
     [[nodiscard]] io_result shutdown() override;
 
-    /// Whether the other's certificate names this node, as X509_check_host decides: its DNS names,
+    /// Whether the peer's certificate names `node`, according to X509_check_host: by its DNS names,
     /// or its common name if it has none. Requires: handshake done.
     [[nodiscard]] bool certificate_names(std::string_view node) const;
-    /// 32 bytes that the two ends of this session share and nobody else can know (RFC 9266,
-    /// tls-exporter): for bind() of the handshake's side. Requires: handshake done.
+    /// Returns 32 bytes known only to the two ends of this session (RFC 9266, tls-exporter), for
+    /// the handshake's bind(). Requires: handshake done.
     [[nodiscard]] std::string binding() const;
     [[nodiscard]] const SSL* ssl() const { return ssl_.get(); }
 
    private:
-    [[nodiscard]] io_result stopped(int returned);
+    [[nodiscard]] io_result stopped(int status);
     [[nodiscard]] io_result write_record(const std::byte* record, std::size_t bytes);
-    [[nodiscard]] io_result failed(std::string why);
+    [[nodiscard]] io_result failed(std::string reason);
 
     std::unique_ptr<SSL, ssl_release> ssl_;
     std::unique_ptr<std::byte[]> gathered_;
-    /// What OpenSSL must be offered again, exactly; 0 = nothing.
+    /// Exact size of the write to retry; 0 if none.
     std::size_t unfinished_bytes_ = 0;
     std::string failure_;
 };
@@ -105,7 +104,7 @@ class tls_stream final : public byte_stream {
 inline constexpr std::size_t tls_record_bytes_max = std::size_t{16} * 1024;
 inline constexpr std::size_t tls_write_bytes_max = 64 * tls_record_bytes_max;
 
-/// The names that the other's certificate bears, for a message about it. Requires: handshake done.
+/// Returns the names in the peer's certificate, for error messages. Requires: handshake done.
 [[nodiscard]] std::vector<std::string> peer_names(const tls_stream&);
 
 }  // namespace partita::detail

@@ -23,42 +23,42 @@ namespace asio = boost::asio;
 constexpr std::uint32_t named_types_max = 4'096;
 constexpr unsigned signs_in_silence = 4;
 
-frame_limits limits_of(const socket_limits& from) {
+frame_limits limits_of(const socket_limits& options) {
     frame_limits limits;
-    limits.frame_bytes_max = static_cast<std::uint32_t>(from.frame_bytes_max);
+    limits.frame_bytes_max = static_cast<std::uint32_t>(options.frame_bytes_max);
     limits.handshake_only = true;
     return limits;
 }
 
 }  // namespace
 
-connection::connection(const connection_surroundings& around, socket connected, owner& has,
-                       handshake_options self, purpose what_for)
-    : around_(around),
-      socket_(std::move(connected)),
-      owner_(&has),
+connection::connection(const connection_surroundings& shared, socket peer_socket, owner& handler,
+                       handshake_options self, purpose usage)
+    : shared_(shared),
+      socket_(std::move(peer_socket)),
+      owner_(&handler),
       self_(std::move(self)),
-      purpose_(std::move(what_for)),
-      reader_(limits_of(*around.limits)),
-      writer_(purpose_.compression, around.limits->frame_bytes_max),
-      timer_(*around.io) {}
+      purpose_(std::move(usage)),
+      reader_(limits_of(*shared.limits)),
+      writer_(purpose_.compression, shared.limits->frame_bytes_max),
+      timer_(*shared.io) {}
 
 const node_identity& connection::peer() const {
     return std::visit([](const auto& side) -> const node_identity& { return side.peer(); }, *role_);
 }
 
 std::string connection::address_of_peer() const {
-    const std::string& told = peer().address;
-    if (leads_somewhere(told)) return told;
-    const auto read = parse_address(told);
+    const std::string& address = peer().address;
+    if (leads_somewhere(address)) return address;
+    const auto parts = parse_address(address);
     error_code error;
-    const auto from = socket_.remote_endpoint(error).address();
-    if (!read || error) return {};
-    const bool is_version_4 = from.is_v6() && from.to_v6().is_v4_mapped();
+    const auto remote = socket_.remote_endpoint(error).address();
+    if (!parts || error) return {};
+    const bool is_version_4 = remote.is_v6() && remote.to_v6().is_v4_mapped();
     const std::string host =
-        is_version_4 ? asio::ip::make_address_v4(asio::ip::v4_mapped, from.to_v6()).to_string()
-                     : from.to_string();
-    return to_text(socket_address{host, read->port});
+        is_version_4 ? asio::ip::make_address_v4(asio::ip::v4_mapped, remote.to_v6()).to_string()
+                     : remote.to_string();
+    return to_text(socket_address{host, parts->port});
 }
 
 void connection::start() {
@@ -67,26 +67,25 @@ void connection::start() {
     socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
     socket_.set_option(asio::socket_base::keep_alive(true), ignored);
     const int handle = socket_.native_handle();
-    if (around_.tls != nullptr) {
-        auto secured =
-            purpose_.dials ? around_.tls->dialler(handle) : around_.tls->acceptor(handle);
-        secured_ = secured.get();
-        stream_ = std::move(secured);
+    if (shared_.tls != nullptr) {
+        auto tls = purpose_.dials ? shared_.tls->dialler(handle) : shared_.tls->acceptor(handle);
+        secured_ = tls.get();
+        stream_ = std::move(tls);
     } else {
         stream_ = std::make_unique<plain_stream>(handle);
     }
-    timer_.expires_after(around_.limits->handshake_max);
+    timer_.expires_after(shared_.limits->handshake_max);
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
         if (!error && self->stage_ < stage::open) self->close("the handshake took too long");
     });
     secure();
 }
 
-// ---- until it is open --------------------------------------------------------------------------
+// ---- handshake ---------------------------------------------------------------------------------
 
 void connection::secure() {
-    const io_result done = stream_->handshake();
-    switch (done.status) {
+    const io_result progress = stream_->handshake();
+    switch (progress.status) {
         case io_status::moved:
             return greet();
         case io_status::would_block_read:
@@ -95,16 +94,16 @@ void connection::secure() {
             return wait_writable();
         case io_status::closed:
         case io_status::failed:
-            last_words_ = secured_ != nullptr;  // an alert
-            return fail(done);
+            linger_ = secured_ != nullptr;  // an alert
+            return fail(progress);
     }
 }
 
 void connection::greet() {
     stage_ = stage::greeting;
     role_.emplace(
-        purpose_.role_with(self_, [this](const node_identity& who, const lane_identity& lane) {
-            return objection_to(who, lane);
+        purpose_.role_with(self_, [this](const node_identity& identity, const lane_identity& lane) {
+            return objection_to(identity, lane);
         }));
     if (secured_ != nullptr) {
         std::visit([&](auto& side) { side.bind(secured_->binding()); }, *role_);
@@ -121,10 +120,10 @@ void connection::handshake_frame_in(frame_kind kind, std::span<const std::byte> 
     const handshake_step step =
         std::visit([&](auto& side) { return side.on_frame(kind, body); }, *role_);
     if (step.send) control(step.send->kind, step.send->body);
-    if (step.outlived_by != 0 && around_.gate != nullptr) {
-        around_.gate->outlived_by(step.outlived_by);
+    if (step.outlived_by != 0 && shared_.gate != nullptr) {
+        shared_.gate->outlived_by(step.outlived_by);
     }
-    last_words_ = step.failed && step.send;
+    linger_ = step.failed && step.send;
     if (step.failed) {
         const bool is_own = step.failed->code == refusal_code::self_connection;
         return close(step.failed->text, is_own ? ending::itself : ending::broken);
@@ -134,23 +133,23 @@ void connection::handshake_frame_in(frame_kind kind, std::span<const std::byte> 
 }
 
 bool connection::passes(node_id from, node_id to) const {
-    return !*around_.passes || (*around_.passes)(from, to);
+    return !*shared_.passes || (*shared_.passes)(from, to);
 }
 
-std::optional<refusal> connection::objection_to(const node_identity& who,
+std::optional<refusal> connection::objection_to(const node_identity& identity,
                                                 const lane_identity& lane) const {
     const node_id self(self_.self.node);
-    const node_id peer(who.node);
+    const node_id peer(identity.node);
     if (!passes(self, peer) || !passes(peer, self)) {
         return refusal{refusal_code::going_away, "the network is cut"};
     }
-    if (secured_ != nullptr && !secured_->certificate_names(who.node)) {
-        return refusal{refusal_code::wrong_certificate, "the certificate of node " + who.node +
+    if (secured_ != nullptr && !secured_->certificate_names(identity.node)) {
+        return refusal{refusal_code::wrong_certificate, "the certificate of node " + identity.node +
                                                             " names " +
                                                             partita::joined(peer_names(*secured_))};
     }
-    if (around_.gate == nullptr) return std::nullopt;
-    return around_.gate->admit(who, lane, !purpose_.dials);
+    if (shared_.gate == nullptr) return std::nullopt;
+    return shared_.gate->admit(identity, lane, !purpose_.dials);
 }
 
 void connection::became_ready() {
@@ -172,11 +171,11 @@ void connection::wait_readable() {
     });
 }
 
-/// Goes on reading after the others had their turn.
+/// Resumes reading after other connections have run.
 void connection::again() {
     if (again_ || stage_ == stage::closed) return;
     again_ = true;
-    asio::post(*around_.io, [self = shared_from_this()] {
+    asio::post(*shared_.io, [self = shared_from_this()] {
         self->again_ = false;
         self->on_readable();
     });
@@ -191,31 +190,31 @@ void connection::on_readable() {
 bool connection::poll() { return stage_ == stage::open && read(); }
 
 bool connection::read() {
-    std::size_t left = around_.limits->turn_bytes;
-    const std::size_t all = left;
+    std::size_t left = shared_.limits->turn_bytes;
+    const std::size_t budget = left;
     while (left != 0) {
-        const std::span<std::byte> room = reader_.room(left);
-        const io_result in = stream_->read(room);
-        if (in.status != io_status::moved) {
-            if (in.status == io_status::would_block_read) {
+        const std::span<std::byte> buffer = reader_.room(left);
+        const io_result input = stream_->read(buffer);
+        if (input.status != io_status::moved) {
+            if (input.status == io_status::would_block_read) {
                 wait_readable();
-            } else if (in.status == io_status::would_block_write) {
+            } else if (input.status == io_status::would_block_write) {
                 wait_writable();
             } else {
-                fail(in);
+                fail(input);
             }
-            return left != all;
+            return left != budget;
         }
         heard_ = true;
-        if (!std::exchange(greeted_, true) && speaks_tls(room.first(in.bytes))) {
+        if (!std::exchange(greeted_, true) && speaks_tls(buffer.first(input.bytes))) {
             close("the other side speaks TLS, and this one does not", ending::malformed);
             return true;
         }
-        reader_.filled(in.bytes);
-        left -= std::min(left, in.bytes);
+        reader_.filled(input.bytes);
+        left -= std::min(left, input.bytes);
         if (!take_frames()) return true;
-        // What a plain socket had is now ours; asking once more would only tell so.
-        if (in.bytes < room.size() && secured_ == nullptr) {
+        // A short read has drained a plain socket; save a system call.
+        if (input.bytes < buffer.size() && secured_ == nullptr) {
             wait_readable();
             return true;
         }
@@ -224,18 +223,18 @@ bool connection::read() {
     return true;
 }
 
-/// Its records begin with 20 to 23 and a version, 3.1 or 3.3 (RFC 8446, section 5.1), which no
-/// length of a first frame does.
+/// TLS records begin with a type of 20 to 23 and version 3.1 or 3.3 (RFC 8446, section 5.1). No
+/// valid first frame has such a length field.
 bool connection::speaks_tls(std::span<const std::byte> first) const {
     if (secured_ != nullptr || first.size() < 3) return false;
     return first[0] >= std::byte{20} && first[0] <= std::byte{23} && first[1] == std::byte{3} &&
            first[2] != std::byte{0};
 }
 
-/// False: the connection has ended.
+/// Returns false if the connection closed.
 bool connection::take_frames() {
     for (;;) {
-        if (!spare_) spare_ = around_.envelopes->make();
+        if (!spare_) spare_ = shared_.envelopes->make();
         const auto frame = reader_.next(spare_->payload);
         if (!frame) {
             close(std::string(to_text(frame.error())), ending::malformed);
@@ -260,13 +259,13 @@ bool connection::take(const incoming_frame& frame) {
         case frame_kind::type_name: {
             const auto name = decode_type_name(frame.body);
             if (!accepted || !name || ++named_types_ > named_types_max) break;
-            if (notes.is_guest) return true;  // nobody but this one would profit
+            if (notes.is_guest) return true;  // guests may not register type names
             name_type(name_hash(*name), *name);
             last_type_ = nullptr;
             return true;
         }
         case frame_kind::ping:
-            return true;  // that it was heard is all
+            return true;  // read() has recorded the activity
         case frame_kind::asking:
         case frame_kind::releasing:
             if (purpose_.dials || notes.is_guest) break;
@@ -298,7 +297,7 @@ void connection::take_message(const incoming_frame& frame) {
     message->source = header.source;
     message->destination = header.destination;
     if (last_type_ == nullptr || last_type_->hash != header.type) {
-        // Guests, whom nobody answers for, do not take what has to suffice for all.
+        // Untrusted guests must not fill the shared type table.
         if (notes.is_guest) notes.asked_type = passing_type(header.type);
         last_type_ = notes.is_guest ? notes.asked_type.get() : type_with(header.type);
         if (last_type_ == nullptr) {
@@ -344,27 +343,27 @@ void connection::wait_writable() {
 void connection::flush() {
     notes.to_be_flushed = false;
     if (stage_ == stage::closed || writing_) return;
-    const bool had = !queue_.empty();
-    std::size_t left = around_.limits->turn_bytes;
+    const bool had_data = !queue_.empty();
+    std::size_t left = shared_.limits->turn_bytes;
     while (!queue_.empty()) {
-        // The rest when the others had their turn: a writable socket comes back at once.
+        // Yield to other connections; the wait ends at once if the socket is writable.
         if (left == 0) return wait_writable();
-        const io_result out = stream_->write(queue_.gather(left));
-        if (out.status == io_status::would_block_read) return wait_readable();
-        if (out.status == io_status::would_block_write) return wait_writable();
-        if (out.status != io_status::moved) return fail(out);
-        queue_.consume(out.bytes);
-        left -= std::min(left, out.bytes);
+        const io_result output = stream_->write(queue_.gather(left));
+        if (output.status == io_status::would_block_read) return wait_readable();
+        if (output.status == io_status::would_block_write) return wait_writable();
+        if (output.status != io_status::moved) return fail(output);
+        queue_.consume(output.bytes);
+        left -= std::min(left, output.bytes);
     }
-    if (had && stage_ == stage::open) owner_->drained(*this);
+    if (had_data && stage_ == stage::open) owner_->drained(*this);
 }
 
-// ---- silence and the end -----------------------------------------------------------------------
+// ---- heartbeats and closing --------------------------------------------------------------------
 
-/// Only what is heard counts: to write into a connection that leads nowhere goes well for minutes.
-/// Both sides ping, and none answers: that could be stuck behind a large message.
+/// Only received data counts: writes to a dead connection can succeed for minutes. Both sides ping
+/// and neither replies, because a reply could be delayed by a large message.
 void connection::watch_silence() {
-    timer_.expires_after(around_.timing->silence_max / signs_in_silence);
+    timer_.expires_after(shared_.timing->silence_max / signs_in_silence);
     timer_.async_wait([self = shared_from_this()](const error_code& error) {
         if (!error && self->stage_ == stage::open) self->give_sign();
     });
@@ -378,10 +377,10 @@ void connection::give_sign() {
     if (stage_ == stage::open) watch_silence();
 }
 
-void connection::fail(const io_result& why) {
-    if (why.status != io_status::closed) return close(why.failure);
-    const bool no_word = purpose_.dials && stage_ == stage::greeting && !greeted_;
-    const bool may_be_tls = no_word && secured_ == nullptr;
+void connection::fail(const io_result& io) {
+    if (io.status != io_status::closed) return close(io.failure);
+    const bool no_reply = purpose_.dials && stage_ == stage::greeting && !greeted_;
+    const bool may_be_tls = no_reply && secured_ == nullptr;
     close(may_be_tls ? "closed by the peer without a word: perhaps it expects TLS"
                      : "closed by the peer");
 }
@@ -390,52 +389,52 @@ void connection::end() {
     stage_ = stage::closed;
     error_code ignored;
     timer_.cancel();
-    // Under TLS the other side can tell this from a cut.
+    // With TLS, the peer can distinguish this from a broken connection.
     if (stream_ && !writing_) (void)stream_->shutdown();
-    if (std::exchange(last_words_, false)) return part();
+    if (std::exchange(linger_, false)) return part();
     socket_.close(ignored);
 }
 
-/// To close a socket with something unread resets the connection, and the other side loses what it
-/// was told. So it has some time to close first.
+/// Closing a socket with unread data resets the connection, and the peer loses our last frame.
+/// Gives the peer time to close first.
 void connection::part() {
     constexpr std::size_t partings_max = 64;
-    constexpr duration patience{std::chrono::milliseconds(500)};
+    constexpr duration linger{std::chrono::milliseconds(500)};
     error_code error;
-    if (around_.parting < partings_max) socket_.shutdown(socket::shutdown_send, error);
-    if (around_.parting >= partings_max || error) return void(socket_.close(error));
-    ++around_.parting;
-    timer_.expires_after(patience);
+    if (shared_.parting < partings_max) socket_.shutdown(socket::shutdown_send, error);
+    if (shared_.parting >= partings_max || error) return void(socket_.close(error));
+    ++shared_.parting;
+    timer_.expires_after(linger);
     timer_.async_wait([self = shared_from_this()](const error_code&) {
         error_code ignored;
         self->socket_.close(ignored);
-        --self->around_.parting;
+        --self->shared_.parting;
     });
     await_their_end();
 }
 
 void connection::await_their_end() {
     socket_.async_wait(socket::wait_read, [self = shared_from_this()](const error_code& error) {
-        std::array<std::byte, 4096> unread{};
-        const ssize_t got =
-            error ? 0 : ::recv(self->socket_.native_handle(), unread.data(), unread.size(), 0);
-        const bool goes_on = got > 0 || (got < 0 && errno == EAGAIN);
-        goes_on ? self->await_their_end() : void(self->timer_.cancel());
+        std::array<std::byte, 4096> buffer{};
+        const ssize_t count =
+            error ? 0 : ::recv(self->socket_.native_handle(), buffer.data(), buffer.size(), 0);
+        const bool is_open = count > 0 || (count < 0 && errno == EAGAIN);
+        is_open ? self->await_their_end() : void(self->timer_.cancel());
     });
 }
 
-void connection::close(const std::string& why, ending how) {
+void connection::close(const std::string& reason, ending cause) {
     if (stage_ == stage::closed) return;
-    const auto kept = shared_from_this();
+    const auto keep_alive = shared_from_this();
     end();
-    owner_->closed(*this, why, how);
+    owner_->closed(*this, reason, cause);
 }
 
-void connection::abandon(bool politely) {
+void connection::abandon(bool graceful) {
     if (stage_ == stage::closed) return;
-    if (politely && stage_ == stage::open && !writing_) {
+    if (graceful && stage_ == stage::open && !writing_) {
         writer_.control(queue_, frame_kind::goodbye, {});
-        (void)stream_->write(queue_.gather(around_.limits->turn_bytes));
+        (void)stream_->write(queue_.gather(shared_.limits->turn_bytes));
     }
     end();
 }

@@ -22,7 +22,7 @@
 
 namespace partita::detail {
 
-/// What the connections of one thread share. All outlive them.
+/// State shared by the connections of one thread. Must outlive them.
 struct connection_surroundings {
     boost::asio::io_context* io = nullptr;
     envelope_pool* envelopes = nullptr;
@@ -30,18 +30,18 @@ struct connection_surroundings {
     const socket_limits* limits = nullptr;
     const socket_timing* timing = nullptr;
     const std::function<bool(node_id, node_id)>* passes = nullptr;  ///< see socket_node_options
-    gatekeeper* gate = nullptr;       ///< null: of one that is no node
-    mutable std::size_t parting = 0;  ///< connections that ended, but for the other side's end
+    gatekeeper* gate = nullptr;                                     ///< null for a client
+    mutable std::size_t parting = 0;  ///< closed connections waiting for the peer to close
 };
 
-/// The place of an accepted connection among those of its lane. Once a newer one brought a message,
-/// what an older one still brings is out of date. (One that is made and dropped again changes
-/// nothing: two nodes that dial each other at once sort it out so.)
+/// The order of an accepted connection within its lane. Once a newer connection delivers a message,
+/// messages from older ones are stale. A connection dropped unused has no effect; this resolves
+/// simultaneous dials by two nodes.
 struct lane_turn {
     std::uint64_t number = 0;  ///< 0: none
     std::shared_ptr<std::atomic<std::uint64_t>> in_use;
 
-    /// A message came; false: a newer connection has taken over.
+    /// Call for each message. Returns false if a newer connection has taken over.
     [[nodiscard]] bool take() const {
         std::uint64_t latest = in_use->load(std::memory_order_acquire);
         while (latest < number) {
@@ -52,80 +52,80 @@ struct lane_turn {
     }
 };
 
-/// One TCP connection: handshake, then frames both ways, pings as signs of life, and a clean end.
-/// Moves a bounded number of bytes in one turn. Used on one thread.
+/// One TCP connection: handshake, frames in both directions, heartbeat pings and orderly close.
+/// Transfers a bounded number of bytes per turn. Used on one thread.
 class connection : public std::enable_shared_from_this<connection> {
    public:
     enum class ending : std::uint8_t {
-        orderly,    ///< one side said goodbye
-        broken,     ///< by the network, or no handshake
+        orderly,    ///< one side sent goodbye
+        broken,     ///< network or handshake failure
         malformed,  ///< the other side broke the protocol
         itself      ///< both sides are one node
     };
-    /// Who has it. Outlives it, or lets it go by abandon().
+    /// Must outlive the connection or call abandon().
     class owner {
        public:
         virtual ~owner() = default;
-        /// The other side, which dialled, has said a hello that makes sense.
+        /// The dialling peer sent a valid hello.
         virtual void greeted(connection&) {}
         /// The handshake is done; messages may be sent.
         virtual void ready(connection&) = 0;
         virtual void received(connection&, envelope_ptr) = 0;
-        /// Whether the other side, which dialled, asks for the connection.
+        /// The dialling peer requests or releases the connection.
         virtual void asked_for(connection&, bool) {}
-        /// What waited to be sent is sent.
+        /// The send queue became empty.
         virtual void drained(connection&) = 0;
-        /// The last that is heard of it.
-        virtual void closed(connection&, const std::string& why, ending how) = 0;
+        /// The final callback.
+        virtual void closed(connection&, const std::string& reason, ending cause) = 0;
     };
     using socket = boost::asio::ip::tcp::socket;
     using role = std::variant<dialling, accepting>;
-    /// What it is for. Which handshake it has is made once TLS has said what to bind it to.
+    /// Connection settings. `role_with` is called once the TLS binding is available.
     struct purpose {
         bool dials = false;
         std::function<role(const handshake_options&, const admission&)> role_with;
-        int compression = 0;    ///< of what it sends
-        bool is_asked = false;  ///< it is dialled for answers, which come back by it
+        int compression = 0;    ///< of outgoing messages
+        bool is_asked = false;  ///< the dialler receives replies on this connection
     };
 
     connection(const connection_surroundings&, socket, owner&, handshake_options, purpose);
 
     /// Begins the handshake.
     void start();
-    /// One longer than socket_limits::frame_bytes_max comes back unsent. Requires: ready.
+    /// Returns the message unsent if it exceeds socket_limits::frame_bytes_max. Requires: ready.
     [[nodiscard]] envelope_ptr send(envelope_ptr);
-    /// One that has no body. Requires: ready.
+    /// Queues a frame with no body. Requires: ready.
     void say(frame_kind kind) { control(kind, {}); }
-    /// Writes what send() and say() put together; to be called once a turn.
+    /// Writes the frames queued by send() and say(). Call once per turn.
     void flush();
-    /// Reads what has come, without being told that something has; false: nothing has.
+    /// Reads without waiting for readiness. Returns false if there was no data.
     bool poll();
     [[nodiscard]] bool is_ready() const { return stage_ == stage::open; }
     [[nodiscard]] std::size_t queued_bytes() const { return queue_.bytes(); }
-    /// Who is at the other end. Requires: ready.
+    /// Requires: ready.
     [[nodiscard]] const node_identity& peer() const;
-    /// Where the other side may be dialled: what it says or, if that leads nowhere, its port there
-    /// where it comes from. Empty: nobody knows. Requires: ready.
+    /// Returns the peer's announced address or, for a wildcard, its remote IP address with the
+    /// announced port. Empty if unknown. Requires: ready.
     [[nodiscard]] std::string address_of_peer() const;
-    /// Which lane it is. Requires: accepted and ready.
+    /// Requires: accepted and ready.
     [[nodiscard]] const lane_identity& lane() const { return std::get<accepting>(*role_).lane(); }
-    /// Ends it; the owner is told.
-    void close(const std::string& why, ending how = ending::broken);
-    /// Ends it; the owner is not told, and may go. With `politely` the other side learns that
-    /// nothing is wrong.
-    void abandon(bool politely);
-    node_id peer_id;  ///< who is at the other end, once ready
+    /// Closes and notifies the owner.
+    void close(const std::string& reason, ending cause = ending::broken);
+    /// Closes without notifying the owner, which may then be destroyed. With `graceful`, sends the
+    /// peer a goodbye.
+    void abandon(bool graceful);
+    node_id peer_id;  ///< set once ready
 
-    /// What its owner keeps with it.
+    /// State maintained for the owner.
     struct notes {
         std::uint64_t number = 0;
         channel lane_channel;
-        lane_turn turn;  ///< of accepted ones that are ready
+        lane_turn turn;  ///< set once accepted and ready
         bool to_be_flushed = false;
-        bool has_greeted = false;  ///< it dialled, and said who it is
-        bool is_guest = false;     ///< accepted from one that is no node; see socket_node_options
-        std::uint32_t asked = 0;   ///< by a guest, and not answered yet
-        std::shared_ptr<const message_type> asked_type;  ///< of its last question
+        bool has_greeted = false;  ///< the dialling peer sent its hello
+        bool is_guest = false;     ///< the peer is not a node; see socket_node_options
+        std::uint32_t asked = 0;   ///< unanswered guest requests
+        std::shared_ptr<const message_type> asked_type;  ///< of the last request
     } notes;
 
    private:
@@ -140,7 +140,7 @@ class connection : public std::enable_shared_from_this<connection> {
     [[nodiscard]] bool passes(node_id from, node_id to) const;
     void became_ready();
     void on_readable();
-    /// False: there was nothing to read.
+    /// Returns false if there was no data.
     bool read();
     [[nodiscard]] bool take_frames();
     [[nodiscard]] bool take(const incoming_frame&);
@@ -157,7 +157,7 @@ class connection : public std::enable_shared_from_this<connection> {
     void await_their_end();
     [[nodiscard]] bool speaks_tls(std::span<const std::byte> first) const;
 
-    const connection_surroundings& around_;
+    const connection_surroundings& shared_;
     socket socket_;
     owner* owner_;
     handshake_options self_;
@@ -174,10 +174,10 @@ class connection : public std::enable_shared_from_this<connection> {
     bool reading_ = false;  // a wait is under way
     bool writing_ = false;
     bool again_ = false;
-    bool last_words_ = false;  // it has just said why it ends
-    bool greeted_ = false;     // something came after TLS was done, if there is any
-    bool heard_ = false;       // since the timer was set
-    unsigned silent_ = 0;      // how often in a row nothing was
+    bool linger_ = false;   // a refusal or TLS alert was just sent
+    bool greeted_ = false;  // data has arrived, after any TLS handshake
+    bool heard_ = false;    // data has arrived since the timer was set
+    unsigned silent_ = 0;   // consecutive intervals without data
     std::uint32_t named_types_ = 0;
     const message_type* last_type_ = nullptr;
 };

@@ -23,26 +23,26 @@ tl::unexpected<disk_error> refused() {
     return tl::unexpected(full ? disk_error::full : disk_error::failed);
 }
 
-/// Of a system call that returns 0 when all is well.
-disk_result<void> done(int returned) {
-    if (returned < 0) return refused();
+/// Converts the status of a system call (0 on success).
+disk_result<void> done(int status) {
+    if (status < 0) return refused();
     return {};
 }
 
 class posix_file final : public disk_file {
    public:
-    explicit posix_file(file_handle&& opened) : file_(std::move(opened)) {}
+    explicit posix_file(file_handle&& handle) : file_(std::move(handle)) {}
 
-    disk_result<std::size_t> read(std::uint64_t offset, std::span<std::byte> into) override {
+    disk_result<std::size_t> read(std::uint64_t offset, std::span<std::byte> buffer) override {
         std::size_t count = 0;
-        while (count < into.size()) {
-            const ssize_t got = uninterrupted([&] {
-                return ::pread(file_.number(), into.data() + count, into.size() - count,
+        while (count < buffer.size()) {
+            const ssize_t length = uninterrupted([&] {
+                return ::pread(file_.number(), buffer.data() + count, buffer.size() - count,
                                static_cast<off_t>(offset + count));
             });
-            if (got < 0) return refused();
-            if (got == 0) break;
-            count += static_cast<std::size_t>(got);
+            if (length < 0) return refused();
+            if (length == 0) break;
+            count += static_cast<std::size_t>(length);
         }
         return count;
     }
@@ -55,9 +55,9 @@ class posix_file final : public disk_file {
         return done(file_.cut_to(bytes) ? 0 : -1);
     }
     disk_result<std::uint64_t> size() override {
-        struct stat facts {};
-        if (::fstat(file_.number(), &facts) < 0) return refused();
-        return static_cast<std::uint64_t>(facts.st_size);
+        struct stat info {};
+        if (::fstat(file_.number(), &info) < 0) return refused();
+        return static_cast<std::uint64_t>(info.st_size);
     }
     disk_result<void> sync() override { return done(file_.flush_data() ? 0 : -1); }
 
@@ -76,10 +76,10 @@ class directory_files final : public file_port {
 
     disk_result<std::unique_ptr<disk_file>> open(std::string_view name, bool create) override {
         const std::string plain(name);
-        auto opened = file_handle::open_at(directory_.number(), plain.c_str(),
+        auto handle = file_handle::open_at(directory_.number(), plain.c_str(),
                                            create ? O_RDWR | O_CREAT : O_RDWR, plain);
-        if (!opened) return refused();
-        return std::make_unique<posix_file>(std::move(*opened));
+        if (!handle) return refused();
+        return std::make_unique<posix_file>(std::move(*handle));
     }
     disk_result<void> rename(std::string_view from, std::string_view to) override {
         return done(::renameat(directory_.number(), std::string(from).c_str(), directory_.number(),
@@ -89,12 +89,12 @@ class directory_files final : public file_port {
         return done(::unlinkat(directory_.number(), std::string(name).c_str(), 0));
     }
     [[nodiscard]] std::vector<std::string> names() const override {
-        std::vector<std::string> all;
+        std::vector<std::string> entries;
         std::error_code ignored;
         for (const auto& each : std::filesystem::directory_iterator(directory_.path(), ignored))
-            all.push_back(each.path().filename().string());
-        std::sort(all.begin(), all.end());
-        return all;
+            entries.push_back(each.path().filename().string());
+        std::sort(entries.begin(), entries.end());
+        return entries;
     }
     disk_result<void> sync_names() override { return done(directory_.flush() ? 0 : -1); }
     [[nodiscard]] std::string_view directory() const override { return directory_.path(); }
@@ -115,17 +115,17 @@ tl::expected<std::unique_ptr<file_port>, std::string> open_files(const std::stri
     } else if (::mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) < 0 && errno != EEXIST) {
         return tl::unexpected("cannot make the directory " + path + ": " + reason_of(errno));
     }
-    auto opened = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY,
+    auto handle = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY,
                                        std::filesystem::absolute(path));
-    if (!opened) return tl::unexpected(opened.error());
+    if (!handle) return tl::unexpected(handle.error());
     if (!directory.empty()) {
         // Also if it existed: the process that created it may have ended before this flush.
-        const auto flushed =
-            file_handle::open_at(opened->number(), "..", O_RDONLY | O_DIRECTORY, path + "/..")
+        const auto status =
+            file_handle::open_at(handle->number(), "..", O_RDONLY | O_DIRECTORY, path + "/..")
                 .and_then([](const file_handle& parent) { return parent.flush(); });
-        if (!flushed) return tl::unexpected(flushed.error());
+        if (!status) return tl::unexpected(status.error());
     }
-    return std::make_unique<directory_files>(std::move(*opened), directory.empty());
+    return std::make_unique<directory_files>(std::move(*handle), directory.empty());
 }
 
 }  // namespace partita::detail

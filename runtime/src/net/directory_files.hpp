@@ -9,8 +9,8 @@
 
 namespace partita::detail {
 
-/// The files of a directory, which is made when it is missing (its parent must be there). Without a
-/// name, a directory of its own among the temporary ones, which goes with this object.
+/// Opens a directory, creating it if missing; its parent must exist. An empty name selects a new
+/// temporary directory, which is removed with the returned object.
 [[nodiscard]] tl::expected<std::unique_ptr<file_port>, std::string> open_files(
     const std::string& directory);
 

@@ -14,30 +14,30 @@
 
 namespace partita::detail {
 
-/// Calls again what a signal interrupted.
+/// Retries `call` on EINTR.
 template <typename Call>
 auto uninterrupted(Call call) {
-    auto returned = call();
-    while (returned < 0 && errno == EINTR) returned = call();
-    return returned;
+    auto status = call();
+    while (status < 0 && errno == EINTR) status = call();
+    return status;
 }
 
 inline std::string reason_of(int code) { return std::generic_category().message(code); }
 
-/// Owns an open file or directory, with the name that errors call it by. Closed by exec.
+/// Owns an open file or directory and its path for error messages. Closed on exec.
 class file_handle {
    public:
     file_handle() = default;
-    /// `name` is relative to `directory`, `path` what people know it by.
+    /// `name` is relative to `directory`; `path` appears in errors.
     [[nodiscard]] static tl::expected<file_handle, std::string> open_at(int directory,
                                                                         const char* name, int flags,
                                                                         std::string path) {
-        file_handle opened;
-        opened.path_ = std::move(path);
-        opened.number_ = uninterrupted(
+        file_handle file;
+        file.path_ = std::move(path);
+        file.number_ = uninterrupted(
             [&] { return ::openat(directory, name, flags | O_CLOEXEC, S_IRUSR | S_IWUSR); });
-        if (opened.number_ < 0) return opened.cannot("open");
-        return opened;
+        if (file.number_ < 0) return file.cannot("open");
+        return file;
     }
     file_handle(file_handle&& other) noexcept
         : number_(std::exchange(other.number_, -1)), path_(std::move(other.path_)) {}
@@ -56,38 +56,39 @@ class file_handle {
     [[nodiscard]] const std::string& path() const { return path_; }
     void renamed(std::string path) { path_ = std::move(path); }
 
-    /// Why the system call that just failed did: `cannot VERB FILE: REASON`.
+    /// Formats errno as `cannot VERB FILE: REASON`.
     [[nodiscard]] tl::unexpected<std::string> cannot(const char* verb) const {
         const int code = errno;
         return tl::unexpected(std::string("cannot ") + verb + " " + path_ + ": " + reason_of(code));
     }
 
-    /// As many of the first `bytes` bytes as there are.
+    /// Reads up to `bytes` bytes from the start.
     [[nodiscard]] tl::expected<std::string, std::string> read(std::size_t bytes) const {
-        std::string all(bytes, '\0');
-        std::size_t done = 0;
-        while (done < bytes) {
-            const ssize_t got = uninterrupted([&] {
-                return ::pread(number_, all.data() + done, bytes - done, static_cast<off_t>(done));
+        std::string data(bytes, '\0');
+        std::size_t offset = 0;
+        while (offset < bytes) {
+            const ssize_t count = uninterrupted([&] {
+                return ::pread(number_, data.data() + offset, bytes - offset,
+                               static_cast<off_t>(offset));
             });
-            if (got < 0) return cannot("read");
-            if (got == 0) break;
-            done += static_cast<std::size_t>(got);
+            if (count < 0) return cannot("read");
+            if (count == 0) break;
+            offset += static_cast<std::size_t>(count);
         }
-        all.resize(done);
-        return all;
+        data.resize(offset);
+        return data;
     }
 
-    /// All of the bytes, at that offset; after an error, some of them.
+    /// Writes all bytes at `offset`. An error may leave a partial write.
     [[nodiscard]] tl::expected<void, std::string> write(std::string_view bytes,
                                                         std::uint64_t offset) const {
         while (!bytes.empty()) {
-            const ssize_t put = uninterrupted([&] {
+            const ssize_t count = uninterrupted([&] {
                 return ::pwrite(number_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
             });
-            if (put < 0) return cannot("write");
-            bytes.remove_prefix(static_cast<std::size_t>(put));
-            offset += static_cast<std::uint64_t>(put);
+            if (count < 0) return cannot("write");
+            bytes.remove_prefix(static_cast<std::size_t>(count));
+            offset += static_cast<std::uint64_t>(count);
         }
         return {};
     }
@@ -98,13 +99,13 @@ class file_handle {
         return {};
     }
 
-    /// Returns when the disk has the bytes and the size.
+    /// Makes the data and size durable.
     [[nodiscard]] tl::expected<void, std::string> flush_data() const {
         if (uninterrupted([&] { return ::fdatasync(number_); }) < 0) return cannot("flush");
         return {};
     }
 
-    /// Returns when the disk has all about the file, or the names in the directory.
+    /// Makes the file and its metadata, or the directory's entries, durable.
     [[nodiscard]] tl::expected<void, std::string> flush() const {
         if (uninterrupted([&] { return ::fsync(number_); }) < 0) return cannot("flush");
         return {};

@@ -11,7 +11,7 @@
 #include <xxhash.h>
 #include <tl/expected.hpp>
 
-/// The bytes of the log that file_storage.hpp keeps; no file is touched here.
+/// The log format of file_storage.hpp. No I/O happens here.
 ///
 ///     log       header, records
 ///     header    magic (8), version (8), id (8), checksum of these (8)
@@ -19,9 +19,9 @@
 ///     body      changes, to be made all or not at all
 ///     change    kind (1), bytes of the key (8), bytes of the value (8), key, value
 ///
-/// Numbers are little-endian, checksums XXH3-64. Those of a record are seeded with the log's id, a
-/// random number, plus the record's offset: neither a value that holds a log nor a record of a
-/// former log or of another place passes for a record.
+/// Numbers are little-endian, checksums XXH3-64. Record checksums are seeded with the log's random
+/// id plus the record's offset. A record embedded in a value, left from an earlier log, or at the
+/// wrong offset is therefore invalid.
 namespace partita::detail {
 
 using log_entries = std::map<std::string, std::string, std::less<>>;
@@ -34,8 +34,8 @@ inline constexpr std::size_t change_head_bytes = 17;
 
 enum class change_kind : char { put = 1, erase = 2 };
 
-inline void append_number(std::string& to, std::uint64_t number) {
-    for (int shift = 0; shift < 64; shift += 8) to += static_cast<char>(number >> shift & 0xff);
+inline void append_number(std::string& output, std::uint64_t number) {
+    for (int shift = 0; shift < 64; shift += 8) output += static_cast<char>(number >> shift & 0xff);
 }
 
 /// Requires: eight bytes from `offset` on.
@@ -59,7 +59,7 @@ inline std::string log_header(std::uint64_t id) {
     return header;
 }
 
-/// A record in the making: append changes, then seal it for its place.
+/// Starts a record. Append changes, then seal it for its offset.
 inline std::string unsealed_record() { return std::string(record_head_bytes, '\0'); }
 
 inline void append_change(std::string& record, change_kind kind, std::string_view key,
@@ -84,7 +84,7 @@ struct record_head {
     std::uint64_t body_checksum = 0;
 };
 
-/// Nothing if what is there is not the head of a record.
+/// Returns nullopt if there is no valid record head at `offset`.
 inline std::optional<record_head> head_at(std::string_view log, std::uint64_t id,
                                           std::size_t offset) {
     if (log.size() - offset < record_head_bytes) return std::nullopt;
@@ -93,7 +93,7 @@ inline std::optional<record_head> head_at(std::string_view log, std::uint64_t id
     return record_head{number_at(log, offset), number_at(log, offset + 8)};
 }
 
-/// The body of the record there; nothing if it is not whole.
+/// Returns the record's body, or nullopt if it is incomplete or corrupt.
 inline std::optional<std::string_view> body_at(std::string_view log, std::uint64_t id,
                                                std::size_t offset) {
     const auto head = head_at(log, id, offset);
@@ -105,8 +105,8 @@ inline std::optional<std::string_view> body_at(std::string_view log, std::uint64
     return body;
 }
 
-/// Whether a later record was begun behind the bad one at `offset`. That it is whole is not asked:
-/// nothing is written before the records ahead of it are on the disk.
+/// Whether another record starts after the bad one at `offset`. It need not be complete: a record
+/// is written only after all earlier ones are durable.
 inline bool is_followed(std::string_view log, std::uint64_t id, std::size_t offset) {
     if (const auto head = head_at(log, id, offset)) {
         return head->body_bytes < log.size() - offset - record_head_bytes;
@@ -117,7 +117,7 @@ inline bool is_followed(std::string_view log, std::uint64_t id, std::size_t offs
     return false;
 }
 
-/// Makes the first change of the body and takes it off; false if it has no known form.
+/// Applies and consumes the first change of `body`. Returns false if it is malformed.
 inline bool take_change(std::string_view& body, log_entries& entries) {
     if (body.size() < change_head_bytes) return false;
     const auto kind = static_cast<change_kind>(body.front());
@@ -147,10 +147,10 @@ struct log_damage {
 struct log_contents {
     log_entries entries;
     std::uint64_t id = 0;
-    std::size_t whole_bytes = 0;  ///< what follows is torn off; 0: not even the header is whole
+    std::size_t whole_bytes = 0;  ///< length of the valid prefix; 0: incomplete header
 };
 
-/// The id in the header; nothing if the log ends before it is whole.
+/// Returns the log's id, or nullopt if the header is incomplete.
 inline tl::expected<std::optional<std::uint64_t>, log_damage> read_header(std::string_view log) {
     const std::string_view magic = log.substr(0, log_magic.size());
     if (magic != log_magic.substr(0, magic.size())) {

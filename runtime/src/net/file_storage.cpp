@@ -31,14 +31,14 @@ tl::expected<file_handle, std::string> open_directory(const std::filesystem::pat
     return file_handle::open_at(AT_FDCWD, directory.c_str(), O_RDONLY | O_DIRECTORY, directory);
 }
 
-/// With its parents; each new name is flushed, or a crash could take the directory away again.
+/// Also creates parents. Flushes each new entry so that it survives a crash.
 nothing_or_reason make_directory(const std::filesystem::path& directory) {
-    std::error_code ignored;  // whatever it is, mkdir says it too
+    std::error_code ignored;  // mkdir reports the same error
     if (std::filesystem::is_directory(directory, ignored)) return {};
     if (!directory.has_filename()) return make_directory(directory.parent_path());
     auto parent = directory.parent_path();
     if (parent.empty()) parent = ".";
-    if (auto made = make_directory(parent); !made) return made;
+    if (auto status = make_directory(parent); !status) return status;
     if (::mkdir(directory.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) < 0 && errno != EEXIST) {
         const std::string reason = reason_of(errno);
         return tl::unexpected("cannot make the directory " + directory.string() + ": " + reason);
@@ -65,21 +65,21 @@ tl::expected<std::uint64_t, std::string> random_number() {
 /// Why a log was not replaced.
 struct replace_failure {
     std::string text;
-    bool is_old_in_use = false;  ///< and as good as before
+    bool is_old_in_use = false;  ///< the old log is still usable
 };
 
-/// The log of a directory, and the lock that keeps others away from it.
+/// The log of a directory and its exclusive lock.
 class log_file {
    public:
-    /// Adds what the log says to `entries`; makes an empty log if there is none.
+    /// Loads the log into `entries`. Creates an empty log if there is none.
     [[nodiscard]] static tl::expected<log_file, std::string> open(const std::string& directory,
                                                                   log_entries& entries);
 
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-    /// Returns when the disk has the record; after an error the log may not be written any more.
-    [[nodiscard]] nothing_or_reason append(std::string unsealed);
-    /// Puts a log with this record alone in the place of this one.
-    [[nodiscard]] tl::expected<void, replace_failure> replace(std::string unsealed);
+    /// Returns when the record is durable. After an error, the log must not be written again.
+    [[nodiscard]] nothing_or_reason append(std::string record);
+    /// Replaces the log with one that holds only this record.
+    [[nodiscard]] tl::expected<void, replace_failure> replace(std::string record);
 
    private:
     [[nodiscard]] std::string path_of(const char* name) const {
@@ -87,8 +87,8 @@ class log_file {
     }
     [[nodiscard]] nothing_or_reason read(log_entries&);
     [[nodiscard]] nothing_or_reason start_empty();
-    /// The new log, complete and flushed but for its name.
-    [[nodiscard]] tl::expected<log_file, std::string> written_new(std::string unsealed) const;
+    /// Writes and flushes the new log under its temporary name.
+    [[nodiscard]] tl::expected<log_file, std::string> written_new(std::string record) const;
 
     file_handle directory_;
     file_handle lock_;
@@ -99,31 +99,31 @@ class log_file {
 
 tl::expected<log_file, std::string> log_file::open(const std::string& directory,
                                                    log_entries& entries) {
-    if (auto made = make_directory(directory); !made) return tl::unexpected(made.error());
-    auto opened = open_directory(directory);
-    if (!opened) return tl::unexpected(opened.error());
-    auto lock = lock_directory(*opened);
+    if (auto status = make_directory(directory); !status) return tl::unexpected(status.error());
+    auto handle = open_directory(directory);
+    if (!handle) return tl::unexpected(handle.error());
+    auto lock = lock_directory(*handle);
     if (!lock) return tl::unexpected(lock.error());
     log_file log;
-    log.directory_ = std::move(*opened);
+    log.directory_ = std::move(*handle);
     log.lock_ = std::move(*lock);
-    ::unlinkat(log.directory_.number(), new_log_name, 0);  // of one killed meanwhile
-    if (auto read = log.read(entries); !read) return tl::unexpected(read.error());
+    ::unlinkat(log.directory_.number(), new_log_name, 0);  // left by an interrupted replace()
+    if (auto status = log.read(entries); !status) return tl::unexpected(status.error());
     return log;
 }
 
 nothing_or_reason log_file::read(log_entries& entries) {
-    struct stat facts {};
+    struct stat info {};
     const std::string path = path_of(log_name);
-    if (::fstatat(directory_.number(), log_name, &facts, 0) < 0) {
+    if (::fstatat(directory_.number(), log_name, &info, 0) < 0) {
         if (errno == ENOENT) return start_empty();
         const std::string reason = reason_of(errno);
         return tl::unexpected("cannot inspect " + path + ": " + reason);
     }
-    if (!S_ISREG(facts.st_mode)) return tl::unexpected(path + " is not a regular file");
+    if (!S_ISREG(info.st_mode)) return tl::unexpected(path + " is not a regular file");
     auto file = file_handle::open_at(directory_.number(), log_name, O_RDWR, path);
     if (!file) return tl::unexpected(file.error());
-    const auto bytes = file->read(static_cast<std::size_t>(facts.st_size));
+    const auto bytes = file->read(static_cast<std::size_t>(info.st_size));
     if (!bytes) return tl::unexpected(bytes.error());
     auto contents = read_log(*bytes);
     if (!contents) {
@@ -137,35 +137,35 @@ nothing_or_reason log_file::read(log_entries& entries) {
     bytes_ = contents->whole_bytes;
     entries = std::move(contents->entries);
     if (bytes_ != bytes->size()) {
-        if (auto cut = file_.cut_to(bytes_); !cut) return cut;
+        if (auto truncation = file_.cut_to(bytes_); !truncation) return truncation;
     }
     // A process that was killed may have left the bytes or the name in the kernel's memory only.
-    if (auto flushed = file_.flush(); !flushed) return flushed;
+    if (auto status = file_.flush(); !status) return status;
     return directory_.flush();
 }
 
 nothing_or_reason log_file::start_empty() {
-    if (auto made = replace({}); !made) return tl::unexpected(made.error().text);
+    if (auto status = replace({}); !status) return tl::unexpected(status.error().text);
     return {};
 }
 
-nothing_or_reason log_file::append(std::string unsealed) {
-    seal(unsealed, id_, bytes_);
-    auto done = file_.write(unsealed, bytes_);
-    if (done) done = file_.flush_data();
-    if (done) {
-        bytes_ += unsealed.size();
-        return done;
+nothing_or_reason log_file::append(std::string record) {
+    seal(record, id_, bytes_);
+    auto status = file_.write(record, bytes_);
+    if (status) status = file_.flush_data();
+    if (status) {
+        bytes_ += record.size();
+        return status;
     }
-    // Else the next opener might read a record that is only in the kernel's memory, and could not
-    // know that flushing it failed.
-    if (auto cut = file_.cut_to(bytes_); !cut) {
-        return tl::unexpected(done.error() + "; " + cut.error());
+    // Truncate, or the next open could read the record from the page cache although its flush
+    // failed.
+    if (auto truncation = file_.cut_to(bytes_); !truncation) {
+        return tl::unexpected(status.error() + "; " + truncation.error());
     }
-    return done;
+    return status;
 }
 
-tl::expected<log_file, std::string> log_file::written_new(std::string unsealed) const {
+tl::expected<log_file, std::string> log_file::written_new(std::string record) const {
     const auto id = random_number();
     if (!id) return tl::unexpected(id.error());
     auto file = file_handle::open_at(directory_.number(), new_log_name, O_RDWR | O_CREAT | O_TRUNC,
@@ -174,33 +174,33 @@ tl::expected<log_file, std::string> log_file::written_new(std::string unsealed) 
     log_file log;
     log.file_ = std::move(*file);
     log.id_ = *id;
-    log.bytes_ = log_header_bytes + unsealed.size();
-    if (!unsealed.empty()) seal(unsealed, *id, log_header_bytes);
-    auto done = log.file_.write(log_header(*id), 0);
-    if (done) done = log.file_.write(unsealed, log_header_bytes);
-    if (done) done = log.file_.flush();
-    if (!done) return tl::unexpected(done.error());
+    log.bytes_ = log_header_bytes + record.size();
+    if (!record.empty()) seal(record, *id, log_header_bytes);
+    auto status = log.file_.write(log_header(*id), 0);
+    if (status) status = log.file_.write(record, log_header_bytes);
+    if (status) status = log.file_.flush();
+    if (!status) return tl::unexpected(status.error());
     return log;
 }
 
-tl::expected<void, replace_failure> log_file::replace(std::string unsealed) {
-    auto made = written_new(std::move(unsealed));
-    if (!made) {
+tl::expected<void, replace_failure> log_file::replace(std::string record) {
+    auto new_log = written_new(std::move(record));
+    if (!new_log) {
         ::unlinkat(directory_.number(), new_log_name, 0);
-        return tl::unexpected(replace_failure{made.error(), true});
+        return tl::unexpected(replace_failure{new_log.error(), true});
     }
-    // From here on the name may mean either log after a crash, so neither can take more records
-    // before the directory is flushed.
+    // After a crash from here on, the name may refer to either log. Neither may take more records
+    // until the directory is flushed.
     if (::renameat(directory_.number(), new_log_name, directory_.number(), log_name) < 0) {
-        return tl::unexpected(replace_failure{made->file_.cannot("rename").value(), false});
+        return tl::unexpected(replace_failure{new_log->file_.cannot("rename").value(), false});
     }
-    if (auto flushed = directory_.flush(); !flushed) {
-        return tl::unexpected(replace_failure{flushed.error(), false});
+    if (auto status = directory_.flush(); !status) {
+        return tl::unexpected(replace_failure{status.error(), false});
     }
-    file_ = std::move(made->file_);
+    file_ = std::move(new_log->file_);
     file_.renamed(path_of(log_name));
-    id_ = made->id_;
-    bytes_ = made->bytes_;
+    id_ = new_log->id_;
+    bytes_ = new_log->bytes_;
     return {};
 }
 
@@ -210,10 +210,10 @@ std::uint64_t bytes_of(std::string_view key, std::string_view value) {
 
 class file_storage final : public storage_port {
    public:
-    file_storage(receipt_function hand_back, disk_failed_function failed,
+    file_storage(receipt_function on_receipt, disk_failed_function on_failure,
                  std::function<void()> before_sync)
-        : hand_back_(std::move(hand_back)),
-          failed_(std::move(failed)),
+        : on_receipt_(std::move(on_receipt)),
+          on_failure_(std::move(on_failure)),
           before_sync_(std::move(before_sync)) {}
     ~file_storage() override {
         {
@@ -251,17 +251,17 @@ class file_storage final : public storage_port {
         const std::lock_guard guard(mutex_);
         if (!failure_.empty()) throw storage_error("an earlier sync failed: " + failure_);
         if (!log_ || unsynced_.empty()) return;
-        if (auto appended = log_->append(changes()); !appended) fail(appended.error());
+        if (auto status = log_->append(changes()); !status) fail(status.error());
         unsynced_.clear();
         if (is_outgrown()) rewrite();
     }
 
     void write(const storage_batch& batch, envelope_ptr receipt, clock_port& clock) override {
         if (!log_) return storage_port::write(batch, std::move(receipt), clock);
-        if (!hand_back_) {
-            std::vector<queued_batch> alone;
-            alone.push_back({batch, nullptr});
-            conclude(*receipt, write_all(alone));
+        if (!on_receipt_) {
+            std::vector<queued_batch> batches;
+            batches.push_back({batch, nullptr});
+            conclude(*receipt, write_all(batches));
             clock.start_timer(batch_time, std::move(receipt));
             return;
         }
@@ -275,26 +275,26 @@ class file_storage final : public storage_port {
 
     [[nodiscard]] std::optional<std::string> value_of(std::string_view key) const override {
         const std::lock_guard guard(mutex_);
-        const auto found = entries_.find(key);
-        if (found == entries_.end()) return std::nullopt;
-        return found->second;
+        const auto it = entries_.find(key);
+        if (it == entries_.end()) return std::nullopt;
+        return it->second;
     }
 
     [[nodiscard]] std::vector<std::string> keys() const override {
         const std::lock_guard guard(mutex_);
-        std::vector<std::string> all;
-        all.reserve(entries_.size());
-        for (const auto& [key, value] : entries_) all.push_back(key);
-        return all;
+        std::vector<std::string> names;
+        names.reserve(entries_.size());
+        for (const auto& [key, value] : entries_) names.push_back(key);
+        return names;
     }
 
-    /// Opened when somebody asks for them.
+    /// Opened on first use.
     file_port& files() override {
         const std::lock_guard guard(mutex_);
         if (!files_) {
-            auto opened = open_files(directory_.empty() ? directory_ : directory_ + "/files");
-            if (!opened) throw storage_error(opened.error());
-            files_ = std::move(*opened);
+            auto handle = open_files(directory_.empty() ? directory_ : directory_ + "/files");
+            if (!handle) throw storage_error(handle.error());
+            files_ = std::move(*handle);
         }
         return *files_;
     }
@@ -305,21 +305,21 @@ class file_storage final : public storage_port {
         envelope_ptr receipt;
     };
 
-    /// The thread that writes batches: all that wait at a time.
+    /// The writer thread. Commits all queued batches together.
     void write_queued() {
         std::unique_lock guard(queue_mutex_);
         for (;;) {
             queue_filled_.wait(guard, [this] { return stopping_ || !queue_.empty(); });
             if (stopping_) return;
-            std::vector<queued_batch> taken = std::exchange(queue_, {});
+            std::vector<queued_batch> batches = std::exchange(queue_, {});
             guard.unlock();
-            const std::optional<disk_error> error = write_all(taken);
-            for (queued_batch& each : taken) hand_back_(std::move(each.receipt), error);
+            const std::optional<disk_error> error = write_all(batches);
+            for (queued_batch& each : batches) on_receipt_(std::move(each.receipt), error);
             guard.lock();
         }
     }
 
-    /// Readers do not wait for the disk meanwhile.
+    /// Does not block readers during the append.
     [[nodiscard]] std::optional<disk_error> write_all(const std::vector<queued_batch>& batches) {
         std::string record = unsealed_record();
         for (const queued_batch& batch : batches) {
@@ -330,10 +330,10 @@ class file_storage final : public storage_port {
         }
         const std::lock_guard log_guard(log_mutex_);
         if (!failure_.empty()) return disk_error::failed;
-        const auto appended = log_->append(std::move(record));
+        const auto status = log_->append(std::move(record));
         const std::lock_guard guard(mutex_);
-        if (!appended) {
-            note_failure(appended.error());
+        if (!status) {
+            note_failure(status.error());
             const bool full = failure_.find(reason_of(ENOSPC)) != std::string::npos;
             return full ? disk_error::full : disk_error::failed;
         }
@@ -343,26 +343,26 @@ class file_storage final : public storage_port {
         try {
             if (unsynced_.empty() && is_outgrown()) rewrite();
         } catch (const storage_error&) {
-            // These are on the disk; later ones will hear of it.
+            // These batches are durable; later ones get the error.
         }
         return std::nullopt;
     }
 
     void set(std::string_view key, std::string_view value) {
-        const auto found = entries_.find(key);
-        if (found == entries_.end()) {
+        const auto it = entries_.find(key);
+        if (it == entries_.end()) {
             entries_.emplace(key, value);
         } else {
-            live_bytes_ -= bytes_of(key, found->second);
-            found->second = value;
+            live_bytes_ -= bytes_of(key, it->second);
+            it->second = value;
         }
         live_bytes_ += bytes_of(key, value);
     }
     void unset(std::string_view key) {
-        const auto found = entries_.find(key);
-        if (found == entries_.end()) return;
-        live_bytes_ -= bytes_of(key, found->second);
-        entries_.erase(found);
+        const auto it = entries_.find(key);
+        if (it == entries_.end()) return;
+        live_bytes_ -= bytes_of(key, it->second);
+        entries_.erase(it);
     }
 
     void note_change(std::string_view key) {
@@ -372,10 +372,10 @@ class file_storage final : public storage_port {
     [[nodiscard]] std::string changes() const {
         std::string record = unsealed_record();
         for (const std::string& key : unsynced_) {
-            const auto found = entries_.find(key);
-            const bool is_there = found != entries_.end();
-            append_change(record, is_there ? change_kind::put : change_kind::erase, key,
-                          is_there ? std::string_view(found->second) : std::string_view());
+            const auto it = entries_.find(key);
+            const bool exists = it != entries_.end();
+            append_change(record, exists ? change_kind::put : change_kind::erase, key,
+                          exists ? std::string_view(it->second) : std::string_view());
         }
         return record;
     }
@@ -389,50 +389,50 @@ class file_storage final : public storage_port {
         for (const auto& [key, value] : entries_) {
             append_change(record, change_kind::put, key, value);
         }
-        const auto replaced = log_->replace(std::move(record));
-        if (!replaced && !replaced.error().is_old_in_use) fail(replaced.error().text);
-        rewrite_beyond_ = replaced ? rewrite_beyond_bytes : log_->bytes() + log_->bytes() / 2;
+        const auto status = log_->replace(std::move(record));
+        if (!status && !status.error().is_old_in_use) fail(status.error().text);
+        rewrite_beyond_ = status ? rewrite_beyond_bytes : log_->bytes() + log_->bytes() / 2;
     }
 
-    void note_failure(const std::string& why) {
-        failure_ = why;
-        if (failed_) failed_(why);
+    void note_failure(const std::string& reason) {
+        failure_ = reason;
+        if (on_failure_) on_failure_(reason);
     }
-    [[noreturn]] void fail(const std::string& why) {
-        note_failure(why);
-        throw storage_error(why);
+    [[noreturn]] void fail(const std::string& reason) {
+        note_failure(reason);
+        throw storage_error(reason);
     }
 
-    std::mutex log_mutex_;  // of log_, rewrite_beyond_ and failure_; taken before the next
+    std::mutex log_mutex_;  // guards log_, rewrite_beyond_, failure_; lock before mutex_
     mutable std::mutex mutex_;
     log_entries entries_;
     std::set<std::string, std::less<>> unsynced_;  // keys that differ from the log
-    std::uint64_t live_bytes_ = 0;                 // what a log of entries_ alone would take
+    std::uint64_t live_bytes_ = 0;                 // size of a compacted log
     std::optional<log_file> log_;                  // none: in memory only
     std::uint64_t rewrite_beyond_ = rewrite_beyond_bytes;
     std::string failure_;
     std::string directory_;             // empty: in memory only
-    std::unique_ptr<file_port> files_;  // null: not asked for yet
+    std::unique_ptr<file_port> files_;  // null until first use
 
-    const receipt_function hand_back_;
-    const disk_failed_function failed_;
+    const receipt_function on_receipt_;
+    const disk_failed_function on_failure_;
     const std::function<void()> before_sync_;
     std::mutex queue_mutex_;
     std::condition_variable queue_filled_;
     std::vector<queued_batch> queue_;
     bool stopping_ = false;
-    std::thread writer_;  // from the first batch on
+    std::thread writer_;  // started by the first batch
 };
 
 }  // namespace
 
 tl::expected<std::unique_ptr<storage_port>, std::string> open_storage(
-    const std::string& directory, receipt_function hand_back, disk_failed_function failed,
+    const std::string& directory, receipt_function on_receipt, disk_failed_function on_failure,
     std::function<void()> before_sync) {
-    auto storage = std::make_unique<file_storage>(std::move(hand_back), std::move(failed),
+    auto storage = std::make_unique<file_storage>(std::move(on_receipt), std::move(on_failure),
                                                   std::move(before_sync));
     if (directory.empty()) return storage;
-    if (auto opened = storage->open(directory); !opened) return tl::unexpected(opened.error());
+    if (auto status = storage->open(directory); !status) return tl::unexpected(status.error());
     return storage;
 }
 

@@ -14,27 +14,27 @@ namespace partita::detail {
 namespace {
 
 constexpr std::size_t checksum_at = 12;
-/// Up to here, copying the pieces together is cheaper than XXH3's streaming state.
+/// Up to this size, copying the pieces is cheaper than XXH3's streaming state.
 constexpr std::size_t checksum_copied_max = 512;
 
 constexpr std::uint8_t reply_flag = 1;
 constexpr std::uint8_t copy_flag = 2;
 
 template <typename Integer>
-std::byte* put(std::byte* to, Integer value) {
-    const Integer travelling = little_endian(value);
-    std::memcpy(to, &travelling, sizeof travelling);
-    return to + sizeof travelling;
+std::byte* put(std::byte* output, Integer value) {
+    const Integer wire = little_endian(value);
+    std::memcpy(output, &wire, sizeof wire);
+    return output + sizeof wire;
 }
 
 template <typename Integer>
-const std::byte* get(const std::byte* from, Integer& value) {
-    std::memcpy(&value, from, sizeof value);
+const std::byte* get(const std::byte* input, Integer& value) {
+    std::memcpy(&value, input, sizeof value);
     value = little_endian(value);
-    return from + sizeof value;
+    return input + sizeof value;
 }
 
-/// The most bytes of a body, by kind.
+/// Returns the body size limit for `kind`.
 std::uint32_t body_bytes_max(frame_kind kind, const frame_limits& limits) {
     if (is_handshake(kind)) return handshake_body_bytes_max;
     if (kind == frame_kind::message) return limits.frame_bytes_max;
@@ -44,14 +44,14 @@ std::uint32_t body_bytes_max(frame_kind kind, const frame_limits& limits) {
 using pieces = std::span<const std::span<const std::byte>>;
 
 std::uint32_t copied_checksum(const std::byte* header, pieces body) {
-    std::array<std::byte, checksum_at + checksum_copied_max> together;
-    std::memcpy(together.data(), header, checksum_at);
-    std::size_t used = checksum_at;
+    std::array<std::byte, checksum_at + checksum_copied_max> buffer;
+    std::memcpy(buffer.data(), header, checksum_at);
+    std::size_t size = checksum_at;
     for (const auto piece : body) {
-        if (!piece.empty()) std::memcpy(together.data() + used, piece.data(), piece.size());
-        used += piece.size();
+        if (!piece.empty()) std::memcpy(buffer.data() + size, piece.data(), piece.size());
+        size += piece.size();
     }
-    return static_cast<std::uint32_t>(XXH3_64bits(together.data(), used));
+    return static_cast<std::uint32_t>(XXH3_64bits(buffer.data(), size));
 }
 
 struct state_release {
@@ -65,9 +65,9 @@ std::uint32_t streamed_checksum(const std::byte* header, pieces body) {
     XXH3_64bits_update(state.get(), header, checksum_at);
     std::size_t left = checksum_body_bytes_max;
     for (const auto piece : body) {
-        const std::size_t checked = std::min(left, piece.size());
-        XXH3_64bits_update(state.get(), piece.data(), checked);
-        left -= checked;
+        const std::size_t count = std::min(left, piece.size());
+        XXH3_64bits_update(state.get(), piece.data(), count);
+        left -= count;
     }
     return static_cast<std::uint32_t>(XXH3_64bits_digest(state.get()));
 }
@@ -138,12 +138,12 @@ bool is_handshake(frame_kind kind) { return kind <= frame_kind::refusal; }
 
 std::array<std::byte, frame_header_bytes> encode(const frame_header& header) {
     std::array<std::byte, frame_header_bytes> bytes;
-    std::byte* to = put(bytes.data(), header.body_bytes);
-    to = put(to, frame_version);
-    to = put(to, static_cast<std::uint8_t>(header.kind));
-    to = put(to, header.flags);
-    to = put(to, header.sequence);
-    put(to, header.checksum);
+    std::byte* output = put(bytes.data(), header.body_bytes);
+    output = put(output, frame_version);
+    output = put(output, static_cast<std::uint8_t>(header.kind));
+    output = put(output, header.flags);
+    output = put(output, header.sequence);
+    put(output, header.checksum);
     return bytes;
 }
 
@@ -152,12 +152,12 @@ tl::expected<frame_header, frame_error> decode(std::span<const std::byte, frame_
     frame_header header;
     std::uint8_t version = 0;
     std::uint8_t kind = 0;
-    const std::byte* from = get(bytes.data(), header.body_bytes);
-    from = get(from, version);
-    from = get(from, kind);
-    from = get(from, header.flags);
-    from = get(from, header.sequence);
-    get(from, header.checksum);
+    const std::byte* input = get(bytes.data(), header.body_bytes);
+    input = get(input, version);
+    input = get(input, kind);
+    input = get(input, header.flags);
+    input = get(input, header.sequence);
+    get(input, header.checksum);
     header.kind = static_cast<frame_kind>(kind);
 
     if (version != frame_version) return tl::unexpected(frame_error::wrong_version);
@@ -167,8 +167,8 @@ tl::expected<frame_header, frame_error> decode(std::span<const std::byte, frame_
     if (limits.handshake_only && !is_handshake(header.kind)) {
         return tl::unexpected(frame_error::kind_out_of_place);
     }
-    const std::uint16_t known = header.kind == frame_kind::message ? frame_compressed : 0;
-    if ((header.flags & ~known) != 0) return tl::unexpected(frame_error::unknown_flags);
+    const std::uint16_t valid_flags = header.kind == frame_kind::message ? frame_compressed : 0;
+    if ((header.flags & ~valid_flags) != 0) return tl::unexpected(frame_error::unknown_flags);
     if (header.body_bytes > body_bytes_max(header.kind, limits)) {
         return tl::unexpected(frame_error::body_too_long);
     }
@@ -180,11 +180,11 @@ std::uint32_t frame_checksum(const frame_header& header, std::span<const std::by
 }
 
 std::uint32_t frame_checksum(const frame_header& header, pieces body) {
-    const auto encoded = encode(header);
+    const auto head = encode(header);
     std::size_t total = 0;
     for (const auto piece : body) total += piece.size();
-    return total <= checksum_copied_max ? copied_checksum(encoded.data(), body)
-                                        : streamed_checksum(encoded.data(), body);
+    return total <= checksum_copied_max ? copied_checksum(head.data(), body)
+                                        : streamed_checksum(head.data(), body);
 }
 
 std::vector<std::byte> small_frame(frame_kind kind, std::uint32_t sequence,
@@ -195,26 +195,26 @@ std::vector<std::byte> small_frame(frame_kind kind, std::uint32_t sequence,
                         .sequence = sequence,
                         .checksum = 0};
     header.checksum = frame_checksum(header, body);
-    const auto encoded = encode(header);
-    std::vector<std::byte> whole(encoded.size() + body.size());
-    std::memcpy(whole.data(), encoded.data(), encoded.size());
-    if (!body.empty()) std::memcpy(whole.data() + encoded.size(), body.data(), body.size());
-    return whole;
+    const auto head = encode(header);
+    std::vector<std::byte> frame(head.size() + body.size());
+    std::memcpy(frame.data(), head.data(), head.size());
+    if (!body.empty()) std::memcpy(frame.data() + head.size(), body.data(), body.size());
+    return frame;
 }
 
 std::array<std::byte, message_header_bytes> encode(const message_header& header) {
     std::array<std::byte, message_header_bytes> bytes;
-    std::byte* to = bytes.data();
+    std::byte* output = bytes.data();
     for (const std::uint64_t field :
          {header.source.node.bits(), header.source.local, header.destination.node.bits(),
           header.destination.local, header.type, header.ordinal, header.correlation,
           header.partition_key}) {
-        to = put(to, field);
+        output = put(output, field);
     }
     const int flags = (header.is_reply ? reply_flag : 0) | (header.is_copy ? copy_flag : 0);
-    to = put(to, static_cast<std::uint8_t>(flags));
-    to = put(to, header.hops);
-    put(to, header.extension_bytes);
+    output = put(output, static_cast<std::uint8_t>(flags));
+    output = put(output, header.hops);
+    put(output, header.extension_bytes);
     return bytes;
 }
 
@@ -227,17 +227,17 @@ tl::expected<message_header, frame_error> decode_message_header(std::span<const 
     std::uint64_t source = 0;
     std::uint64_t destination = 0;
     std::uint8_t flags = 0;
-    const std::byte* from = get(start.data(), source);
-    from = get(from, header.source.local);
-    from = get(from, destination);
-    from = get(from, header.destination.local);
-    from = get(from, header.type);
-    from = get(from, header.ordinal);
-    from = get(from, header.correlation);
-    from = get(from, header.partition_key);
-    from = get(from, flags);
-    from = get(from, header.hops);
-    get(from, header.extension_bytes);
+    const std::byte* input = get(start.data(), source);
+    input = get(input, header.source.local);
+    input = get(input, destination);
+    input = get(input, header.destination.local);
+    input = get(input, header.type);
+    input = get(input, header.ordinal);
+    input = get(input, header.correlation);
+    input = get(input, header.partition_key);
+    input = get(input, flags);
+    input = get(input, header.hops);
+    get(input, header.extension_bytes);
     if (!node_id::is_one(source) || !node_id::is_one(destination))
         return tl::unexpected(frame_error::no_node_name);
     header.source.node = node_id::from_bits(source);
@@ -256,8 +256,8 @@ tl::expected<message_header, frame_error> decode_message_header(std::span<const 
 
 std::vector<std::byte> encode_type_name(std::string_view name) {
     std::vector<std::byte> body(sizeof(std::uint64_t) + name.size());
-    std::byte* to = put(body.data(), name_hash(name));
-    if (!name.empty()) std::memcpy(to, name.data(), name.size());
+    std::byte* output = put(body.data(), name_hash(name));
+    if (!name.empty()) std::memcpy(output, name.data(), name.size());
     return body;
 }
 
@@ -266,8 +266,8 @@ tl::expected<std::string_view, frame_error> decode_type_name(std::span<const std
         return tl::unexpected(frame_error::wrong_type_name);
     }
     std::uint64_t hash = 0;
-    const std::byte* from = get(body.data(), hash);
-    const std::string_view name(reinterpret_cast<const char*>(from), body.size() - sizeof hash);
+    const std::byte* input = get(body.data(), hash);
+    const std::string_view name(reinterpret_cast<const char*>(input), body.size() - sizeof hash);
     if (name_hash(name) != hash) return tl::unexpected(frame_error::wrong_type_name);
     return name;
 }

@@ -20,8 +20,7 @@
 ///     8   u32 sequence      of this direction of this connection, from 0, wrapping
 ///     12  u32 checksum      the low half of XXH3_64bits over bytes 0 to 11 and the checked body
 ///
-/// Nothing here needs header and body to lie together: a large body is read into its final place
-/// and written from where it is.
+/// Header and body need not be contiguous, so a large body is read and written without copying.
 namespace partita::detail {
 
 enum class frame_kind : std::uint8_t {
@@ -34,11 +33,11 @@ enum class frame_kind : std::uint8_t {
     type_name = 8,
     message,
     goodbye,
-    asking,    ///< the side that dialled asks for the connection, as it does until it says
-    releasing  ///< that it asks no longer
+    asking,    ///< the dialler requests the connection (the initial state)
+    releasing  ///< the dialler no longer needs it
 };
 
-/// Why bytes off the wire are no frame. Each ends the connection.
+/// Frame decoding errors. Each closes the connection.
 enum class frame_error : std::uint8_t {
     wrong_version,
     unknown_kind,
@@ -55,7 +54,7 @@ enum class frame_error : std::uint8_t {
     undecodable_compression
 };
 
-/// One clear line.
+/// Returns a one-line description.
 [[nodiscard]] std::string_view to_text(frame_error);
 [[nodiscard]] std::string_view to_text(frame_kind);
 
@@ -63,13 +62,13 @@ inline constexpr std::size_t frame_header_bytes = 16;
 inline constexpr std::uint8_t frame_version = 2;
 inline constexpr std::uint16_t frame_compressed = 1;
 
-/// The most bytes in the body of a handshake frame, and of ping and goodbye.
+/// Body size limits for handshake frames, and for ping and goodbye.
 inline constexpr std::uint32_t handshake_body_bytes_max = 4096;
 inline constexpr std::uint32_t control_body_bytes_max = 64;
 
-/// The checksum covers this much of a body. It finds our own mistakes (a body put together wrongly,
-/// a frame cut in two), which show at the start; beyond, TCP's checksum and TLS guard the bytes. To
-/// sum up all of an 8 MB body would cost as much as copying it.
+/// The checksum covers this prefix of a body. It detects our own bugs (a misassembled body, a split
+/// frame), which show at the start; TCP's checksum and TLS protect the rest. Checksumming a whole 8
+/// MB body would cost as much as copying it.
 inline constexpr std::size_t checksum_body_bytes_max = std::size_t{16} * 1024;
 
 struct frame_header {
@@ -83,11 +82,10 @@ struct frame_header {
 
 /// What a connection accepts at this time.
 struct frame_limits {
-    /// Of a message's body as it travels. Requires of a reader of compressed ones: it holds what
-    /// they grow to, too, to this limit.
+    /// Limit on a message body on the wire. Readers must also apply it to the decompressed size.
     std::uint32_t frame_bytes_max = std::uint32_t{64} << 20;
-    /// Until the handshake is done, a stranger's frame of another kind is refused by its header,
-    /// before memory is found for its body.
+    /// Rejects non-handshake frames by their header, before allocating memory for an
+    /// unauthenticated peer.
     bool handshake_only = false;
 };
 
@@ -99,8 +97,8 @@ struct frame_limits {
 [[nodiscard]] tl::expected<frame_header, frame_error> decode(
     std::span<const std::byte, frame_header_bytes>, const frame_limits&);
 
-/// The checksum that belongs into this header (whose own is ignored) before this body. Requires:
-/// the pieces have header.body_bytes in all.
+/// Computes a frame's checksum, ignoring header.checksum. Requires: the body has header.body_bytes
+/// in total.
 [[nodiscard]] std::uint32_t frame_checksum(const frame_header&, std::span<const std::byte> body);
 [[nodiscard]] std::uint32_t frame_checksum(const frame_header&,
                                            std::span<const std::span<const std::byte>> pieces);
@@ -127,13 +125,13 @@ class frame_sequence {
 
 inline constexpr std::size_t message_header_bytes = 70;
 
-/// What stands before a message's payload:
+/// The header that precedes a message's payload:
 ///
 ///     0   u64 source node, u64 source actor, u64 destination node, u64 destination actor
 ///     32  u64 type, u64 ordinal, u64 correlation, u64 partition key
 ///     64  u8 flags (bit 0: reply, bit 1: copy), u8 hops, u32 extension bytes
 ///
-/// then the extension (what delivery layers say to each other; opaque here), then the payload.
+/// then the extension (delivery layer metadata; opaque here), then the payload.
 struct message_header {
     actor_id source;
     actor_id destination;
@@ -143,15 +141,15 @@ struct message_header {
     std::uint64_t partition_key = 0;
     bool is_reply = false;
     bool is_copy = false;
-    std::uint8_t hops = 0;  ///< nodes that passed it on
+    std::uint8_t hops = 0;  ///< nodes that relayed it
     std::uint32_t extension_bytes = 0;
     bool operator==(const message_header&) const = default;
 };
 
 [[nodiscard]] std::array<std::byte, message_header_bytes> encode(const message_header&);
 
-/// Reads the start of a body of `body_bytes`, of which at least min(body_bytes,
-/// message_header_bytes) are here: the rest may still be on its way.
+/// Decodes the start of a possibly incomplete body. Requires: `start` has at least min(body_bytes,
+/// message_header_bytes) bytes.
 [[nodiscard]] tl::expected<message_header, frame_error> decode_message_header(
     std::span<const std::byte> start, std::size_t body_bytes);
 
@@ -159,11 +157,11 @@ inline constexpr std::size_t type_name_bytes_max = 256;
 inline constexpr std::uint32_t type_name_body_bytes_max =
     static_cast<std::uint32_t>(sizeof(std::uint64_t) + type_name_bytes_max);
 
-/// The body of a type_name frame, u64 hash and the name: says once a connection what a message's
-/// type is called. Requires: a name of 1 to type_name_bytes_max bytes.
+/// Encodes the body of a type_name frame: u64 hash, then the name. Sent once per type and
+/// connection. Requires: a name of 1 to type_name_bytes_max bytes.
 [[nodiscard]] std::vector<std::byte> encode_type_name(std::string_view name);
 
-/// The name within the body; its hash is name_hash of it.
+/// Returns the name as a view into `body`, after checking its hash.
 [[nodiscard]] tl::expected<std::string_view, frame_error> decode_type_name(
     std::span<const std::byte> body);
 

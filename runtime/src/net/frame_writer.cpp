@@ -13,22 +13,22 @@
 namespace partita::detail {
 namespace {
 
-/// From here on a payload is written from where it is, rather than copied.
+/// Larger payloads are written without copying.
 constexpr std::size_t copied_bytes_max = 4 * 1024;
-/// Below, compression costs more than it saves.
+/// Below this size, compression costs more than it saves.
 constexpr std::size_t compressed_bytes_min = 256;
 
-message_header header_of(const envelope& from, std::size_t extension_bytes) {
+message_header header_of(const envelope& message, std::size_t extension_bytes) {
     message_header header;
-    header.source = from.source;
-    header.destination = from.destination;
-    header.type = from.type->hash;
-    header.ordinal = from.ordinal;
-    header.correlation = from.correlation;
-    header.partition_key = from.partition_key;
-    header.is_reply = from.is_reply;
-    header.is_copy = from.is_copy;
-    header.hops = from.relays;
+    header.source = message.source;
+    header.destination = message.destination;
+    header.type = message.type->hash;
+    header.ordinal = message.ordinal;
+    header.correlation = message.correlation;
+    header.partition_key = message.partition_key;
+    header.is_reply = message.is_reply;
+    header.is_copy = message.is_copy;
+    header.hops = message.relays;
     header.extension_bytes = static_cast<std::uint32_t>(extension_bytes);
     return header;
 }
@@ -36,34 +36,34 @@ message_header header_of(const envelope& from, std::size_t extension_bytes) {
 /// Every piece of a body, message header first.
 using body_pieces = std::vector<std::span<const std::byte>>;
 
-void add_pieces(body_pieces& to, const payload& content) {
+void add_pieces(body_pieces& output, const payload& content) {
     const std::span<const std::byte> rest = content.unattached();
-    std::size_t done = 0;
+    std::size_t offset = 0;
     for (const payload::attachment& each : content.attachments()) {
-        to.push_back(rest.subspan(done, each.position - done));
-        to.push_back(each.content.bytes());
-        done = each.position;
+        output.push_back(rest.subspan(offset, each.position - offset));
+        output.push_back(each.content.bytes());
+        offset = each.position;
     }
-    to.push_back(rest.subspan(done));
+    output.push_back(rest.subspan(offset));
 }
 
 }  // namespace
 
 frame_writer::~frame_writer() { ZSTD_freeCCtx(compressor_); }
 
-void frame_writer::control(send_queue& to, frame_kind kind, std::span<const std::byte> body) {
-    to.append(small_frame(kind, sequence_.take(), body));
+void frame_writer::control(send_queue& queue, frame_kind kind, std::span<const std::byte> body) {
+    queue.append(small_frame(kind, sequence_.take(), body));
 }
 
-void frame_writer::announce(send_queue& to, const message_type& type) {
+void frame_writer::announce(send_queue& queue, const message_type& type) {
     if (type.hash == last_type_) return;
     last_type_ = type.hash;
-    const auto place = std::lower_bound(announced_.begin(), announced_.end(), type.hash);
-    if (place != announced_.end() && *place == type.hash) return;
-    announced_.insert(place, type.hash);
-    const bool sayable = name_hash(type.name) == type.hash && !type.name.empty() &&
-                         type.name.size() <= type_name_bytes_max;
-    if (sayable) control(to, frame_kind::type_name, encode_type_name(type.name));
+    const auto it = std::lower_bound(announced_.begin(), announced_.end(), type.hash);
+    if (it != announced_.end() && *it == type.hash) return;
+    announced_.insert(it, type.hash);
+    const bool is_valid = name_hash(type.name) == type.hash && !type.name.empty() &&
+                          type.name.size() <= type_name_bytes_max;
+    if (is_valid) control(queue, frame_kind::type_name, encode_type_name(type.name));
 }
 
 /// Replaces the payload by its size and its compressed form, if that is shorter.
@@ -83,40 +83,40 @@ bool frame_writer::compress(payload& content) {
     return true;
 }
 
-envelope_ptr frame_writer::message(send_queue& to, envelope_ptr sent) {
+envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
     extension_.clear();
-    if (sent->delivery) encode(extension_, *sent->delivery);
+    if (item->delivery) encode(extension_, *item->delivery);
     const std::size_t front = message_header_bytes + extension_.size();
-    if (front + sent->payload.size() > body_bytes_max_) return sent;
-    announce(to, *sent->type);
+    if (front + item->payload.size() > body_bytes_max_) return item;
+    announce(queue, *item->type);
     frame_header header;
     header.kind = frame_kind::message;
-    if (compression_ != 0 && compress(sent->payload)) header.flags = frame_compressed;
-    const std::size_t payload_bytes = sent->payload.size();
+    if (compression_ != 0 && compress(item->payload)) header.flags = frame_compressed;
+    const std::size_t payload_bytes = item->payload.size();
     header.body_bytes = static_cast<std::uint32_t>(front + payload_bytes);
     header.sequence = sequence_.take();
-    const auto named = encode(header_of(*sent, extension_.size()));
-    const bool copied = payload_bytes <= copied_bytes_max;
+    const auto head = encode(header_of(*item, extension_.size()));
+    const bool is_small = payload_bytes <= copied_bytes_max;
 
-    const std::span<std::byte> room =
-        to.extend(frame_header_bytes + front + (copied ? payload_bytes : 0));
-    std::byte* const body = room.data() + frame_header_bytes;
-    std::memcpy(body, named.data(), named.size());
+    const std::span<std::byte> buffer =
+        queue.extend(frame_header_bytes + front + (is_small ? payload_bytes : 0));
+    std::byte* const body = buffer.data() + frame_header_bytes;
+    std::memcpy(body, head.data(), head.size());
     if (extension_.size() != 0) {
         std::memcpy(body + message_header_bytes, extension_.bytes().data(), extension_.size());
     }
-    if (copied) {
-        const std::span<const std::byte> bytes = sent->payload.bytes();
+    if (is_small) {
+        const std::span<const std::byte> bytes = item->payload.bytes();
         if (!bytes.empty()) std::memcpy(body + front, bytes.data(), bytes.size());
         header.checksum = frame_checksum(header, {body, front + payload_bytes});
     } else {
         body_pieces pieces{{body, front}};
-        add_pieces(pieces, sent->payload);
+        add_pieces(pieces, item->payload);
         header.checksum = frame_checksum(header, pieces);
     }
-    const auto encoded = encode(header);
-    std::memcpy(room.data(), encoded.data(), encoded.size());
-    if (!copied) to.append_payload(std::move(sent));
+    const auto prefix = encode(header);
+    std::memcpy(buffer.data(), prefix.data(), prefix.size());
+    if (!is_small) queue.append_payload(std::move(item));
     return nullptr;
 }
 

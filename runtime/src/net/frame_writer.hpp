@@ -17,8 +17,8 @@ namespace partita::detail {
 /// Turns messages into the frames of one connection.
 class frame_writer {
    public:
-    /// `compression`: zstd level of payloads, 0 for none. `body_bytes_max`: what the other side
-    /// takes, packed or not.
+    /// `compression`: zstd level of payloads, 0 for none. `body_bytes_max`: the peer's limit,
+    /// compressed or not.
     frame_writer(int compression, std::size_t body_bytes_max)
         : compression_(compression), body_bytes_max_(body_bytes_max) {}
     ~frame_writer();
@@ -26,8 +26,8 @@ class frame_writer {
     frame_writer& operator=(const frame_writer&) = delete;
 
     void control(send_queue&, frame_kind, std::span<const std::byte> body);
-    /// Before the first message of a type goes the type's name. One that is too long comes back and
-    /// nothing of it is sent, for it would end the connection.
+    /// Queues a message, preceded by its type name on first use. An oversized message is returned
+    /// unsent, because the peer would close the connection.
     [[nodiscard]] envelope_ptr message(send_queue&, envelope_ptr);
 
    private:

@@ -21,8 +21,8 @@ using sha256_digest = std::array<std::uint8_t, SHA256_DIGEST_LENGTH>;
 /// "PTTA", read as little endian.
 constexpr std::uint32_t hello_magic = 0x41545450;
 
-/// A node as it travels; the id repeats the name, so that two builds that disagree on how one
-/// follows from the other find out here.
+/// Wire form of a node's identity. The redundant id detects builds that derive ids from names
+/// differently.
 struct introduction {
     node_id id;
     std::string node;
@@ -32,7 +32,7 @@ struct introduction {
 };
 PARTITA_MESSAGE(introduction, id, node, life, address, tag)
 
-/// Stands first in every version's hello.
+/// The prefix of hello in all versions.
 struct hello_start {
     std::uint32_t magic = hello_magic;
     std::uint32_t version = handshake_version;
@@ -53,7 +53,7 @@ struct hello_body {
 PARTITA_MESSAGE(hello_body, start, self, cluster, expected_node, channel, lane_index, lane_count,
                 nonce)
 
-/// The proof stands last: it covers the bytes before it.
+/// The proof is last: it covers the preceding bytes.
 struct challenge_body {
     introduction self;
     handshake_nonce nonce{};
@@ -75,7 +75,7 @@ struct refusal_body {
 };
 PARTITA_MESSAGE(refusal_body, code, text)
 
-/// A refusal that names a life. A dialler has not proved itself yet, so it does so here.
+/// A refusal that names an incarnation. Carries a proof, as a dialler is not authenticated yet.
 struct outlived_body {
     refusal_code code = refusal_code::outlived;
     std::string text;
@@ -91,9 +91,9 @@ constexpr std::string_view dialler_role = "partita dialler";
 
 template <typename Body>
 std::vector<std::byte> bytes_of(const Body& body) {
-    payload made;
-    encode(made, body);
-    const bytes_view bytes = std::as_const(made).bytes();
+    payload output;
+    encode(output, body);
+    const bytes_view bytes = std::as_const(output).bytes();
     return {bytes.begin(), bytes.end()};
 }
 
@@ -108,12 +108,12 @@ introduction introduction_of(const node_identity& self) {
     return {node_id(self.node), self.node, self.life, self.address, self.tag};
 }
 
-/// The node behind an introduction, or what is wrong with it.
-tl::expected<node_identity, std::string> identity_of(introduction&& given) {
-    node_identity identity{std::move(given.node), given.life, std::move(given.address),
-                           std::move(given.tag)};
-    if (const auto checked = check(identity); !checked) return tl::unexpected(checked.error());
-    if (node_id(identity.node) != given.id) {
+/// Validates an introduction and converts it to an identity.
+tl::expected<node_identity, std::string> identity_of(introduction&& wire) {
+    node_identity identity{std::move(wire.node), wire.life, std::move(wire.address),
+                           std::move(wire.tag)};
+    if (const auto status = check(identity); !status) return tl::unexpected(status.error());
+    if (node_id(identity.node) != wire.id) {
         return tl::unexpected("the id of node " + identity.node + " does not follow from its name");
     }
     return identity;
@@ -128,20 +128,20 @@ sha256_digest digest_of_bytes(bytes_view bytes) {
     return sum;
 }
 
-/// One role's proof: that it holds the secret, and heard and said exactly this. All after the role
-/// has a fixed length, so no two sayings make the same bytes.
+/// Proves that `role` holds the secret and saw exactly this transcript. All fields after the role
+/// have a fixed length, so the encoding is unambiguous.
 sha256_digest proof_of(std::string_view role, const std::string& secret, const std::string& session,
                        bytes_view hello, bytes_view challenge) {
-    std::vector<std::uint8_t> said(role.begin(), role.end());
+    std::vector<std::uint8_t> input(role.begin(), role.end());
     for (const bytes_view part : {std::as_bytes(std::span(session)), hello, challenge}) {
         const sha256_digest sum = digest_of_bytes(part);
-        said.insert(said.end(), sum.begin(), sum.end());
+        input.insert(input.end(), sum.begin(), sum.end());
     }
     sha256_digest proof;
     unsigned length = 0;
-    // A null key would mean "the key of last time"; a string's is never null.
-    if (HMAC(EVP_sha256(), secret.c_str(), static_cast<int>(secret.size()), said.data(),
-             said.size(), proof.data(), &length) == nullptr) {
+    // A null key would reuse the previous key; c_str() is never null.
+    if (HMAC(EVP_sha256(), secret.c_str(), static_cast<int>(secret.size()), input.data(),
+             input.size(), proof.data(), &length) == nullptr) {
         throw std::runtime_error("OpenSSL cannot compute HMAC-SHA256");
     }
     return proof;
@@ -159,7 +159,9 @@ handshake_step sending(frame_kind kind, std::vector<std::byte> body, bool done) 
     return {handshake_frame{kind, std::move(body)}, done, std::nullopt};
 }
 
-handshake_step refusing(refusal why) { return {refusal_frame(why), false, std::move(why)}; }
+handshake_step refusing(refusal reason) {
+    return {refusal_frame(reason), false, std::move(reason)};
+}
 
 handshake_step silent_failure(refusal_code code, std::string text) {
     return {std::nullopt, false, refusal{code, std::move(text)}};
@@ -167,33 +169,33 @@ handshake_step silent_failure(refusal_code code, std::string text) {
 
 /// The other side's refusal is not answered.
 handshake_step refused(bytes_view body) {
-    const auto told = [](refusal_code code, const std::string& text) {
+    const auto failure = [](refusal_code code, const std::string& text) {
         return silent_failure(code, "refused by the other side: " + one_line(text));
     };
-    if (outlived_body later; partita::decode(body, later) && later.code == refusal_code::outlived) {
-        return told(later.code, later.text);
+    if (outlived_body notice;
+        partita::decode(body, notice) && notice.code == refusal_code::outlived) {
+        return failure(notice.code, notice.text);
     }
-    refusal_body given;
-    if (!partita::decode(body, given) || given.code < refusal_code::malformed ||
-        given.code > refusal_code::name_taken) {
+    refusal_body message;
+    if (!partita::decode(body, message) || message.code < refusal_code::malformed ||
+        message.code > refusal_code::name_taken) {
         return silent_failure(refusal_code::malformed, "refused, and the reason does not decode");
     }
-    return told(given.code, given.text);
+    return failure(message.code, message.text);
 }
 
-handshake_frame outlived_frame(const refusal& why, const sha256_digest& proof) {
+handshake_frame outlived_frame(const refusal& reason, const sha256_digest& proof) {
     return {frame_kind::refusal,
-            bytes_of(outlived_body{why.code, one_line(why.text), why.life, proof})};
+            bytes_of(outlived_body{reason.code, one_line(reason.text), reason.life, proof})};
 }
 
-std::string out_of_place(frame_kind given, std::string_view awaited) {
-    return "expected a " + std::string(awaited) + ", not a " + std::string(to_text(given));
+std::string out_of_place(frame_kind kind, std::string_view expected) {
+    return "expected a " + std::string(expected) + ", not a " + std::string(to_text(kind));
 }
 
-/// What both state machines do to a frame before they look into it: nothing if it is one to look
-/// into.
+/// Checks common to both state machines. Returns nullopt if the frame should be processed.
 std::optional<handshake_step> turned_away(bool ended, frame_kind kind, bytes_view body,
-                                          frame_kind awaited) {
+                                          frame_kind expected) {
     if (ended) {
         return silent_failure(refusal_code::malformed, "a frame after the end of the handshake");
     }
@@ -201,11 +203,11 @@ std::optional<handshake_step> turned_away(bool ended, frame_kind kind, bytes_vie
         return refusing({refusal_code::malformed, "a handshake frame that is too long"});
     }
     if (kind == frame_kind::refusal) return refused(body);
-    if (kind == awaited) return std::nullopt;
-    return refusing({refusal_code::malformed, out_of_place(kind, to_text(awaited))});
+    if (kind == expected) return std::nullopt;
+    return refusing({refusal_code::malformed, out_of_place(kind, to_text(expected))});
 }
 
-/// Decodes a hello of this version, and says what else it may be.
+/// Decodes a hello of this version, or returns a refusal.
 tl::expected<hello_body, refusal> read_hello(bytes_view bytes) {
     hello_start start;
     const bytes_view front = bytes.first(std::min(bytes.size(), hello_start_bytes));
@@ -238,15 +240,15 @@ std::string two_names(std::string_view name) {
 
 }  // namespace
 
-tl::expected<void, std::string> check_name(std::string_view what, std::string_view name) {
+tl::expected<void, std::string> check_name(std::string_view kind, std::string_view name) {
     if (is_text(name, name_bytes_max)) return {};
-    return tl::unexpected("the " + std::string(what) + " name " + quoted_line(name) +
+    return tl::unexpected("the " + std::string(kind) + " name " + quoted_line(name) +
                           " is too long or has control characters");
 }
 
 tl::expected<void, std::string> check(const node_identity& identity) {
     if (identity.node.empty()) return tl::unexpected<std::string>("a node without a name");
-    if (auto named = check_name("node", identity.node); !named) return named;
+    if (auto status = check_name("node", identity.node); !status) return status;
     if (!is_text(identity.address, name_bytes_max)) {
         return tl::unexpected("the address of node " + identity.node +
                               " is too long or has control characters");
@@ -259,7 +261,7 @@ tl::expected<void, std::string> check(const node_identity& identity) {
 }
 
 tl::expected<void, std::string> check(const lane_identity& lane) {
-    if (auto named = check_name("channel", lane.channel); !named) return named;
+    if (auto status = check_name("channel", lane.channel); !status) return status;
     if (lane.count > lane_count_max || lane.index >= lane.count) {
         return tl::unexpected("lane " + std::to_string(lane.index) + " of " +
                               std::to_string(lane.count) + "; there are 1 to " +
@@ -268,9 +270,9 @@ tl::expected<void, std::string> check(const lane_identity& lane) {
     return {};
 }
 
-handshake_frame refusal_frame(const refusal& why) {
-    if (why.code == refusal_code::outlived) return outlived_frame(why, {});
-    return {frame_kind::refusal, bytes_of(refusal_body{why.code, one_line(why.text)})};
+handshake_frame refusal_frame(const refusal& reason) {
+    if (reason.code == refusal_code::outlived) return outlived_frame(reason, {});
+    return {frame_kind::refusal, bytes_of(refusal_body{reason.code, one_line(reason.text)})};
 }
 
 dialling::dialling(handshake_options options, lane_identity lane, std::string expected_node,
@@ -296,14 +298,14 @@ handshake_frame dialling::start() {
 
 handshake_step dialling::on_frame(frame_kind kind, bytes_view body) {
     const bool first = awaited_ == stage::challenged;
-    const frame_kind awaited = first ? frame_kind::challenge : frame_kind::welcome;
-    if (auto away = turned_away(awaited_ == stage::ended, kind, body, awaited)) {
-        // Before its challenge anybody could say so.
-        outlived_body later;
+    const frame_kind expected = first ? frame_kind::challenge : frame_kind::welcome;
+    if (auto step = turned_away(awaited_ == stage::ended, kind, body, expected)) {
+        // The acceptor is trusted only after its challenge.
+        outlived_body notice;
         const bool proved = awaited_ == stage::welcomed && kind == frame_kind::refusal;
-        if (proved && partita::decode(body, later)) away->outlived_by = later.life;
+        if (proved && partita::decode(body, notice)) step->outlived_by = notice.life;
         awaited_ = stage::ended;
-        return std::move(*away);
+        return std::move(*step);
     }
     return first ? on_challenge(body) : on_welcome(body);
 }
@@ -313,9 +315,9 @@ handshake_step dialling::on_challenge(bytes_view body) {
     if (!partita::decode(body, challenge)) {
         return refuse(refusal_code::malformed, "a challenge that does not decode");
     }
-    const sha256_digest right =
+    const sha256_digest expected =
         proof_of(acceptor_role, options_.secret, session_, hello_, without_proof(body));
-    if (!same(right, challenge.proof)) {
+    if (!same(expected, challenge.proof)) {
         return refuse(refusal_code::wrong_secret, "nodes " + quoted_line(options_.self.node) +
                                                       " and " + quoted_line(challenge.self.node) +
                                                       " do not hold the same secret");
@@ -360,14 +362,14 @@ accepting::accepting(handshake_options options, admission admit)
 
 handshake_step accepting::on_frame(frame_kind kind, bytes_view body) {
     const bool first = awaited_ == stage::greeted;
-    const frame_kind awaited = first ? frame_kind::hello : frame_kind::proof;
-    if (auto away = turned_away(awaited_ == stage::ended, kind, body, awaited)) {
-        outlived_body later;
+    const frame_kind expected = first ? frame_kind::hello : frame_kind::proof;
+    if (auto step = turned_away(awaited_ == stage::ended, kind, body, expected)) {
+        outlived_body notice;
         const bool proves = awaited_ == stage::proved && kind == frame_kind::refusal &&
-                            partita::decode(body, later) && is_proof(later.proof);
-        if (proves) away->outlived_by = later.life;
+                            partita::decode(body, notice) && is_proof(notice.proof);
+        if (proves) step->outlived_by = notice.life;
         awaited_ = stage::ended;
-        return std::move(*away);
+        return std::move(*step);
     }
     return first ? on_hello(body) : on_proof(body);
 }
@@ -395,8 +397,8 @@ handshake_step accepting::on_hello(bytes_view body) {
                                                     ", reached node " + quoted_line(self));
     }
     lane_ = {std::move(hello->channel), hello->lane_index, hello->lane_count};
-    if (const auto checked = check(lane_); !checked) {
-        return refuse(refusal_code::malformed, checked.error());
+    if (const auto status = check(lane_); !status) {
+        return refuse(refusal_code::malformed, status.error());
     }
     peer_ = std::move(*dialler);
     hello_.assign(body.begin(), body.end());
@@ -414,11 +416,11 @@ handshake_step accepting::on_hello(bytes_view body) {
 }
 
 handshake_step accepting::on_proof(bytes_view body) {
-    proof_body given;
-    if (!partita::decode(body, given)) {
+    proof_body message;
+    if (!partita::decode(body, message)) {
         return refuse(refusal_code::malformed, "a proof that does not decode");
     }
-    if (!is_proof(given.proof)) {
+    if (!is_proof(message.proof)) {
         return refuse(refusal_code::wrong_secret, "nodes " + quoted_line(peer_.node) + " and " +
                                                       quoted_line(options_.self.node) +
                                                       " do not hold the same secret");
@@ -428,8 +430,8 @@ handshake_step accepting::on_proof(bytes_view body) {
     return sending(frame_kind::welcome, bytes_of(welcome_body{}), true);
 }
 
-bool accepting::is_proof(const std::array<std::uint8_t, 32>& given) const {
-    return same(proof_of(dialler_role, options_.secret, session_, hello_, challenge_), given);
+bool accepting::is_proof(const std::array<std::uint8_t, 32>& proof) const {
+    return same(proof_of(dialler_role, options_.secret, session_, hello_, challenge_), proof);
 }
 
 handshake_step accepting::refuse(refusal_code code, std::string text) {

@@ -14,7 +14,7 @@
 #include <tl/expected.hpp>
 #include "net/frame.hpp"
 
-/// How two nodes get to know each other at the start of a connection, before any message:
+/// Mutual authentication at the start of a connection, before any message:
 ///
 ///     dialler                                   acceptor
 ///       hello      who, which lane, nonce   ->
@@ -22,35 +22,33 @@
 ///       proof                               ->
 ///                                           <-  welcome
 ///
-/// or, at any point and from either side, a refusal that says why. The proofs are
+/// Either side may send a refusal with a reason at any point. The proofs are
 ///
 ///     HMAC-SHA256(secret, "partita acceptor" | H(session) | H(hello) | H(challenge but its proof))
 ///     HMAC-SHA256(secret, "partita dialler"  | H(session) | H(hello) | H(challenge))
 ///
-/// where H is SHA-256 of a frame's body: the challenge-response of ISO/IEC 9798-4 (mutual, three
-/// passes), with all that was said bound in as TLS does it (RFC 8446, section 4.4). The roles
-/// differ, so no proof can be sent back to who made it; both nonces are in, so none can be used
-/// again.
+/// where H is SHA-256 of a frame's body. This is the challenge-response of ISO/IEC 9798-4 (mutual,
+/// three passes), bound to the transcript as in TLS (RFC 8446, section 4.4). The distinct roles
+/// prevent reflection, and the two nonces prevent replay.
 ///
-/// Both sides are pure state machines: no socket, no clock, no randomness of their own. They accept
-/// two frames of at most handshake_body_bytes_max each, and end with an error on anything else. How
-/// long the other side may take is for their owner to bound.
+/// Both sides are pure state machines: no socket, clock or randomness. They accept two frames of at
+/// most handshake_body_bytes_max each and fail on anything else. The owner must enforce a timeout.
 namespace partita::detail {
 
 inline constexpr std::uint32_t handshake_version = 1;
 inline constexpr std::size_t name_bytes_max = 255;
 inline constexpr std::size_t tag_bytes_max = 1024;
 inline constexpr std::uint32_t lane_count_max = 1024;
-/// The lane of one that is no node, and wants answers.
+/// The lane of a guest: a client that is not a node.
 inline constexpr std::string_view guest_lane = "partita.guest";
 
-/// 32 bytes that were never used before and that nobody can foresee (RAND_bytes).
+/// 32 unique, unpredictable bytes (RAND_bytes).
 using handshake_nonce = std::array<std::uint8_t, 32>;
 
-/// One life of a node, as it presents itself.
+/// One incarnation of a node, as it announces itself.
 struct node_identity {
     std::string node;        ///< its name, not empty
-    std::uint64_t life = 0;  ///< orders the lives of one node
+    std::uint64_t life = 0;  ///< incarnation; higher is newer
     std::string address;     ///< what others dial
     std::string tag;         ///< its roles
     bool operator==(const node_identity&) const = default;
@@ -64,14 +62,14 @@ struct lane_identity {
     bool operator==(const lane_identity&) const = default;
 };
 
-/// What is wrong with an identity, ours or a stranger's, as one line: lengths, characters that
-/// would spoil a log, an index past the count. Frames of what passes are never too long.
-[[nodiscard]] tl::expected<void, std::string> check_name(std::string_view what,
+/// Validate a local or remote identity: lengths, control characters, lane index. The error is one
+/// line. Valid identities always fit in a frame.
+[[nodiscard]] tl::expected<void, std::string> check_name(std::string_view kind,
                                                          std::string_view name);
 [[nodiscard]] tl::expected<void, std::string> check(const node_identity&);
 [[nodiscard]] tl::expected<void, std::string> check(const lane_identity&);
 
-/// What one side brings to a handshake. Requires: check(self), and check_name of the cluster.
+/// The settings of one side. Requires: check(self), and check_name of the cluster.
 struct handshake_options {
     node_identity self;
     std::string cluster;
@@ -90,14 +88,14 @@ enum class refusal_code : std::uint8_t {
     unknown_channel,
     too_many_connections,
     going_away,
-    outlived,   ///< a later life of the node is known
+    outlived,   ///< a later incarnation of the node is known
     name_taken  ///< another node of that name runs
 };
 
 struct refusal {
     refusal_code code = refusal_code::malformed;
     std::string text;        ///< one line that makes sense on both sides
-    std::uint64_t life = 0;  ///< outlived: by that one
+    std::uint64_t life = 0;  ///< for `outlived`: the later incarnation
 };
 
 /// A frame to send; the connection's owner numbers it.
@@ -106,7 +104,7 @@ struct handshake_frame {
     std::vector<std::byte> body;
 };
 
-/// How a refusal travels; of `outlived` without the proof that the other side believes.
+/// Encodes a refusal. An `outlived` refusal is encoded without a proof.
 [[nodiscard]] handshake_frame refusal_frame(const refusal&);
 
 /// What to do after a frame: send `send` if there is one, then go on waiting, or use the
@@ -115,26 +113,24 @@ struct handshake_step {
     std::optional<handshake_frame> send;
     bool done = false;
     std::optional<refusal> failed;
-    /// The other side, which has proved itself, knows that later life of this node. 0: it does not.
+    /// A later incarnation of this node, reported by the authenticated peer; 0 if none.
     std::uint64_t outlived_by = 0;
 };
 
-/// The owner's say over a peer that has just proved itself; nothing admits it. Asked once, while a
-/// refusal can still be sent: after the check of the proof, before the proof or welcome in return.
-/// Strangers therefore learn neither which channels there are nor who is connected. An empty one
-/// admits all.
+/// Decides on an authenticated peer; nullopt admits it. Called once, after checking the peer's
+/// proof and before sending our proof or welcome, so a refusal is still possible. Unauthenticated
+/// peers thus learn nothing about channels or connected nodes. An empty function admits all peers.
 using admission = std::function<std::optional<refusal>(const node_identity&, const lane_identity&)>;
 
-/// The dialling side. Gives up on an acceptor without the secret, of its own name, or other than
-/// `expected_node` (empty: whoever answers).
+/// The dialling side. Rejects an acceptor that lacks the secret, has this node's name, or is not
+/// `expected_node` (empty: any node).
 class dialling {
    public:
     dialling(handshake_options, lane_identity, std::string expected_node, admission);
-    /// Ties the proofs to a TLS session by what only its two ends know (tls_stream::binding()), so
-    /// that nobody can pass them on between two sessions. Requires: before the first frame, and on
-    /// both sides or neither.
+    /// Binds the proofs to a TLS session (tls_stream::binding()), so that they cannot be relayed
+    /// between sessions. Requires: called before the first frame, on both sides or neither.
     void bind(std::string session) { session_ = std::move(session); }
-    /// The first frame: a refusal, if what there is to say takes more than a frame may have.
+    /// Returns the hello, or a refusal if the hello would exceed the frame limit.
     /// Requires: called once, before on_frame.
     [[nodiscard]] handshake_frame start();
     [[nodiscard]] handshake_step on_frame(frame_kind, std::span<const std::byte> body);
@@ -157,15 +153,15 @@ class dialling {
     stage awaited_ = stage::challenged;
 };
 
-/// The accepting side. Gives up on a dialler without the secret, of another cluster, of its own
-/// name, or that dialled another node.
+/// The accepting side. Rejects a dialler that lacks the secret, is in another cluster, has this
+/// node's name, or dialled another node.
 class accepting {
    public:
     accepting(handshake_options, admission);
     /// As dialling::bind.
     void bind(std::string session) { session_ = std::move(session); }
     [[nodiscard]] handshake_step on_frame(frame_kind, std::span<const std::byte> body);
-    /// The dialler, and what it dialled for. Requires: done.
+    /// The dialler and its lane. Requires: done.
     [[nodiscard]] const node_identity& peer() const { return peer_; }
     [[nodiscard]] const lane_identity& lane() const { return lane_; }
 
@@ -173,7 +169,7 @@ class accepting {
     enum class stage : std::uint8_t { greeted, proved, ended };
     [[nodiscard]] handshake_step on_hello(std::span<const std::byte> body);
     [[nodiscard]] handshake_step on_proof(std::span<const std::byte> body);
-    /// The dialler's, of this handshake.
+    /// Verifies the dialler's proof.
     [[nodiscard]] bool is_proof(const std::array<std::uint8_t, 32>&) const;
     [[nodiscard]] handshake_step refuse(refusal_code, std::string text);
 

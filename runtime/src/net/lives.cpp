@@ -15,19 +15,18 @@ namespace partita::detail {
 namespace {
 
 constexpr std::size_t replaced_max = 8;
-/// Microseconds: what delivery believes in (may_have_life), but for the five years that a node may
-/// have run.
+/// Microseconds: the range that delivery accepts (may_have_life), less five years of uptime.
 constexpr std::uint64_t ahead_most = (std::uint64_t{1} << 51) - (std::uint64_t{1} << 47);
-/// Microseconds: a minute, for steps of some_way() and clocks that differ.
+/// Microseconds: a minute, for steps of some_way() and clock skew.
 constexpr std::uint64_t passing_room = std::uint64_t{1} << 26;
 
 std::uint64_t of_the_clock() {
-    const auto since = std::chrono::system_clock::now().time_since_epoch();
+    const auto time = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(
-        std::chrono::duration_cast<std::chrono::microseconds>(since).count());
+        std::chrono::duration_cast<std::chrono::microseconds>(time).count());
 }
 
-/// Two lives that pass the same one, each known to others, must not meet.
+/// A random step, so that two incarnations that overtake the same one do not collide.
 std::uint64_t some_way() {
     std::uint32_t random = 0;
     RAND_bytes(reinterpret_cast<unsigned char*>(&random), sizeof random);
@@ -46,26 +45,26 @@ std::uint64_t latest_claimed(const envelope& message) {
             latest = std::max(latest, row.incarnation);
         return latest;
     }
-    acknowledgement told;
+    acknowledgement answer;
     const bool is_answer = message.type->hash == message_type_of<acknowledgement>.hash;
-    return is_answer && decode(message.payload, told) ? told.incarnation : 0;
+    return is_answer && decode(message.payload, answer) ? answer.incarnation : 0;
 }
 
-own_life::own_life(std::uint64_t given) : number_(given != 0 ? given : of_the_clock()) {}
+own_life::own_life(std::uint64_t initial) : number_(initial != 0 ? initial : of_the_clock()) {}
 
 tl::expected<void, std::string> own_life::keep_in(const std::string& directory,
-                                                     std::uint64_t latest) {
+                                                  std::uint64_t latest) {
     directory_ = directory;
     const std::string path = directory + "/life";
-    if (const auto kept = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY, path)) {
-        const auto text = kept->read(32);
+    if (const auto file = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY, path)) {
+        const auto text = file->read(32);
         if (!text) return tl::unexpected(text.error());
         const std::string_view line = std::string_view(*text).substr(0, text->find('\n'));
         const auto last = parse_number<std::uint64_t>(line, 0, UINT64_MAX - 1);
         if (!last) return tl::unexpected(path + ": expected the number of the node's last life");
         if (*last < latest) number_ = std::max(number_, *last + 1);
     } else if (errno != ENOENT) {
-        return tl::unexpected(kept.error());
+        return tl::unexpected(file.error());
     }
     return write();
 }
@@ -73,57 +72,58 @@ tl::expected<void, std::string> own_life::keep_in(const std::string& directory,
 /// A crash leaves the old file or the new one.
 tl::expected<void, std::string> own_life::write() const {
     const std::string path = directory_ + "/life";
-    const std::string fresh = path + ".new";
+    const std::string new_path = path + ".new";
     const auto file =
-        file_handle::open_at(AT_FDCWD, fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC, fresh);
+        file_handle::open_at(AT_FDCWD, new_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC, new_path);
     if (!file) return tl::unexpected(file.error());
-    if (auto done = file->write(std::to_string(number_) + "\n", 0); !done) return done;
-    if (auto done = file->flush(); !done) return done;
-    if (::rename(fresh.c_str(), path.c_str()) != 0) return file->cannot("rename");
+    if (auto status = file->write(std::to_string(number_) + "\n", 0); !status) return status;
+    if (auto status = file->flush(); !status) return status;
+    if (::rename(new_path.c_str(), path.c_str()) != 0) return file->cannot("rename");
     const auto names =
         file_handle::open_at(AT_FDCWD, directory_.c_str(), O_RDONLY | O_DIRECTORY, directory_);
     if (!names) return tl::unexpected(names.error());
     return names->flush();
 }
 
-bool own_life::pass(std::uint64_t known, std::uint64_t latest) {
-    if (known <= number_ || known > latest || latest - known < passing_room) return false;
-    number_ = known + some_way();
-    // One that the disk does not take is told its number again by its peers.
+bool own_life::pass(std::uint64_t incarnation, std::uint64_t latest) {
+    if (incarnation <= number_ || incarnation > latest || latest - incarnation < passing_room)
+        return false;
+    number_ = incarnation + some_way();
+    // If the write fails, peers will report the number again.
     if (!directory_.empty()) (void)write();
     return true;
 }
 
-std::optional<refusal> life_book::admit(const node_identity& who, std::uint64_t latest,
+std::optional<refusal> life_book::admit(const node_identity& peer, std::uint64_t latest,
                                         const presence& is_present) {
-    const node_id id(who.node);
+    const node_id id(peer.node);
     if (entries_.size() >= names_max && !entries_.contains(id)) {
         std::erase_if(entries_, [&](const auto& each) { return !is_present(each.first); });
     }
-    entry& known = entries_[id];
-    if (who.life == known.life) {
-        known.address = who.address;
+    entry& state = entries_[id];
+    if (peer.life == state.life) {
+        state.address = peer.address;
         return std::nullopt;
     }
-    const bool was_here =
-        std::find(known.replaced.begin(), known.replaced.end(), who.life) != known.replaced.end();
-    if (was_here && is_present(id)) {
-        return refusal{refusal_code::name_taken, "another node called " + who.node + ", at " +
-                                                     known.address +
-                                                     ", took the place of that at " + who.address};
+    const bool was_replaced =
+        std::find(state.replaced.begin(), state.replaced.end(), peer.life) != state.replaced.end();
+    if (was_replaced && is_present(id)) {
+        return refusal{refusal_code::name_taken, "another node called " + peer.node + ", at " +
+                                                     state.address +
+                                                     ", took the place of that at " + peer.address};
     }
-    if (who.life < known.life) {
+    if (peer.life < state.life) {
         return refusal{refusal_code::outlived,
-                       "a later life of node " + who.node + " is known than this", known.life};
+                       "a later life of node " + peer.node + " is known than this", state.life};
     }
-    if (who.life > latest) {
-        return refusal{refusal_code::malformed, "no life of node " + who.node +
-                                                    " is that late, unless its clock is wrong"};
+    if (peer.life > latest) {
+        return refusal{refusal_code::malformed,
+                       "no life of node " + peer.node + " is that late, unless its clock is wrong"};
     }
-    if (known.life != 0) known.replaced.push_back(known.life);
-    if (known.replaced.size() > replaced_max) known.replaced.erase(known.replaced.begin());
-    known.life = who.life;
-    known.address = who.address;
+    if (state.life != 0) state.replaced.push_back(state.life);
+    if (state.replaced.size() > replaced_max) state.replaced.erase(state.replaced.begin());
+    state.life = peer.life;
+    state.address = peer.address;
     return std::nullopt;
 }
 

@@ -15,20 +15,20 @@ constexpr std::size_t line_bytes_max = 2'000;
 
 std::optional<std::string> log_gate::pass(std::string_view line, time_point now) {
     using namespace std::chrono_literals;
-    const std::string_view begins = line.substr(0, line.find(':'));
-    if (kinds_.size() >= kinds_max && kinds_.find(begins) == kinds_.end()) kinds_.clear();
-    kind& known = kinds_[std::string(begins)];
-    if (now - std::exchange(known.seen, now) > 60s) known.passed = 0;
-    if (known.passed >= freely && now - known.last < 1s) {
-        ++known.left_out;
+    const std::string_view prefix = line.substr(0, line.find(':'));
+    if (kinds_.size() >= kinds_max && kinds_.find(prefix) == kinds_.end()) kinds_.clear();
+    kind& state = kinds_[std::string(prefix)];
+    if (now - std::exchange(state.seen, now) > 60s) state.passed = 0;
+    if (state.passed >= freely && now - state.last < 1s) {
+        ++state.left_out;
         return std::nullopt;
     }
-    ++known.passed;
-    known.last = now;
-    std::string shown = escaped(line.substr(0, line_bytes_max));
-    if (const std::uint64_t more = std::exchange(known.left_out, 0); more != 0)
-        shown += " (and " + std::to_string(more) + " more lines like this)";
-    return shown;
+    ++state.passed;
+    state.last = now;
+    std::string text = escaped(line.substr(0, line_bytes_max));
+    if (const std::uint64_t count = std::exchange(state.left_out, 0); count != 0)
+        text += " (and " + std::to_string(count) + " more lines like this)";
+    return text;
 }
 
 }  // namespace partita::detail

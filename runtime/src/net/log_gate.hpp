@@ -10,21 +10,21 @@
 
 namespace partita::detail {
 
-/// Keeps a log readable, and small, whatever strangers do: of lines that begin alike (up to the
-/// first colon) a hundred pass, then one a second, which says how many were left out. What would
-/// not show as itself is escaped.
+/// Rate-limits the log so that untrusted peers cannot flood it. For each prefix (up to the first
+/// colon), 100 lines pass, then one per second with a count of suppressed lines. Escapes
+/// unprintable characters.
 class log_gate {
    public:
-    static constexpr unsigned freely = 100;  ///< lines; as many again after a minute without any
+    static constexpr unsigned freely = 100;  ///< lines per burst; resets after an idle minute
 
-    /// What to write for that line; nothing, if it is only counted.
+    /// Returns the text to log, or nullopt if the line is suppressed.
     [[nodiscard]] std::optional<std::string> pass(std::string_view line, time_point now);
 
    private:
     struct kind {
         unsigned passed = 0;
         std::uint64_t left_out = 0;
-        time_point last;  // that passed
+        time_point last;  // when a line last passed
         time_point seen;
     };
     std::map<std::string, kind, std::less<>> kinds_;

@@ -22,16 +22,17 @@ std::shared_ptr<const channel_table> table_of(std::vector<channel_options> decla
     return std::make_shared<const channel_table>(std::move(declared));
 }
 
-/// So many at each stage that half of the files that members do not use yet are left for them.
+/// The limit per handshake stage. Leaves half of the free file descriptors for members.
 std::size_t strangers_most(const socket_limits& limits, std::size_t connections) {
-    constexpr std::size_t usual = 512;
+    constexpr std::size_t ceiling = 512;
     constexpr std::size_t other_files = 16;
     rlimit files{};
-    const bool known = ::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur != RLIM_INFINITY;
-    if (!known) return std::min(usual, limits.connections_max);
+    const bool has_limit =
+        ::getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_cur != RLIM_INFINITY;
+    if (!has_limit) return std::min(ceiling, limits.connections_max);
     const std::size_t used = std::min<std::size_t>(connections + other_files, files.rlim_cur);
-    const std::size_t some = std::max<std::size_t>((files.rlim_cur - used) / 4, 1);
-    return std::min({usual, some, limits.connections_max});
+    const std::size_t share = std::max<std::size_t>((files.rlim_cur - used) / 4, 1);
+    return std::min({ceiling, share, limits.connections_max});
 }
 
 std::uint64_t fresh_seed() {
@@ -42,59 +43,59 @@ std::uint64_t fresh_seed() {
 
 }  // namespace
 
-node_group::node_group(const socket_node_options& from, std::optional<tls_context> secured)
-    : options(from),
-      channels(table_of(from.channels)),
-      tls(std::move(secured)),
-      seed(from.seed ? *from.seed : fresh_seed()),
-      life_(from.incarnation),
+node_group::node_group(const socket_node_options& settings, std::optional<tls_context> tls_state)
+    : options(settings),
+      channels(table_of(settings.channels)),
+      tls(std::move(tls_state)),
+      seed(settings.seed ? *settings.seed : fresh_seed()),
+      life_(settings.incarnation),
       incarnation_(life_.number()),
-      strangers_(strangers_most(from.limits, 0)) {
-    self.id = node_id(from.name);
-    self.name = from.name;
-    self.role = from.role;
-    remember_name(from.name);
+      strangers_(strangers_most(settings.limits, 0)) {
+    self.id = node_id(settings.name);
+    self.name = settings.name;
+    self.role = settings.role;
+    remember_name(settings.name);
     keep_channel(membership_channel.name);
     for (const channel_options& each : channels->declared()) keep_channel(each.name);
 }
 
 handshake_options node_group::identity() const {
-    handshake_options made;
-    made.self = {self.name, incarnation_, self.address, self.role};
-    made.cluster = options.cluster;
-    made.secret = options.security.secret;
-    RAND_bytes(made.nonce.data(), static_cast<int>(made.nonce.size()));
-    return made;
+    handshake_options handshake;
+    handshake.self = {self.name, incarnation_, self.address, self.role};
+    handshake.cluster = options.cluster;
+    handshake.secret = options.security.secret;
+    RAND_bytes(handshake.nonce.data(), static_cast<int>(handshake.nonce.size()));
+    return handshake;
 }
 
 void node_group::log(const std::string& line) const {
     const time_point now(
         std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch()));
-    std::optional<std::string> shown;
+    std::optional<std::string> text;
     {
         const std::lock_guard guard(log_mutex_);
-        shown = log_gate_.pass(line, now);
+        text = log_gate_.pass(line, now);
     }
-    if (!shown) return;
-    if (options.log) return options.log(self.name + ": " + *shown);
-    std::fprintf(stderr, "%s: %s\n", self.name.c_str(), shown->c_str());
+    if (!text) return;
+    if (options.log) return options.log(self.name + ": " + *text);
+    std::fprintf(stderr, "%s: %s\n", self.name.c_str(), text->c_str());
 }
 
-// ---- lives -------------------------------------------------------------------------------------
+// ---- incarnations ------------------------------------------------------------------------------
 
 tl::expected<void, std::string> node_group::keep_life_in(const std::string& directory) {
-    auto kept = life_.keep_in(directory, latest_life());
+    auto status = life_.keep_in(directory, latest_life());
     incarnation_ = life_.number();
-    return kept;
+    return status;
 }
 
-/// To be called under the lock.
+/// Requires: mutex_ is held.
 bool node_group::is_present(node_id peer) const {
-    const auto known = reach_.find(peer);
-    return accepted_from_.contains(peer) || (known != reach_.end() && !none_open(known->second));
+    const auto it = reach_.find(peer);
+    return accepted_from_.contains(peer) || (it != reach_.end() && !none_open(it->second));
 }
 
-std::optional<refusal> node_group::admit(const node_identity& who, const lane_identity& lane,
+std::optional<refusal> node_group::admit(const node_identity& remote, const lane_identity& lane,
                                          bool accepted) {
     const std::lock_guard guard(mutex_);
     if (accepted && proved_now_ >= options.limits.connections_max) {
@@ -105,19 +106,19 @@ std::optional<refusal> node_group::admit(const node_identity& who, const lane_id
         if (options.serve) return std::nullopt;
         return refusal{refusal_code::unknown_channel, "node " + self.name + " answers no guests"};
     }
-    remember_name(who.node);
-    return lives_.admit(who, latest_life(), [this](node_id peer) { return is_present(peer); });
+    remember_name(remote.node);
+    return lives_.admit(remote, latest_life(), [this](node_id peer) { return is_present(peer); });
 }
 
-void node_group::outlived_by(std::uint64_t known) {
+void node_group::outlived_by(std::uint64_t incarnation) {
     {
         const std::lock_guard guard(mutex_);
-        if (!life_.pass(known, latest_life())) return;
+        if (!life_.pass(incarnation, latest_life())) return;
         incarnation_ = life_.number();
     }
     log("a later life of this node is known than the clock gave it: it goes on by a later one");
     for (const auto& each : threads) {
-        each->post_action([thread = each.get()](running_node& here) { thread->live_on(here); });
+        each->post_action([thread = each.get()](running_node& local) { thread->live_on(local); });
     }
 }
 
@@ -129,26 +130,26 @@ void node_group::name_changed(std::uint64_t digest, std::uint32_t thread, bool t
         names_[digest] = thread;
         return;
     }
-    const auto found = names_.find(digest);
-    if (found != names_.end() && found->second == thread) names_.erase(found);
+    const auto it = names_.find(digest);
+    if (it != names_.end() && it->second == thread) names_.erase(it);
 }
 
 std::optional<std::uint32_t> node_group::thread_of(std::uint64_t digest) const {
     const std::lock_guard guard(mutex_);
-    const auto found = names_.find(digest);
-    return found == names_.end() ? std::nullopt : std::optional(found->second);
+    const auto it = names_.find(digest);
+    return it == names_.end() ? std::nullopt : std::optional(it->second);
 }
 
 // ---- routes ------------------------------------------------------------------------------------
 
-void node_group::publish(const std::shared_ptr<const route_table>& found) {
+void node_group::publish(const std::shared_ptr<const route_table>& table) {
     {
         const std::lock_guard guard(mutex_);
-        routes_ = found;
+        routes_ = table;
     }
     for (const auto& each : threads) {
         if (each->number() == 0) continue;
-        each->post_action([thread = each.get(), found](node&) { thread->take_routes(found); });
+        each->post_action([thread = each.get(), table](node&) { thread->take_routes(table); });
     }
 }
 
@@ -159,114 +160,113 @@ std::shared_ptr<const node_group::route_table> node_group::routes() const {
 
 // ---- which peers can be reached ----------------------------------------------------------------
 
-void node_group::tell(const peer_change& news) const {
+void node_group::tell(const peer_change& change) const {
     node_thread* const first = threads.front().get();
-    first->post_action([first, news](node&) { first->hear(news); });
+    first->post_action([first, change](node&) { first->hear(change); });
 }
 
-bool node_group::complete(const reach& known) const {
+bool node_group::complete(const reach& state) const {
     return std::all_of(channels->declared().begin(), channels->declared().end(),
                        [&](const channel_options& each) {
-                           const auto open = known.open.find(channel(each.name).hash);
-                           return open != known.open.end() && open->second == each.parallelism;
+                           const auto open = state.open.find(channel(each.name).hash);
+                           return open != state.open.end() && open->second == each.parallelism;
                        });
 }
 
-node_group::reach* node_group::reach_of(node_id peer, std::uint64_t life) {
-    reach& known = reach_[peer];
-    if (life < known.life && !none_open(known)) return nullptr;
-    if (known.life != life) known = {};
-    known.life = life;
-    return &known;
+node_group::reach* node_group::reach_of(node_id peer, std::uint64_t incarnation) {
+    reach& state = reach_[peer];
+    if (incarnation < state.life && !none_open(state)) return nullptr;
+    if (state.life != incarnation) state = {};
+    state.life = incarnation;
+    return &state;
 }
 
-void node_group::heard_from(node_id peer, std::uint64_t life) {
+void node_group::heard_from(node_id peer, std::uint64_t incarnation) {
     const std::lock_guard guard(mutex_);
-    reach* const known = reach_of(peer, life);
-    if (known == nullptr) return;
-    known->up = true;
-    known->down.clear();
+    reach* const state = reach_of(peer, incarnation);
+    if (state == nullptr) return;
+    state->up = true;
+    state->down.clear();
 }
 
 std::uint64_t node_group::life_of(node_id peer) const {
     const std::lock_guard guard(mutex_);
-    const auto known = reach_.find(peer);
-    return known == reach_.end() ? 0 : known->second.life;
+    const auto it = reach_.find(peer);
+    return it == reach_.end() ? 0 : it->second.life;
 }
 
-void node_group::lane_opened(const peer_spec& peer, std::uint64_t life, std::uint64_t hash) {
+void node_group::lane_opened(const peer_spec& peer, std::uint64_t incarnation, std::uint64_t hash) {
     std::vector<std::uint64_t> up;
     bool first = false;
     {
         const std::lock_guard guard(mutex_);
-        reach* const of_life = reach_of(peer.id, life);
-        if (of_life == nullptr) return;
-        reach& known = *of_life;
-        known.down.clear();
-        if (++known.open[hash] == lanes_of(hash)) up.push_back(hash);
-        if (!known.up && complete(known)) {
-            first = known.up = true;
+        reach* const entry = reach_of(peer.id, incarnation);
+        if (entry == nullptr) return;
+        reach& state = *entry;
+        state.down.clear();
+        if (++state.open[hash] == lanes_of(hash)) up.push_back(hash);
+        if (!state.up && complete(state)) {
+            first = state.up = true;
             up.clear();
-            for (const auto& [each, lanes] : known.open) {
+            for (const auto& [each, lanes] : state.open) {
                 if (lanes == lanes_of(each)) up.push_back(each);
             }
         }
-        if (!known.up) return;
+        if (!state.up) return;
     }
     if (first) {
-        // Each thread must know whom it connects before the node sends anything there.
+        // Each thread must know the peer's identity before the node sends to it.
         for (const auto& each : threads) {
-            each->post_action([thread = each.get(), peer, life](node&) {
-                thread->meet(peer, life, node_thread::unknown::stays_so);
+            each->post_action([thread = each.get(), peer, incarnation](node&) {
+                thread->meet(peer, incarnation, node_thread::unknown::stays_so);
             });
         }
-        tell({peer_change::kind::up, peer, life, {}});
+        tell({peer_change::kind::up, peer, incarnation, {}});
     }
     for (const std::uint64_t each : up) {
         tell({peer_change::kind::channel_up, peer, each, {}});
     }
 }
 
-/// A channel that lost some of its lanes is slower, not down: what they carried waits until they
-/// are back.
-void node_group::lane_lost(node_id peer, std::uint64_t life, std::uint64_t hash,
-                           const std::string& why) {
+/// A channel that lost only some lanes is slower, not down: their messages wait for reconnection.
+void node_group::lane_lost(node_id peer, std::uint64_t incarnation, std::uint64_t hash,
+                           const std::string& reason) {
     bool last = false;
     {
         const std::lock_guard guard(mutex_);
-        reach& known = reach_[peer];
-        if (known.life != life || known.open[hash] == 0 || --known.open[hash] != 0) return;
-        last = none_open(known);
-        if (last) known.down = why;
-        if (!known.up) return;
-        if (last) known.up = false;
+        reach& state = reach_[peer];
+        if (state.life != incarnation || state.open[hash] == 0 || --state.open[hash] != 0) return;
+        last = none_open(state);
+        if (last) state.down = reason;
+        if (!state.up) return;
+        if (last) state.up = false;
     }
-    // With its last channel the peer is gone: that is one loss.
+    // Report the loss of the last channel only as the loss of the peer.
     if (last) return tell({peer_change::kind::down, {peer, {}, {}, {}}, 0, "connection lost"});
     tell({peer_change::kind::channel_down, {peer, {}, {}, {}}, hash, {}});
 }
 
-bool node_group::none_open(const reach& known) {
-    return std::all_of(known.open.begin(), known.open.end(),
+bool node_group::none_open(const reach& state) {
+    return std::all_of(state.open.begin(), state.open.end(),
                        [](const auto& each) { return each.second == 0; });
 }
 
-void node_group::unreachable(node_id peer, std::uint64_t life, const std::string& why) {
+void node_group::unreachable(node_id peer, std::uint64_t incarnation, const std::string& reason) {
     if (peer == node_id{}) return;
     {
         const std::lock_guard guard(mutex_);
-        reach& known = reach_[peer];
-        if (known.life != life || !none_open(known) || !known.down.empty()) return;
-        known.down = why;
-        known.up = false;
+        reach& state = reach_[peer];
+        if (state.life != incarnation || !none_open(state) || !state.down.empty()) return;
+        state.down = reason;
+        state.up = false;
     }
-    tell({peer_change::kind::down, {peer, {}, {}, {}}, 0, why});
+    tell({peer_change::kind::down, {peer, {}, {}, {}}, 0, reason});
 }
 
 void node_group::asked_again(node_id peer) {
     const std::lock_guard guard(mutex_);
-    const auto known = reach_.find(peer);
-    if (known != reach_.end() && none_open(known->second)) known->second.down.clear();
+    const auto it = reach_.find(peer);
+    if (it != reach_.end() && none_open(it->second)) it->second.down.clear();
 }
 
 void node_group::not_found(node_id peer) {
@@ -281,24 +281,24 @@ void node_group::forget(node_id peer) {
 
 std::string node_group::trouble(node_id peer) const {
     const std::lock_guard guard(mutex_);
-    const auto known = reach_.find(peer);
-    return known == reach_.end() ? std::string() : known->second.down;
+    const auto it = reach_.find(peer);
+    return it == reach_.end() ? std::string() : it->second.down;
 }
 
 std::uint32_t node_group::lanes_of(std::uint64_t hash) const {
-    channel wanted;
-    wanted.hash = hash;
-    return channels->of(wanted).parallelism;
+    channel key;
+    key.hash = hash;
+    return channels->of(key).parallelism;
 }
 
 // ---- accepted connections ----------------------------------------------------------------------
 
-/// Its thread is the rest of the number by how many there are.
+/// The returned number modulo the thread count is `thread`.
 std::uint64_t node_group::stranger_came(const std::string& address, std::uint32_t thread) {
     const std::lock_guard guard(mutex_);
     const std::uint64_t number = ++last_number_ * threads.size() + thread;
-    const std::size_t most = strangers_most(options.limits, counters.connections);
-    while (const auto gone = strangers_.shrink(most)) turn_out(gone);
+    const std::size_t limit = strangers_most(options.limits, counters.connections);
+    while (const auto victim = strangers_.shrink(limit)) turn_out(victim);
     turn_out(strangers_.enter(number, address));
     return number;
 }
@@ -311,7 +311,7 @@ void node_group::greeted(std::uint64_t number) {
 void node_group::turn_out(std::optional<std::uint64_t> number) {
     if (!number) return;
     node_thread* const home = threads[*number % threads.size()].get();
-    home->post_action([home, which = *number](node&) { home->turn_out(which); });
+    home->post_action([home, victim = *number](node&) { home->turn_out(victim); });
 }
 
 void node_group::proved(std::uint64_t number) {
@@ -328,9 +328,9 @@ void node_group::gone(std::uint64_t number, bool was_proved) {
 lane_turn node_group::came_in(const lane_key& lane) {
     const std::lock_guard guard(mutex_);
     ++accepted_from_[std::get<node_id>(lane)];
-    accepted_lane& known = accepted_lanes_[lane];
-    ++known.connections;
-    return {++known.last_number, known.in_use};
+    accepted_lane& state = accepted_lanes_[lane];
+    ++state.connections;
+    return {++state.last_number, state.in_use};
 }
 
 bool node_group::is_there(node_id peer) const {
@@ -341,8 +341,8 @@ bool node_group::is_there(node_id peer) const {
 void node_group::went_away(node_id peer, const lane_key& lane) {
     {
         const std::lock_guard guard(mutex_);
-        const auto known = accepted_lanes_.find(lane);
-        if (--known->second.connections == 0) accepted_lanes_.erase(known);
+        const auto it = accepted_lanes_.find(lane);
+        if (--it->second.connections == 0) accepted_lanes_.erase(it);
         if (--accepted_from_[peer] != 0) return;
         accepted_from_.erase(peer);
     }

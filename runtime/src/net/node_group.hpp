@@ -21,11 +21,11 @@ namespace partita::detail {
 
 class node_thread;
 
-/// Which lane of which peer.
+/// Peer, channel hash and lane index.
 using lane_key = std::tuple<node_id, std::uint64_t, std::uint32_t>;
 
-/// What the threads of one node share. Everything that changes is behind a lock or atomic; none of
-/// it is on the way of a message when the node has one thread.
+/// State shared by the threads of one node. Mutable state is locked or atomic; none of it is on the
+/// message path of a single-threaded node.
 class node_group final : public gatekeeper {
    public:
     node_group(const socket_node_options&, std::optional<tls_context>);
@@ -38,17 +38,17 @@ class node_group final : public gatekeeper {
     std::unique_ptr<storage_port> storage;  // safe to use on all threads
     std::vector<std::unique_ptr<node_thread>> threads;
 
-    /// What this node says of itself in a handshake.
+    /// Returns this node's settings for a handshake.
     [[nodiscard]] handshake_options identity() const;
     void log(const std::string& line) const;
 
-    // ---- lives ----
+    // ---- incarnations ----
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
-    /// To be called before there are threads.
+    /// Call before starting threads.
     [[nodiscard]] tl::expected<void, std::string> keep_life_in(const std::string& directory);
     [[nodiscard]] std::optional<refusal> admit(const node_identity&, const lane_identity&,
                                                bool accepted) override;
-    void outlived_by(std::uint64_t life) override;
+    void outlived_by(std::uint64_t incarnation) override;
 
     // ---- names ----
     void name_changed(std::uint64_t digest, std::uint32_t thread, bool taken);
@@ -62,39 +62,40 @@ class node_group final : public gatekeeper {
         std::size_t relays_most = 0;
         bool operator==(const route_table&) const = default;
     };
-    /// From the first thread; the others have them from their next event on.
+    /// Called by the first thread; the others see the routes from their next event.
     void publish(const std::shared_ptr<const route_table>&);
     [[nodiscard]] std::shared_ptr<const route_table> routes() const;
 
     // ---- which peers can be reached ----
-    /// A lane to that peer was connected or lost; the first thread's node is told what follows.
-    /// What befalls connections to a former life of the peer is no news.
-    void lane_opened(const peer_spec&, std::uint64_t life, std::uint64_t channel);
-    void lane_lost(node_id peer, std::uint64_t life, std::uint64_t channel, const std::string& why);
-    /// None of the attempts to reach that life of that peer went well so far.
-    void unreachable(node_id peer, std::uint64_t life, const std::string& why);
-    /// That peer is asked for once more: the node is told again if it still cannot be reached.
+    /// Record a connected or lost lane and notify the first thread's node of any resulting change.
+    /// Connections to earlier incarnations are ignored.
+    void lane_opened(const peer_spec&, std::uint64_t incarnation, std::uint64_t channel);
+    void lane_lost(node_id peer, std::uint64_t incarnation, std::uint64_t channel,
+                   const std::string& reason);
+    /// All attempts to reach this incarnation of the peer have failed.
+    void unreachable(node_id peer, std::uint64_t incarnation, const std::string& reason);
+    /// The peer is requested again: report it again if it is still unreachable.
     void asked_again(node_id peer);
-    /// Nobody knows where it is.
+    /// The peer's address is unknown.
     void not_found(node_id peer);
-    /// The peer said which life it is in, and the first thread's node is told that it is up.
-    void heard_from(node_id peer, std::uint64_t life);
-    /// 0: it is not known yet.
+    /// Records the peer's incarnation and marks it up. The caller notifies the node.
+    void heard_from(node_id peer, std::uint64_t incarnation);
+    /// Returns 0 if not yet known.
     [[nodiscard]] std::uint64_t life_of(node_id peer) const;
     void forget(node_id peer);
-    /// Why it cannot be reached; empty when it can, or nobody knows yet.
+    /// Returns why the peer is unreachable; empty if reachable or not yet known.
     [[nodiscard]] std::string trouble(node_id peer) const;
 
     // ---- accepted connections ----
-    // By number: a stranger at first, then (maybe) greeted, then (maybe) proved, then gone.
-    /// Makes room if it must: the connection that goes is closed soon.
+    // Stages, by connection number: stranger_came, optionally greeted and proved, then gone.
+    /// May evict other connections, which are closed asynchronously.
     [[nodiscard]] std::uint64_t stranger_came(const std::string& address, std::uint32_t thread);
     void greeted(std::uint64_t number);
     void proved(std::uint64_t number);
     void gone(std::uint64_t number, bool was_proved);
     /// A connection that the peer dialled is ready.
     [[nodiscard]] lane_turn came_in(const lane_key&);
-    /// Whether that peer has a connection here that it dialled.
+    /// Whether a connection dialled by the peer is open.
     [[nodiscard]] bool is_there(node_id peer) const;
     void went_away(node_id peer, const lane_key&);
 
@@ -106,9 +107,9 @@ class node_group final : public gatekeeper {
    private:
     struct reach {
         std::map<std::uint64_t, std::uint32_t> open;  // channel -> lanes
-        std::uint64_t life = 0;                       // of the peer, that all this is about
-        bool up = false;                              // the node was told so
-        std::string down;                             // why it is not
+        std::uint64_t life = 0;                       // the peer's incarnation
+        bool up = false;                              // reported to the node as up
+        std::string down;                             // why it is down
     };
     struct accepted_lane {
         std::uint64_t last_number = 0;
@@ -117,9 +118,9 @@ class node_group final : public gatekeeper {
             std::make_shared<std::atomic<std::uint64_t>>(0);
     };
     void tell(const peer_change&) const;
-    /// What is known about that life of the peer; null when a later one is connected. To be called
-    /// under the lock.
-    reach* reach_of(node_id peer, std::uint64_t life);
+    /// Returns the state of this incarnation, or null if a later one is connected. Requires: mutex_
+    /// is held.
+    reach* reach_of(node_id peer, std::uint64_t incarnation);
     [[nodiscard]] bool complete(const reach&) const;
     [[nodiscard]] static bool none_open(const reach&);
     [[nodiscard]] std::uint32_t lanes_of(std::uint64_t channel) const;

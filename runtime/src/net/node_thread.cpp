@@ -15,14 +15,14 @@
 namespace partita::detail {
 namespace {
 
-/// How many messages that stay on the thread go between two looks at the sockets.
+/// Local messages delivered between socket polls.
 constexpr std::size_t local_batch = 256;
-/// How much of what is due goes between two looks.
+/// Due timers fired between socket polls.
 constexpr std::size_t due_batch = 100'000;
-/// Of so many polls one asks all sockets, the others only that which a message came by last.
+/// One poll in this many checks all sockets; the others check only the last active one.
 constexpr unsigned polls_a_round = 16;
 
-/// What stands before the payload of a reliable message. A causal one has more.
+/// Returns the header size of a reliable message. Causal messages need more.
 std::size_t frame_front_bytes() {
     payload stamp;
     encode(stamp, delivery_stamp{});
@@ -50,8 +50,8 @@ node_thread::~node_thread() = default;
 
 namespace {
 
-/// Steady, and since 1970 by the calendar as it was when the process began: times that are kept or
-/// sent mean something to other machines and to later lives, which count from other boots.
+/// Monotonic time since 1970, anchored to the system clock at first use. Stored or sent times are
+/// thus meaningful on other machines and after a reboot.
 duration since_1970() {
     const auto steady = [] { return std::chrono::steady_clock::now().time_since_epoch(); };
     static const auto boot = std::chrono::system_clock::now().time_since_epoch() - steady();
@@ -70,9 +70,9 @@ void node_thread::run(const std::function<void(node&)>& start) {
     id_ = std::this_thread::get_id();
     node_options options;
     options.incarnation = group_.incarnation();
-    options.outlived_by = [this](std::uint64_t life) { group_.outlived_by(life); };
+    options.outlived_by = [this](std::uint64_t incarnation) { group_.outlived_by(incarnation); };
     options.delivery = group_.options.delivery;
-    options.delivery.incarnation_assumed = 0;  // the transport tells of each
+    options.delivery.incarnation_assumed = 0;  // the transport reports incarnations
     options.delivery.report_to_handlers = true;
     options.delivery.outstanding_bytes_max =
         std::min(options.delivery.outstanding_bytes_max, group_.options.limits.queue_bytes_max);
@@ -107,13 +107,13 @@ void node_thread::run(const std::function<void(node&)>& start) {
 
 std::unique_ptr<partita::overlay> node_thread::make_own_overlay() {
     if (is_first()) return overlay_of(group_);
-    auto made = std::make_unique<shared_routes>(group_.routes());
-    routes_ = made.get();
-    return made;
+    auto routes = std::make_unique<shared_routes>(group_.routes());
+    routes_ = routes.get();
+    return routes;
 }
 
-void node_thread::take_routes(std::shared_ptr<const node_group::route_table> newer) {
-    routes_->take(std::move(newer));
+void node_thread::take_routes(std::shared_ptr<const node_group::route_table> routes) {
+    routes_->take(std::move(routes));
 }
 
 void node_thread::stop() {
@@ -125,72 +125,72 @@ void node_thread::turn() {
     old_links_.clear();
     const bool more = run_local();
     if (routes_changed_) publish_routes();
-    const bool came = run_inbox();
+    const bool had_input = run_inbox();
     run_timers();
     if (routes_changed_) publish_routes();
     flush_all();
-    // What this thread puts into its own inbox, from a timer or a flush, does not wake it.
-    if (more || came || !local_.empty() || inbox_filled_.load(std::memory_order_acquire)) {
+    // Items that this thread queues for itself, from a timer or a flush, do not wake it.
+    if (more || had_input || !local_.empty() || inbox_filled_.load(std::memory_order_acquire)) {
         io_.poll_one();
     } else {
         wait();
     }
 }
 
-/// Waits for something to happen: awake at first, when it is likely to happen soon. What that saves
-/// is the way into and out of sleep, which is most of a short round trip.
+/// Waits for an event, busy-polling first if one is likely soon. This avoids sleeping and waking,
+/// which dominate a short round trip.
 void node_thread::wait() {
-    const duration awake = group_.options.busy_poll;
-    if (awake <= duration{0}) {
+    const duration spin = group_.options.busy_poll;
+    if (spin <= duration{0}) {
         arm_wake_up();
         io_.run_one();
         return;
     }
-    const time_point begun = clock();
-    if (brisk_ && poll_until(begun + awake)) return;
+    const time_point start = clock();
+    if (brisk_ && poll_until(start + spin)) return;
     arm_wake_up();
     io_.run_one();
-    // A peer that sleeps too adds its waking up to what it takes to answer.
-    brisk_ = clock() - begun < 2 * awake;
+    // Allow for the wake-up time of a peer that also sleeps.
+    brisk_ = clock() - start < 2 * spin;
 }
 
-/// False: nothing happened.
-bool node_thread::poll_until(time_point until) {
-    if (!timers_.empty()) until = std::min(until, timers_.front().at);
+/// Returns false if no event occurred.
+bool node_thread::poll_until(time_point deadline) {
+    if (!timers_.empty()) deadline = std::min(deadline, timers_.front().at);
     do {
         if (poll()) return true;
-    } while (clock() < until);
-    return !timers_.empty() && timers_.front().at <= until;
+    } while (clock() < deadline);
+    return !timers_.empty() && timers_.front().at <= deadline;
 }
 
 bool node_thread::poll() {
     if (inbox_filled_.load(std::memory_order_acquire)) return true;
     if (++polled_ % polls_a_round != 0 && busiest_ != nullptr) return busiest_->poll();
     if (io_.poll_one() != 0) return true;
-    std::this_thread::yield();  // to whom this waits for, where processors are few
+    std::this_thread::yield();  // the sender may need this processor
     return false;
 }
 
 bool node_thread::run_local() {
-    std::size_t done = 0;
-    while (!local_.empty() && done < local_batch) {
+    std::size_t count = 0;
+    while (!local_.empty() && count < local_batch) {
         local_now_.swap(local_);
-        done += local_now_.size();
+        count += local_now_.size();
         for (envelope_ptr& each : local_now_) node_->deliver_local(std::move(each));
         local_now_.clear();
     }
-    routes_changed_ = routes_changed_ || done != 0;  // by the membership actor, perhaps
-    return done != 0;
+    routes_changed_ = routes_changed_ || count != 0;  // the membership actor may have run
+    return count != 0;
 }
 
 void node_thread::flush_all() {
-    // Flushing may put more here: not before its next turn.
-    const auto flushed = std::exchange(to_flush_, {});
-    for (const std::shared_ptr<connection>& each : flushed) each->flush();
+    // Connections added during the flush wait for the next turn.
+    const auto batch = std::exchange(to_flush_, {});
+    for (const std::shared_ptr<connection>& each : batch) each->flush();
 }
 
-/// Membership changes by messages, connections and what the application asks for; each of these
-/// sets the flag, mostly for nothing.
+/// Messages, connections and application requests can change membership. Each sets routes_changed_,
+/// usually without an actual change.
 void node_thread::publish_routes() {
     routes_changed_ = false;
     if (number_ != 0 || group_.options.threads == 1) return;
@@ -204,17 +204,17 @@ void node_thread::publish_routes() {
     if (*group_.routes() != *routes) group_.publish(routes);
 }
 
-void node_thread::flush_later(connection& filled) {
-    if (std::exchange(filled.notes.to_be_flushed, true)) return;
-    to_flush_.push_back(filled.shared_from_this());
+void node_thread::flush_later(connection& target) {
+    if (std::exchange(target.notes.to_be_flushed, true)) return;
+    to_flush_.push_back(target.shared_from_this());
 }
 
-// ---- what other threads put here ---------------------------------------------------------------
+// ---- work from other threads -------------------------------------------------------------------
 
-void node_thread::put(parcel what) {
+void node_thread::put(parcel item) {
     {
         const std::lock_guard guard(inbox_mutex_);
-        inbox_.push_back(std::move(what));
+        inbox_.push_back(std::move(item));
     }
     if (!inbox_filled_.exchange(true, std::memory_order_acq_rel) && !here()) {
         boost::asio::post(io_, [] {});
@@ -268,10 +268,10 @@ timer_id node_thread::start_timer(duration delay, envelope_ptr message) {
     return timer_id{set_timer(later(now(), delay), std::move(message))};
 }
 
-std::uint64_t node_thread::set_timer(time_point at, envelope_ptr message) {
+std::uint64_t node_thread::set_timer(time_point deadline, envelope_ptr message) {
     const std::uint64_t id = ++last_timer_;
     message->timer = timer_id{id};
-    timers_.push_back({at, id});
+    timers_.push_back({deadline, id});
     std::push_heap(timers_.begin(), timers_.end());
     timer_envelopes_.emplace(id, std::move(message));
     return id;
@@ -279,7 +279,7 @@ std::uint64_t node_thread::set_timer(time_point at, envelope_ptr message) {
 
 void node_thread::cancel_timer(timer_id timer) {
     timer_envelopes_.erase(timer.value);
-    // Those cancelled stay in the heap until they are due, or too many.
+    // Cancelled timers stay in the heap until they are due or too numerous.
     if (timers_.size() < 64 || timers_.size() < timer_envelopes_.size() * 4) return;
     std::erase_if(timers_,
                   [&](const pending_timer& each) { return !timer_envelopes_.contains(each.id); });
@@ -294,43 +294,43 @@ void node_thread::run_timers() {
         const std::uint64_t id = timers_.front().id;
         std::pop_heap(timers_.begin(), timers_.end());
         timers_.pop_back();
-        const auto found = timer_envelopes_.find(id);
-        if (found == timer_envelopes_.end()) continue;
-        envelope_ptr message = std::move(found->second);
-        timer_envelopes_.erase(found);
+        const auto it = timer_envelopes_.find(id);
+        if (it == timer_envelopes_.end()) continue;
+        envelope_ptr message = std::move(it->second);
+        timer_envelopes_.erase(it);
         // A message that a send hook held back, or a timer.
         if (!message->is_timer && message->link_from == group_.self.id &&
             message->link_to != node_id{}) {
             let_go(std::move(message));
         } else {
-            const bool held = message->source.node != message->destination.node;
-            if (keeps_time()) record_arrival(message->destination, nullptr, held ? "held" : "");
+            const bool was_held = message->source.node != message->destination.node;
+            if (keeps_time()) record_arrival(message->destination, nullptr, was_held ? "held" : "");
             node_->deliver_timer(std::move(message));
         }
-        // The process may have been stopped, or busy for long: the next event has its own time.
+        // Reread the clock: the process may have been stopped or busy for a long time.
         if (keeps_time()) now_ = clock();
     }
 }
 
 void node_thread::arm_wake_up() {
     const time_point next = timers_.empty() ? time_point::max() : timers_.front().at;
-    const time_point at = clock();
-    if (next == wake_up_at_ && next > at) return;
+    const time_point time = clock();
+    if (next == wake_up_at_ && next > time) return;
     wake_up_at_ = next;
     if (next == time_point::max()) return;
-    wake_up_.expires_after(std::max(next - at, duration{0}));
+    wake_up_.expires_after(std::max(next - time, duration{0}));
     wake_up_.async_wait([](const boost::system::error_code&) {});
 }
 
 // ---- sending -----------------------------------------------------------------------------------
 
-std::uint32_t node_thread::thread_of_lane(const channel& wanted, std::uint32_t lane) const {
+std::uint32_t node_thread::thread_of_lane(const channel& route, std::uint32_t lane) const {
     const std::size_t threads = group_.options.threads;
-    return threads == 1 ? 0 : static_cast<std::uint32_t>((wanted.hash % 61 + lane) % threads);
+    return threads == 1 ? 0 : static_cast<std::uint32_t>((route.hash % 61 + lane) % threads);
 }
 
-std::uint32_t node_thread::lane_for(const channel& wanted, std::uint64_t partition_key) const {
-    return lane_of(partition_key, group_.channels->of(wanted).parallelism);
+std::uint32_t node_thread::lane_for(const channel& route, std::uint64_t partition_key) const {
+    return lane_of(partition_key, group_.channels->of(route).parallelism);
 }
 
 void node_thread::send(envelope_ptr message, const passage_options& passage) {
@@ -349,34 +349,34 @@ lane_key node_thread::lane_of_message(const envelope& message) const {
             lane_for(message.channel, message.partition_key)};
 }
 
-/// Interposition asked for a delay, or holds back what must go first.
+/// Holds the message if an interposer delayed it or an earlier one on its lane.
 bool node_thread::held_back(envelope_ptr& message, const passage_options& passage) {
     const bool delayed = passage.delay > duration{0};
     if (!delayed && (held_.empty() || passage.overtakable)) return false;
-    time_point until = later(now(), passage.delay);
+    time_point deadline = later(now(), passage.delay);
     if (passage.overtakable) {
-        (void)set_timer(until, std::move(message));
+        (void)set_timer(deadline, std::move(message));
         return true;
     }
     const lane_key lane = lane_of_message(*message);
-    const auto held = held_.find(lane);
-    if (held == held_.end() && !delayed) return false;
-    // What is due may not have left yet.
-    if (held != held_.end()) until = std::max(until, held->second.until);
-    held_[lane] = {until, set_timer(until, std::move(message))};
+    const auto it = held_.find(lane);
+    if (it == held_.end() && !delayed) return false;
+    // Earlier messages may be due but still unsent.
+    if (it != held_.end()) deadline = std::max(deadline, it->second.until);
+    held_[lane] = {deadline, set_timer(deadline, std::move(message))};
     return true;
 }
 
-/// What was held back leaves; the last of its lane frees it.
+/// Sends a held message. The last one unblocks its lane.
 void node_thread::let_go(envelope_ptr message) {
-    const auto held = held_.find(lane_of_message(*message));
-    if (held != held_.end() && held->second.last == message->timer.value) held_.erase(held);
+    const auto it = held_.find(lane_of_message(*message));
+    if (it != held_.end() && it->second.last == message->timer.value) held_.erase(it);
     send_on_its_thread(std::move(message));
 }
 
 peer_link* node_thread::link_to(node_id peer) const {
-    const auto found = links_by_id_.find(peer);
-    return found == links_by_id_.end() ? nullptr : found->second;
+    const auto it = links_by_id_.find(peer);
+    return it == links_by_id_.end() ? nullptr : it->second;
 }
 
 void node_thread::send_now(envelope_ptr message) {
@@ -392,18 +392,18 @@ void node_thread::send_now(envelope_ptr message) {
     link->send(std::move(message), lane);
 }
 
-bool node_thread::congested(node_id to, const channel& wanted, std::uint64_t partition_key) const {
-    const peer_link* const link = link_to(to);
-    const std::uint32_t lane = lane_for(wanted, partition_key);
-    return link != nullptr && thread_of_lane(wanted, lane) == number_ &&
-           link->congested(wanted, lane);
+bool node_thread::congested(node_id peer, const channel& route, std::uint64_t partition_key) const {
+    const peer_link* const link = link_to(peer);
+    const std::uint32_t lane = lane_for(route, partition_key);
+    return link != nullptr && thread_of_lane(route, lane) == number_ &&
+           link->congested(route, lane);
 }
 
-void node_thread::drop(const envelope& message, std::string_view why) {
+void node_thread::drop(const envelope& message, std::string_view reason) {
     group_.counters.messages_shed.fetch_add(1, std::memory_order_relaxed);
     if (group_.options.events == nullptr) return;
     group_.options.events->record({event_kind::drop, now(), group_.self.id, message.destination,
-                                   &message, message.cause, why});
+                                   &message, message.cause, reason});
 }
 
 void node_thread::drop_too_long(const envelope& message) {
@@ -414,7 +414,7 @@ void node_thread::drop_too_long(const envelope& message) {
 }
 
 std::uint64_t node_thread::next_ordinal(const envelope& message) {
-    // Numbers serve to name messages in schedules and recordings; who has neither does without.
+    // Ordinals are needed only to identify messages in schedules and recordings.
     if (group_.options.events == nullptr && node_->hooks().empty()) return 0;
     if (group_.options.next_ordinal) return group_.options.next_ordinal(message);
     return ++ordinals_[{message.source.node, message.destination.node, message.channel.hash,
@@ -423,12 +423,12 @@ std::uint64_t node_thread::next_ordinal(const envelope& message) {
 
 // ---- accepted connections ----------------------------------------------------------------------
 
-void node_thread::accept(connection::socket from, std::uint64_t number) {
+void node_thread::accept(connection::socket socket, std::uint64_t number) {
     connection::purpose purpose;
     purpose.role_with = [](const handshake_options& self, const admission& admit) {
         return accepting(self, admit);
     };
-    auto accepted = std::make_shared<connection>(surroundings_, std::move(from), *this,
+    auto accepted = std::make_shared<connection>(surroundings_, std::move(socket), *this,
                                                  group_.identity(), std::move(purpose));
     accepted->notes.number = number;
     accepted_[number] = accepted;
@@ -436,58 +436,59 @@ void node_thread::accept(connection::socket from, std::uint64_t number) {
 }
 
 void node_thread::turn_out(std::uint64_t number) {
-    const auto place = accepted_.find(number);
-    if (place != accepted_.end() && !place->second->is_ready())
-        place->second->close("it made room for others before it had proved anything");
+    const auto it = accepted_.find(number);
+    if (it != accepted_.end() && !it->second->is_ready())
+        it->second->close("it made room for others before it had proved anything");
 }
 
-void node_thread::greeted(connection& from) { group_.greeted(from.notes.number); }
+void node_thread::greeted(connection& source) { group_.greeted(source.notes.number); }
 
-void node_thread::ready(connection& made) {
-    const bool is_guest = made.lane().channel == guest_lane;
-    const auto named = is_guest ? channel{} : lasting_channel(made.lane().channel);
-    if (!named) return made.close("too many channels that no node declared");
-    group_.proved(made.notes.number);
+void node_thread::ready(connection& source) {
+    const bool is_guest = source.lane().channel == guest_lane;
+    const auto route = is_guest ? channel{} : lasting_channel(source.lane().channel);
+    if (!route) return source.close("too many channels that no node declared");
+    group_.proved(source.notes.number);
     ++group_.counters.accepted;
     ++group_.counters.connections;
-    made.notes.is_guest = is_guest;
+    source.notes.is_guest = is_guest;
     if (is_guest) return;
-    const node_identity& who = made.peer();
-    made.notes.lane_channel = *named;
-    made.notes.turn = group_.came_in({made.peer_id, named->hash, made.lane().index});
-    const peer_spec peer{made.peer_id, who.node, made.address_of_peer(), who.tag};
+    const node_identity& identity = source.peer();
+    source.notes.lane_channel = *route;
+    source.notes.turn = group_.came_in({source.peer_id, route->hash, source.lane().index});
+    const peer_spec peer{source.peer_id, identity.node, source.address_of_peer(), identity.tag};
     node_thread* const first = group_.threads.front().get();
     if (first != this) {
-        first->post_action([first, peer, life = who.life](node&) { first->answer(peer, life); });
+        first->post_action(
+            [first, peer, number = identity.life](node&) { first->answer(peer, number); });
         return;
     }
-    answer(peer, who.life);
-    // What the overlay makes of it comes before the peer's first message, which may want an answer.
+    answer(peer, identity.life);
+    // Let the overlay react before the peer's first message, which may need a reply.
     (void)run_local();
 }
 
-node_thread& node_thread::home_of(actor_id who) {
+node_thread& node_thread::home_of(actor_id actor) {
     if (group_.options.threads == 1) return *this;
     const std::uint32_t thread =
-        who.is_named() ? group_.thread_of(who.local).value_or(0) : who.thread();
+        actor.is_named() ? group_.thread_of(actor.local).value_or(0) : actor.thread();
     return *group_.threads[thread < group_.threads.size() ? thread : 0];
 }
 
-void node_thread::received(connection& from, envelope_ptr message) {
-    if (from.notes.is_guest) return serve(from, std::move(message));
-    if (!from.notes.turn.take()) return from.close("replaced by a newer connection");
-    if (message->relays == 0 && message->source.node != from.peer_id) {
-        return from.close("a message of another node that nobody passed on",
-                          connection::ending::malformed);
+void node_thread::received(connection& source, envelope_ptr message) {
+    if (source.notes.is_guest) return serve(source, std::move(message));
+    if (!source.notes.turn.take()) return source.close("replaced by a newer connection");
+    if (message->relays == 0 && message->source.node != source.peer_id) {
+        return source.close("a message of another node that nobody passed on",
+                            connection::ending::malformed);
     }
-    const std::uint64_t life = latest_claimed(*message);
-    if (life > group_.incarnation() && life > latest_life())
+    const std::uint64_t incarnation = latest_claimed(*message);
+    if (incarnation > group_.incarnation() && incarnation > latest_life())
         return drop(*message, "of a life that never was");
     group_.counters.messages_received.fetch_add(1, std::memory_order_relaxed);
-    message->channel = from.notes.lane_channel;
-    if (busiest_.get() != &from) busiest_ = from.shared_from_this();
+    message->channel = source.notes.lane_channel;
+    if (busiest_.get() != &source) busiest_ = source.shared_from_this();
     if (message->channel == membership_channel) routes_changed_ = true;
-    // Broadcast trees are on the first thread, whose names are whose.
+    // Broadcast trees run on the first thread, regardless of the destination.
     node_thread& home = message->delivery && message->delivery->tree
                             ? *group_.threads.front()
                             : home_of(message->destination);
@@ -496,27 +497,28 @@ void node_thread::received(connection& from, envelope_ptr message) {
     home.post_delivery(detached(std::move(message)));
 }
 
-/// What it asks is answered on the first thread, and the answer leaves by the same connection. A
-/// guest that asks on and on, or does not read, is the one that pays for it.
+/// Serves a request on the first thread and replies on the same connection. Disconnects a guest
+/// that has too many open requests or does not read.
 void node_thread::serve(connection& guest, envelope_ptr message) {
     constexpr std::uint32_t asked_max = 1'000;
     if (++guest.notes.asked > asked_max) return guest.close("a guest that awaits no answers");
-    const std::weak_ptr<connection> back = guest.shared_from_this();
-    const answer_function answer = [this, back, number = message->correlation](envelope_ptr said) {
-        const std::shared_ptr<envelope> kept(detached(std::move(said)).release(),
+    const std::weak_ptr<connection> origin = guest.shared_from_this();
+    const answer_function answer = [this, origin,
+                                    number = message->correlation](envelope_ptr response) {
+        const std::shared_ptr<envelope> copy(detached(std::move(response)).release(),
                                              envelope_release{});
-        kept->correlation = number;
-        kept->is_reply = true;
-        post_action([this, back, kept](node&) {
-            if (const auto to = back.lock()) reply(*to, *kept);
+        copy->correlation = number;
+        copy->is_reply = true;
+        post_action([this, origin, copy](node&) {
+            if (const auto target = origin.lock()) reply(*target, *copy);
         });
     };
-    const std::shared_ptr<const envelope> asked(detached(std::move(message)).release(),
-                                                envelope_release{});
-    const auto type = guest.notes.asked_type;  // lasts as long as the question
-    group_.threads.front()->post_action([this, asked, type, answer](node& where) {
+    const std::shared_ptr<const envelope> request(detached(std::move(message)).release(),
+                                                  envelope_release{});
+    const auto type = guest.notes.asked_type;  // must outlive the request
+    group_.threads.front()->post_action([this, request, type, answer](node& local) {
         try {
-            group_.options.serve(where, *asked, answer);
+            group_.options.serve(local, *request, answer);
         } catch (const std::exception& error) {
             group_.log(std::string("a guest gets no answer: ") + error.what());
         }
@@ -535,32 +537,32 @@ void node_thread::reply(connection& guest, const envelope& answer) {
 
 void node_thread::drained(connection&) {}
 
-void node_thread::closed(connection& ended, const std::string& why, connection::ending how) {
-    const auto place = accepted_.find(ended.notes.number);
-    if (place == accepted_.end()) return;
-    const bool is_guest = ended.notes.is_guest;
-    const bool was_ready = is_guest || ended.notes.turn.number != 0;
+void node_thread::closed(connection& source, const std::string& reason, connection::ending cause) {
+    const auto it = accepted_.find(source.notes.number);
+    if (it == accepted_.end()) return;
+    const bool is_guest = source.notes.is_guest;
+    const bool was_ready = is_guest || source.notes.turn.number != 0;
     if (was_ready) --group_.counters.connections;
-    const bool malformed = how == connection::ending::malformed;
+    const bool malformed = cause == connection::ending::malformed;
     if (malformed) {
         ++group_.counters.malformed;
     } else if (!was_ready) {
         ++group_.counters.refused;
     }
-    // A node that is refused comes again and again, for the same reason.
-    const bool told = !was_ready && ended.notes.has_greeted && why == last_refusal_;
-    if (!was_ready && ended.notes.has_greeted) last_refusal_ = why;
-    if (!told && (malformed || !was_ready)) {
-        group_.log("a connection" + (was_ready ? " from " + ended.peer().node : std::string()) +
-                   " ended: " + why);
+    // A refused node keeps retrying; log the reason once.
+    const bool is_repeat = !was_ready && source.notes.has_greeted && reason == last_refusal_;
+    if (!was_ready && source.notes.has_greeted) last_refusal_ = reason;
+    if (!is_repeat && (malformed || !was_ready)) {
+        group_.log("a connection" + (was_ready ? " from " + source.peer().node : std::string()) +
+                   " ended: " + reason);
     }
     if (was_ready && !is_guest) {
-        group_.went_away(ended.peer_id,
-                         {ended.peer_id, ended.notes.lane_channel.hash, ended.lane().index});
+        group_.went_away(source.peer_id,
+                         {source.peer_id, source.notes.lane_channel.hash, source.lane().index});
     }
-    if (busiest_.get() == &ended) busiest_.reset();
-    accepted_.erase(place);
-    group_.gone(ended.notes.number, was_ready);
+    if (busiest_.get() == &source) busiest_.reset();
+    accepted_.erase(it);
+    group_.gone(source.notes.number, was_ready);
 }
 
 // ---- randomness, tasks -------------------------------------------------------------------------
@@ -572,7 +574,7 @@ std::uint64_t node_thread::seed_of(std::string_view stream) {
 void node_thread::post(envelope_ptr message) {
     node_thread& home = home_of(message->destination);
     if (&home != this) return home.post_message(detached(std::move(message)));
-    // In its turn among the timers, as in simulation.
+    // Order it with the timers, as in simulation.
     if (keeps_time()) return (void)start_timer(duration{0}, std::move(message));
     local_.push_back(std::move(message));
 }

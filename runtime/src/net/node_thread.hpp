@@ -24,9 +24,8 @@ namespace partita::detail {
 class peer_link;
 class shared_routes;
 
-/// One thread of a node: its part of the actors, its connections, and the ports that these see. An
-/// actor, a timer and a connection stay on the thread where they began; messages between threads
-/// go through a queue.
+/// One thread of a node: its actors, connections and ports. Actors, timers and connections stay on
+/// the thread that created them; messages between threads go through a queue.
 class node_thread final : private clock_port,
                           private transport_port,
                           private connection_port,
@@ -44,7 +43,7 @@ class node_thread final : private clock_port,
 
     // From any thread:
     void post_action(std::function<void(running_node&)>);
-    void post_message(envelope_ptr);   ///< for an actor of this thread, over no link
+    void post_message(envelope_ptr);   ///< for an actor of this thread, from this node
     void post_delivery(envelope_ptr);  ///< for an actor of this thread, from a peer
     void post_send(envelope_ptr);      ///< over a connection of this thread
 
@@ -54,30 +53,30 @@ class node_thread final : private clock_port,
     [[nodiscard]] const connection_surroundings& surroundings() const { return surroundings_; }
     [[nodiscard]] std::uint32_t number() const { return number_; }
     [[nodiscard]] std::uint32_t thread_of_lane(const channel&, std::uint32_t lane) const;
-    /// What time it is; now() is what the node takes it for.
+    /// The current time; now() is the time that the node sees.
     [[nodiscard]] time_point clock() const;
     [[nodiscard]] time_point now() const override { return keeps_time() ? now_ : clock(); }
     void flush_later(connection&);
     void flush_all();
-    void drop(const envelope&, std::string_view why);
+    void drop(const envelope&, std::string_view reason);
     /// See socket_limits::frame_bytes_max.
     void drop_too_long(const envelope&);
-    /// A pause between attempts, between half and all of `most`.
-    [[nodiscard]] duration spread(duration most);
-    /// The id of a peer that was only known by its address; false: it has a link already.
-    [[nodiscard]] bool learn_peer(peer_link&, const peer_spec&, std::uint64_t life);
+    /// Returns a random retry delay between `limit` / 2 and `limit`.
+    [[nodiscard]] duration spread(duration limit);
+    /// Identifies a peer known only by address. Returns false if it already has a link.
+    [[nodiscard]] bool learn_peer(peer_link&, const peer_spec&, std::uint64_t incarnation);
     enum class unknown : std::uint8_t { is_linked, stays_so };
-    /// Its link to that peer has its name from now on, and leads to that life of it (0: any).
-    void meet(const peer_spec&, std::uint64_t life, unknown = unknown::is_linked);
-    /// That node connected to this one: so does this one to it, for as long as it stays.
-    void answer(const peer_spec&, std::uint64_t life);
+    /// Associates the link with the peer's name and `incarnation` (0: any).
+    void meet(const peer_spec&, std::uint64_t incarnation, unknown = unknown::is_linked);
+    /// Connects back to a peer that dialled this node, while that peer stays connected.
+    void answer(const peer_spec&, std::uint64_t incarnation);
     void no_longer_asked_by(node_id);
-    /// That node, which is connected to this one, asks for that or does not.
+    /// Records whether a connected peer still requests the link.
     void hear_whether_asked(node_id peer, bool asks);
     void hear(const peer_change&);
-    /// The first thread knows other ways than before.
+    /// Installs new routes from the first thread.
     void take_routes(std::shared_ptr<const node_group::route_table>);
-    /// The node has another life than before, which its peers are told by new connections.
+    /// Adopts the node's new incarnation and reconnects to announce it.
     void live_on(running_node&);
 
     // On its own thread:
@@ -85,15 +84,15 @@ class node_thread final : private clock_port,
     [[nodiscard]] std::size_t messages_pending() const { return local_.size(); }
 
     void accept(connection::socket, std::uint64_t number);
-    /// That one makes room for others.
+    /// Evicts an unauthenticated connection.
     void turn_out(std::uint64_t number);
     void connect(node_id self, const peer_spec&) override;
     void disconnect(node_id self, node_id peer) override;
     void release(node_id self, node_id peer) override;
     void introduce(node_id self, const peer_spec&) override;
-    /// An overlay asks for a peer, and nobody knows where that is: it is told in a moment.
+    /// Notifies the overlay, after a delay, that a requested peer has no known address.
     void miss(node_id peer);
-    /// Where that peer is, for whoever will want to be connected with it by name.
+    /// Records the peer's address for later connections by name.
     void know(const peer_spec&);
 
    private:
@@ -113,7 +112,7 @@ class node_thread final : private clock_port,
 
     /// Messages that a send hook held back, and which must not be overtaken.
     struct held_lane {
-        time_point until;    // the last of them is due
+        time_point until;    // when the last message is due
         std::uint64_t last;  // its timer; when that fires, the lane is free
     };
 
@@ -123,10 +122,10 @@ class node_thread final : private clock_port,
     // transport_port
     void send(envelope_ptr, const passage_options&) override;
     std::uint64_t next_ordinal(const envelope&) override;
-    [[nodiscard]] bool congested(node_id to, const channel&,
+    [[nodiscard]] bool congested(node_id peer, const channel&,
                                  std::uint64_t partition_key) const override;
     // connection_port
-    void watch(node_id watcher, node_id watched) override;
+    void watch(node_id watcher, node_id peer) override;
     // random_port, task_port
     std::uint64_t seed_of(std::string_view stream) override;
     void post(envelope_ptr) override;
@@ -141,7 +140,7 @@ class node_thread final : private clock_port,
     void received(connection&, envelope_ptr) override;
     void asked_for(connection&, bool) override;
     void drained(connection&) override;
-    void closed(connection&, const std::string& why, connection::ending how) override;
+    void closed(connection&, const std::string& reason, connection::ending cause) override;
     void serve(connection& guest, envelope_ptr);
     void reply(connection& guest, const envelope& answer);
 
@@ -152,9 +151,9 @@ class node_thread final : private clock_port,
     [[nodiscard]] std::uint64_t set_timer(time_point, envelope_ptr);
     /// See socket_node_options::clock.
     [[nodiscard]] bool keeps_time() const { return group_.options.clock != nullptr; }
-    /// Something came from outside.
+    /// Records external input.
     void arrived(const envelope&);
-    /// Null: a timer, or a message that stayed on the node or was held back.
+    /// `message` is null for a timer, a local message or a held message.
     void record_arrival(actor_id destination, const envelope* message, std::string_view text = {});
     void wait();
     [[nodiscard]] bool poll();
@@ -172,24 +171,24 @@ class node_thread final : private clock_port,
     void make_link(const peer_spec&, bool wanted);
     void relocate(const peer_spec&);
     void seek(node_id);
-    void end_former(node_id peer, std::uint64_t life);
+    void end_former(node_id peer, std::uint64_t incarnation);
     void plan_sweep();
     void sweep();
-    void part_with(node_id peer, std::string_view why);
+    void part_with(node_id peer, std::string_view reason);
     void publish_routes();
     [[nodiscard]] std::unique_ptr<partita::overlay> make_own_overlay();
-    /// It is asked to connect, and passes it on to the others.
+    /// The first thread handles connect requests and forwards them.
     [[nodiscard]] bool is_first() const { return number_ == 0; }
 
     node_group& group_;
     std::uint32_t number_;
-    // Before all that may hold envelopes, the connections that io_ keeps included.
+    // Must outlive all holders of envelopes, including the connections in io_.
     envelope_pool envelopes_;
     stack_pool stacks_;
     boost::asio::io_context io_;
     connection_surroundings surroundings_;
     std::unique_ptr<running_node> node_;
-    shared_routes* routes_ = nullptr;  // the node's overlay, but for the first thread
+    shared_routes* routes_ = nullptr;  // the node's overlay; null on the first thread
 
     std::vector<envelope_ptr> local_;  // messages that stay on this thread
     std::vector<envelope_ptr> local_now_;
@@ -203,7 +202,7 @@ class node_thread final : private clock_port,
     std::vector<pending_timer> timers_;  // a heap
     std::unordered_map<std::uint64_t, envelope_ptr> timer_envelopes_;
     std::uint64_t last_timer_ = 0;
-    time_point now_{};  // of one that keeps time: when the present event began
+    time_point now_{};  // if keeps_time(): start of the current event
     boost::asio::steady_timer wake_up_;
     time_point wake_up_at_ = time_point::max();
 
@@ -213,17 +212,17 @@ class node_thread final : private clock_port,
     std::vector<std::unique_ptr<peer_link>> old_links_;
     std::map<node_id, peer_link*> links_by_id_;
     std::map<node_id, std::string> addresses_;  // of nodes that an overlay may ask for by name
-    std::map<node_id, time_point> passing_;  // links nobody here asks for, by when they were used
-    std::set<node_id> released_by_;          // peers that do not ask for their connection here
+    std::map<node_id, time_point> idle_links_;  // last use of links not requested here
+    std::set<node_id> released_by_;             // peers that released their connection
     boost::asio::steady_timer sweeping_;
     bool is_sweeping_ = false;
     std::map<std::uint64_t, std::shared_ptr<connection>> accepted_;
     std::string last_refusal_;
     std::vector<std::shared_ptr<connection>> to_flush_;
-    std::shared_ptr<connection> busiest_;  // what the last message came by
+    std::shared_ptr<connection> busiest_;  // delivered the last message
     unsigned polled_ = 0;
     bool brisk_ = false;          // the last wait was short
-    bool routes_changed_ = true;  // perhaps, and others have to know
+    bool routes_changed_ = true;  // routes may need publishing
     std::mt19937_64 spreading_;
 };
 

@@ -9,12 +9,12 @@
 namespace partita::detail {
 namespace {
 
-/// Whether it leads to one machine. A name may lead to others by and by.
+/// Whether the host is an IP address. A name may resolve differently later.
 bool is_numeric(const std::string& address) {
-    const auto read = parse_address(address);
+    const auto parts = parse_address(address);
     boost::system::error_code error;
-    if (read) (void)boost::asio::ip::make_address(read->host, error);
-    return read && !error;
+    if (parts) (void)boost::asio::ip::make_address(parts->host, error);
+    return parts && !error;
 }
 
 }  // namespace
@@ -32,48 +32,48 @@ outgoing_lane::outgoing_lane(peer_link& link, channel lane_channel, const channe
 
 outgoing_lane::~outgoing_lane() { *alive_ = false; }
 
-void outgoing_lane::open(duration after) {
-    rests_ = after > rest_when_sought;
-    timer_.expires_after(after);
+void outgoing_lane::open(duration delay) {
+    rests_ = delay > rest_when_sought;
+    timer_.expires_after(delay);
     timer_.async_wait([this, alive = alive_](const error_code& error) {
-        // A wait that was over when it was cancelled comes here all the same.
+        // A timer that expired before it was cancelled still runs this handler.
         if (!error && *alive && !connection_) dial();
     });
 }
 
 const std::string& outgoing_lane::address() const {
-    return where_told_ && !link_.told_address().empty() ? link_.told_address()
-                                                        : link_.spec().address;
+    return at_alternate_ && !link_.told_address().empty() ? link_.told_address()
+                                                          : link_.spec().address;
 }
 
 void outgoing_lane::dial() {
     rests_ = false;
     if (link_.spec().address.empty()) return;
-    life_ = link_.thread().group().life_of(link_.spec().id);
+    incarnation_ = link_.thread().group().life_of(link_.spec().id);
     const std::uint64_t attempt = ++attempt_;
     timer_.expires_after(link_.thread().group().options.timing.connect_max);
     timer_.async_wait([this, alive = alive_, attempt](const error_code& error) {
         if (error || !*alive || attempt != attempt_ || connection_) return;
         failed("no connection in time");
     });
-    if (auto named = check_name("node", link_.spec().name); !named) return failed(named.error());
+    if (auto status = check_name("node", link_.spec().name); !status) return failed(status.error());
     const auto address = parse_address(this->address());
     if (!address) return failed(address.error());
     resolver_.async_resolve(
         address->host, address->port,
-        [this, alive = alive_, attempt](const error_code& error, const auto& found) {
+        [this, alive = alive_, attempt](const error_code& error, const auto& endpoints) {
             if (!*alive || attempt != attempt_) return;
             if (error) return failed(error.message());
-            resolved(found);
+            resolved(endpoints);
         });
 }
 
-void outgoing_lane::resolved(const tcp::resolver::results_type& found) {
+void outgoing_lane::resolved(const tcp::resolver::results_type& endpoints) {
     const auto socket = std::make_shared<tcp::socket>(link_.thread().io());
-    // The first address that the name has: trying them all in turn could take many times
-    // connect_max, and the next attempt gets a fresh answer.
-    socket->async_connect(*found.begin(), [this, alive = alive_, attempt = attempt_,
-                                           socket](const error_code& error) {
+    // Use only the first address: trying each could take many times connect_max, and the next
+    // attempt resolves the name again.
+    socket->async_connect(*endpoints.begin(), [this, alive = alive_, attempt = attempt_,
+                                               socket](const error_code& error) {
         if (!*alive || attempt != attempt_) return;
         if (error) return failed(error.message());
         connected(socket);
@@ -96,14 +96,14 @@ void outgoing_lane::connected(const std::shared_ptr<tcp::socket>& socket) {
     connection_->start();
 }
 
-void outgoing_lane::ready(connection& made) {
-    const node_identity& who = made.peer();
+void outgoing_lane::ready(connection& target) {
+    const node_identity& peer = target.peer();
     if (!link_.thread().learn_peer(
-            link_, {node_id(who.node), who.node, link_.spec().address, who.tag}, who.life)) {
+            link_, {node_id(peer.node), peer.node, link_.spec().address, peer.tag}, peer.life)) {
         return;  // closed by its link
     }
-    link_.reached(where_told_);
-    life_ = who.life;
+    link_.reached(at_alternate_);
+    incarnation_ = peer.life;
     opened_ = link_.thread().clock();
     was_open_ = true;
     last_trouble_ = {};
@@ -112,11 +112,11 @@ void outgoing_lane::ready(connection& made) {
     waiting_.clear();
     waiting_bytes_ = 0;
     if (!link_.asked_for()) say_whether_asked();
-    link_.thread().flush_later(made);
-    link_.thread().group().lane_opened(link_.spec(), who.life, channel_.hash);
+    link_.thread().flush_later(target);
+    link_.thread().group().lane_opened(link_.spec(), peer.life, channel_.hash);
 }
 
-/// The first thread says it for all.
+/// Only the first thread sends this.
 void outgoing_lane::say_whether_asked() {
     if (link_.thread().number() != 0 || !is_connected()) return;
     connection_->say(link_.asked_for() ? frame_kind::asking : frame_kind::releasing);
@@ -134,7 +134,7 @@ void outgoing_lane::pass(envelope_ptr message) {
         link_.thread().drop_too_long(*unsent);
 }
 
-/// What was given to a connection cannot be taken back: the newest waits here, alone.
+/// Messages queued on a connection cannot be replaced, so the newest waits here.
 void outgoing_lane::wait_as_newest(envelope_ptr message) {
     if (newest_) link_.thread().drop(*newest_, queue_gate::obsolete);
     newest_ = std::move(message);
@@ -144,64 +144,66 @@ void outgoing_lane::send_newest() {
     if (newest_ && bytes_waiting() == 0) send(std::move(newest_));
 }
 
-void outgoing_lane::closed(connection& ended, const std::string& why, connection::ending how) {
-    const auto kept = connection_;  // it is still in use above us
-    if (how == connection::ending::malformed) ++link_.thread().group().counters.malformed;
-    link_.thread().group().counters.messages_shed += ended.queued_bytes() != 0 ? 1 : 0;
-    failed(why, how);
+void outgoing_lane::closed(connection& target, const std::string& reason,
+                           connection::ending cause) {
+    const auto keep_alive = connection_;  // the caller still uses it
+    if (cause == connection::ending::malformed) ++link_.thread().group().counters.malformed;
+    link_.thread().group().counters.messages_shed += target.queued_bytes() != 0 ? 1 : 0;
+    failed(reason, cause);
 }
 
-void outgoing_lane::failed(const std::string& why, connection::ending how) {
+void outgoing_lane::failed(const std::string& reason, connection::ending cause) {
     ++attempt_;
     connection_.reset();
     timer_.cancel();
     resolver_.cancel();
     node_group& group = link_.thread().group();
     if (std::exchange(was_open_, false)) {
-        // One that is turned away again at once is no success.
+        // A short-lived connection does not reset the backoff.
         const bool lasted = link_.thread().clock() - opened_ >= group.options.timing.reconnect_most;
         if (lasted) failures_ = 0;
         --group.counters.connections;
-        if (how != connection::ending::orderly)
-            group.log("connection to " + link_.spec().name + " lost: " + why);
-        group.lane_lost(link_.spec().id, life_, channel_.hash, why);
+        if (cause != connection::ending::orderly)
+            group.log("connection to " + link_.spec().name + " lost: " + reason);
+        group.lane_lost(link_.spec().id, incarnation_, channel_.hash, reason);
     } else {
-        // The same trouble again and again is one line.
-        if (std::string& last = last_trouble_.at(where_told_ ? 1 : 0); last != why) {
-            group.log("no connection to " + address() + ": " + why);
-            last = why;
+        // Log a repeated error once.
+        if (std::string& last = last_trouble_.at(at_alternate_ ? 1 : 0); last != reason) {
+            group.log("no connection to " + address() + ": " + reason);
+            last = reason;
         }
         const bool looked_everywhere =
-            link_.told_address().empty() || where_told_ != link_.told_first();
-        if (looked_everywhere) group.unreachable(link_.spec().id, life_, why);
-        where_told_ = !link_.told_address().empty() && !where_told_;
+            link_.told_address().empty() || at_alternate_ != link_.told_first();
+        if (looked_everywhere) group.unreachable(link_.spec().id, incarnation_, reason);
+        at_alternate_ = !link_.told_address().empty() && !at_alternate_;
     }
     count_waiting();
     if (link_.closing()) return;
-    // A contact that is this node, as discovery often finds it, stays that.
-    const bool is_own = how == connection::ending::itself && link_.spec().id == node_id{};
+    // Do not redial this node's own address, which discovery often returns.
+    const bool is_own = cause == connection::ending::itself && link_.spec().id == node_id{};
     if (is_own && is_numeric(link_.spec().address)) return;
     if (newest_) {
         waiting_bytes_ += newest_->payload.size();
         waiting_.push_back({std::move(newest_), link_.thread().clock()});
     }
-    const bool was_told = !group.trouble(link_.spec().id).empty();
-    if (was_told) link_.drop_letters();
+    const bool is_down = !group.trouble(link_.spec().id).empty();
+    if (is_down) link_.drop_letters();
     drop_waiting("no connection", group.options.limits.queue_time_max);
     const socket_timing& timing = group.options.timing;
-    const auto doubled = timing.reconnect_least * (1LL << std::min(failures_, 20U));
+    const auto backoff = timing.reconnect_least * (1LL << std::min(failures_, 20U));
     ++failures_;
-    open(link_.thread().spread(std::min<duration>(doubled, timing.reconnect_most)));
+    open(link_.thread().spread(std::min<duration>(backoff, timing.reconnect_most)));
     // It may still be at the other address.
-    if (!was_told && where_told_ != link_.told_first()) hurry();
+    if (!is_down && at_alternate_ != link_.told_first()) hurry();
 }
 
-void outgoing_lane::drop_waiting(std::string_view why, duration older_than, bool letters) {
+void outgoing_lane::drop_waiting(std::string_view reason, duration older_than, bool drop_overlay) {
     const time_point now = link_.thread().clock();
     std::erase_if(waiting_, [&](const waiting_envelope& each) {
-        const bool goes = now - each.since >= older_than || (letters && each.message->is_letter);
-        if (!goes) return false;
-        link_.thread().drop(*each.message, why);
+        const bool is_stale =
+            now - each.since >= older_than || (drop_overlay && each.message->is_letter);
+        if (!is_stale) return false;
+        link_.thread().drop(*each.message, reason);
         waiting_bytes_ -= each.message->payload.size();
         return true;
     });
@@ -217,10 +219,10 @@ std::size_t outgoing_lane::bytes_waiting() const {
 }
 
 void outgoing_lane::count_waiting() {
-    const std::size_t now = bytes_waiting();
-    auto& counted = link_.thread().group().counters.queued_bytes;
-    counted.fetch_add(now - counted_bytes_, std::memory_order_relaxed);
-    counted_bytes_ = now;
+    const std::size_t bytes = bytes_waiting();
+    auto& counter = link_.thread().group().counters.queued_bytes;
+    counter.fetch_add(bytes - counted_bytes_, std::memory_order_relaxed);
+    counted_bytes_ = bytes;
 }
 
 queue_fill outgoing_lane::fill() const {
@@ -255,7 +257,7 @@ void outgoing_lane::hurry() {
 
 void outgoing_lane::open_now() {
     if (connection_) return;
-    where_told_ = link_.told_first();
+    at_alternate_ = link_.told_first();
     open(duration{0});
 }
 
@@ -265,10 +267,10 @@ void outgoing_lane::try_again() {
     open(duration{0});
 }
 
-void outgoing_lane::renew(const std::string& why) {
+void outgoing_lane::renew(const std::string& reason) {
     failures_ = 0;
-    where_told_ = link_.told_first();
-    if (connection_ && connection_->is_ready()) return connection_->close(why);
+    at_alternate_ = link_.told_first();
+    if (connection_ && connection_->is_ready()) return connection_->close(reason);
     if (connection_) std::exchange(connection_, nullptr)->abandon(false);
     ++attempt_;
     resolver_.cancel();
@@ -287,7 +289,7 @@ void outgoing_lane::close() {
     count_waiting();
     if (!std::exchange(was_open_, false)) return;
     --link_.thread().group().counters.connections;
-    link_.thread().group().lane_lost(link_.spec().id, life_, channel_.hash, "disconnected");
+    link_.thread().group().lane_lost(link_.spec().id, incarnation_, channel_.hash, "disconnected");
 }
 
 // ---- all lanes to a peer -----------------------------------------------------------------------
@@ -299,14 +301,14 @@ peer_link::peer_link(node_thread& thread, peer_spec spec)
 
 peer_link::~peer_link() = default;
 
-outgoing_lane& peer_link::lane(const channel& wanted, std::uint32_t index) {
-    std::unique_ptr<outgoing_lane>& place = lanes_[{wanted.hash, index}];
-    if (!place) {
-        place = std::make_unique<outgoing_lane>(*this, wanted, thread_.group().channels->of(wanted),
-                                                index);
-        place->open(duration{0});
+outgoing_lane& peer_link::lane(const channel& route, std::uint32_t index) {
+    std::unique_ptr<outgoing_lane>& slot = lanes_[{route.hash, index}];
+    if (!slot) {
+        slot = std::make_unique<outgoing_lane>(*this, route, thread_.group().channels->of(route),
+                                               index);
+        slot->open(duration{0});
     }
-    return *place;
+    return *slot;
 }
 
 void peer_link::open() {
@@ -315,13 +317,13 @@ void peer_link::open() {
                                 ? thread_.spread(timing.connection_jitter)
                                 : duration{0};
     for (const channel_options& each : thread_.group().channels->declared()) {
-        const channel named(each.name);
+        const channel route(each.name);
         for (std::uint32_t index = 0; index < each.parallelism; ++index) {
-            if (thread_.thread_of_lane(named, index) != thread_.number()) continue;
-            std::unique_ptr<outgoing_lane>& place = lanes_[{named.hash, index}];
-            if (place) continue;
-            place = std::make_unique<outgoing_lane>(*this, named, each, index);
-            place->open(jitter);
+            if (thread_.thread_of_lane(route, index) != thread_.number()) continue;
+            std::unique_ptr<outgoing_lane>& slot = lanes_[{route.hash, index}];
+            if (slot) continue;
+            slot = std::make_unique<outgoing_lane>(*this, route, each, index);
+            slot->open(jitter);
         }
     }
 }
@@ -337,13 +339,13 @@ void peer_link::close() {
 }
 
 void peer_link::send(envelope_ptr message, std::uint32_t index) {
-    outgoing_lane& chosen = lane(message->channel, index);
-    chosen.send(std::move(message));
+    outgoing_lane& target = lane(message->channel, index);
+    target.send(std::move(message));
 }
 
-bool peer_link::congested(const channel& wanted, std::uint32_t index) const {
-    const auto found = lanes_.find({wanted.hash, index});
-    return found != lanes_.end() && found->second->congested();
+bool peer_link::congested(const channel& route, std::uint32_t index) const {
+    const auto it = lanes_.find({route.hash, index});
+    return it != lanes_.end() && it->second->congested();
 }
 
 bool peer_link::is_connected() const {
@@ -351,9 +353,9 @@ bool peer_link::is_connected() const {
                        [](const auto& each) { return each.second->is_connected(); });
 }
 
-void peer_link::learn(const peer_spec& who, std::uint64_t life) {
-    spec_ = who;
-    life_ = std::max(life_, life);
+void peer_link::learn(const peer_spec& peer, std::uint64_t incarnation) {
+    spec_ = peer;
+    incarnation_ = std::max(incarnation_, incarnation);
 }
 
 void peer_link::set_address(const std::string& address) {
@@ -369,8 +371,8 @@ void peer_link::move_to(const std::string& address) {
 }
 
 void peer_link::found_at(const std::string& address) {
-    const std::string before = std::exchange(spec_.address, address);
-    if (told_address_.empty() || told_address_ == address) told_address_ = before;
+    const std::string previous = std::exchange(spec_.address, address);
+    if (told_address_.empty() || told_address_ == address) told_address_ = previous;
     told_first_ = false;
     for (auto& [key, lane] : lanes_) lane->open_now();
 }
@@ -396,8 +398,8 @@ void peer_link::drop_letters() {
     for (auto& [key, lane] : lanes_) lane->drop_letters();
 }
 
-void peer_link::renew(std::uint64_t life) {
-    life_ = life;
+void peer_link::renew(std::uint64_t incarnation) {
+    incarnation_ = incarnation;
     for (auto& [key, lane] : lanes_) lane->renew("the peer was restarted");
 }
 
@@ -405,9 +407,9 @@ void peer_link::greet_anew() {
     for (auto& [key, lane] : lanes_) lane->renew("this node has another life");
 }
 
-void peer_link::hear_of(const std::string& address, bool anew) {
-    if (anew) told_first_ = !address.empty() && address != spec_.address;
-    // Who is not where others say it is, or another of its name is there, may be where it said.
+void peer_link::hear_of(const std::string& address, bool is_restart) {
+    if (is_restart) told_first_ = !address.empty() && address != spec_.address;
+    // Keep it as a fallback: the primary address may fail or reach another node of that name.
     if (!address.empty() && address != spec_.address) told_address_ = address;
     if (told_address_ == spec_.address) told_address_.clear();
 }

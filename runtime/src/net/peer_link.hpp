@@ -15,37 +15,36 @@ namespace partita::detail {
 class node_thread;
 class peer_link;
 
-/// One of the connections of a channel to a peer, which this node dials, and dials again with
-/// growing pauses when it is lost. What is sent meanwhile waits, within the bounds of
-/// socket_limits.
+/// One outgoing connection of a channel to a peer. Reconnects with exponential backoff. While
+/// disconnected, queues messages within socket_limits.
 class outgoing_lane final : public connection::owner {
    public:
     outgoing_lane(peer_link&, channel, const channel_options&, std::uint32_t index);
     ~outgoing_lane() override;
 
-    void open(duration after);
+    void open(duration delay);
     void send(envelope_ptr);
     [[nodiscard]] bool is_connected() const { return connection_ && connection_->is_ready(); }
-    /// A sender that can wait should.
+    /// Whether senders should back off.
     [[nodiscard]] bool congested() const;
-    /// Dials anew, wherever the peer is now.
-    void renew(const std::string& why);
-    /// Dials now, if it waits after a failure.
+    /// Reconnects to the peer's current address.
+    void renew(const std::string& reason);
+    /// Dials now if it is backing off.
     void try_again();
     /// Dials now, unless it is connected.
     void open_now();
-    /// Dials soon, if it is in a long pause.
+    /// Shortens a long backoff.
     void hurry();
-    /// What overlays said waits for no peer that is not there: who said it is told, and may have
-    /// something else to say by then.
+    /// Drops overlay messages for an unreachable peer. The overlay is notified, and they could be
+    /// stale after reconnection.
     void drop_letters();
-    /// Tells the peer whether this node asks for the link.
+    /// Notifies the peer whether this node requests the link.
     void say_whether_asked();
-    /// For good.
+    /// Closes permanently.
     void close();
 
    private:
-    /// Between two attempts to reach a peer that an overlay asks for again and again.
+    /// Retry interval for a peer that an overlay keeps requesting.
     static constexpr duration rest_when_sought = std::chrono::seconds(1);
 
     struct waiting_envelope {
@@ -58,21 +57,21 @@ class outgoing_lane final : public connection::owner {
     void ready(connection&) override;
     void received(connection&, envelope_ptr) override;
     void drained(connection&) override;
-    void closed(connection&, const std::string& why, connection::ending how) override;
+    void closed(connection&, const std::string& reason, connection::ending cause) override;
 
     void dial();
     void resolved(const tcp::resolver::results_type&);
     void connected(const std::shared_ptr<tcp::socket>&);
-    void failed(const std::string& why, connection::ending how = connection::ending::broken);
+    void failed(const std::string& reason, connection::ending cause = connection::ending::broken);
     [[nodiscard]] const std::string& address() const;
-    /// Over the connection, which is ready.
+    /// Sends the message. Requires: connected.
     void pass(envelope_ptr);
     void wait_as_newest(envelope_ptr);
     void send_newest();
-    void drop_waiting(std::string_view why, duration older_than, bool letters = false);
+    void drop_waiting(std::string_view reason, duration older_than, bool drop_overlay = false);
     [[nodiscard]] queue_fill fill() const;
     [[nodiscard]] std::size_t bytes_waiting() const;
-    /// Tells the node's counters how much waits here now.
+    /// Updates the node's queued_bytes counter.
     void count_waiting();
 
     peer_link& link_;
@@ -84,17 +83,17 @@ class outgoing_lane final : public connection::owner {
     std::size_t waiting_bytes_ = 0;
     std::size_t counted_bytes_ = 0;
     queue_gate gate_;
-    envelope_ptr newest_;  // of a monotonic channel, until what waits before it has left
+    envelope_ptr newest_;  // monotonic channels: held until the queue drains
     tcp::resolver resolver_;
     boost::asio::steady_timer timer_;
-    std::uint64_t life_ = 0;     // of the peer, that it dials or is connected to; 0: unknown
-    std::uint64_t attempt_ = 0;  // what an older one still brings is ignored
-    unsigned failures_ = 0;      // in a row
-    bool where_told_ = false;    // it dials what the peer said, not what this node was given
-    bool rests_ = false;         // for long, after failures
+    std::uint64_t incarnation_ = 0;  // the peer's incarnation; 0: unknown
+    std::uint64_t attempt_ = 0;      // results of older attempts are ignored
+    unsigned failures_ = 0;          // in a row
+    bool at_alternate_ = false;      // dials the announced address, not the configured one
+    bool rests_ = false;             // in a long backoff
     time_point opened_;
     bool was_open_ = false;
-    std::array<std::string, 2> last_trouble_;  // where it was given, and told
+    std::array<std::string, 2> last_trouble_;  // for the configured and announced address
     std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
@@ -112,39 +111,39 @@ class peer_link {
 
     [[nodiscard]] node_thread& thread() { return thread_; }
     [[nodiscard]] const peer_spec& spec() const { return spec_; }
-    void learn(const peer_spec& who, std::uint64_t life);
+    void learn(const peer_spec& peer, std::uint64_t incarnation);
     [[nodiscard]] bool closing() const { return closing_; }
-    /// The latest life of the peer that it was or should be connected with; 0: none yet.
-    [[nodiscard]] std::uint64_t life() const { return life_; }
-    /// Whether any of its lanes is.
+    /// The peer's latest known incarnation; 0 if none.
+    [[nodiscard]] std::uint64_t life() const { return incarnation_; }
+    /// Whether any lane is connected.
     [[nodiscard]] bool is_connected() const;
-    /// Dials what waits after a failure.
+    /// Dials lanes that are backing off.
     void try_again();
-    /// The peer is asked for, and the node is told soon if it is not there.
+    /// Requests the peer. The node is notified soon if it is unreachable.
     void seek();
     void hurry();
     void drop_letters();
-    /// Dials all lanes anew, for the peer runs anew.
-    void renew(std::uint64_t life);
-    /// The same, for this node has another life.
+    /// Reconnects all lanes after the peer restarted.
+    void renew(std::uint64_t incarnation);
+    /// Likewise after this node's incarnation changed.
     void greet_anew();
-    /// The peer says that it is there; `anew`: it has just been started there. What this node was
-    /// given may be a name that outlasts addresses, or the only one that leads there from here: so
-    /// each is tried when the other fails, and what was heard last comes first.
-    void hear_of(const std::string& address, bool anew);
-    /// The same, from others; dials there what is not connected.
+    /// Records the peer's announced address. The configured one may be a stable name or the only
+    /// reachable address, so each is tried when the other fails. With `is_restart`, the peer has
+    /// just started at `address`, which is tried first.
+    void hear_of(const std::string& address, bool is_restart);
+    /// Likewise for an address from other nodes. Dials disconnected lanes.
     void move_to(const std::string& address);
-    /// The peer answers there, and did not where it was looked for; dials what is not connected.
+    /// Makes `address`, where the peer answered, the primary one. Dials disconnected lanes.
     void found_at(const std::string& address);
-    /// Where it says it is; empty: where this node looks for it anyway.
+    /// The announced address; empty if it equals the configured one.
     [[nodiscard]] const std::string& told_address() const { return told_address_; }
-    /// Whether it is to be looked for there first.
+    /// Whether to try the announced address first.
     [[nodiscard]] bool told_first() const { return told_first_; }
-    void reached(bool where_told) { told_first_ = where_told; }
-    /// Where the peer is: until that is known, nothing is dialled.
+    void reached(bool at_alternate) { told_first_ = at_alternate; }
+    /// Sets the peer's address. Nothing is dialled without one.
     void set_address(const std::string&);
 
-    /// Whether this node asks for it; else it lasts while the peer does, who is told.
+    /// Whether this node requests the link. If not, the peer is notified and decides its lifetime.
     [[nodiscard]] bool asked_for() const { return asked_for_; }
     void ask_for(bool);
 
@@ -156,7 +155,7 @@ class peer_link {
     std::string told_address_;
     bool told_first_ = false;
     std::map<std::pair<std::uint64_t, std::uint32_t>, std::unique_ptr<outgoing_lane>> lanes_;
-    std::uint64_t life_ = 0;
+    std::uint64_t incarnation_ = 0;
     bool closing_ = false;
     bool asked_for_ = false;
 };

@@ -10,48 +10,48 @@ std::span<std::byte> send_queue::extend(std::size_t count) {
     const bool fits = !segments_.empty() && segments_.back().chunk &&
                       segments_.back().chunk->capacity() - segments_.back().size >= count;
     if (!fits) {
-        segment fresh;
-        fresh.chunk = spare_ && count <= chunk_bytes
-                          ? std::exchange(spare_, {})
-                          : block_ref(memory_block::make(std::max(count, chunk_bytes)));
-        fresh.data = fresh.chunk->data();
-        segments_.push_back(std::move(fresh));
+        segment part;
+        part.chunk = spare_ && count <= chunk_bytes
+                         ? std::exchange(spare_, {})
+                         : block_ref(memory_block::make(std::max(count, chunk_bytes)));
+        part.data = part.chunk->data();
+        segments_.push_back(std::move(part));
     }
     segment& last = segments_.back();
-    std::byte* const at = last.chunk->data() + last.size;
+    std::byte* const start = last.chunk->data() + last.size;
     last.size += count;
     bytes_ += count;
-    return {at, count};
+    return {start, count};
 }
 
 void send_queue::append(std::span<const std::byte> bytes) {
-    const std::span<std::byte> room = extend(bytes.size());
-    if (!bytes.empty()) std::memcpy(room.data(), bytes.data(), bytes.size());
+    const std::span<std::byte> buffer = extend(bytes.size());
+    if (!bytes.empty()) std::memcpy(buffer.data(), bytes.data(), bytes.size());
 }
 
-void send_queue::push(segment added) {
-    if (added.size == 0) return;
-    bytes_ += added.size;
-    segments_.push_back(std::move(added));
+void send_queue::push(segment part) {
+    if (part.size == 0) return;
+    bytes_ += part.size;
+    segments_.push_back(std::move(part));
 }
 
 void send_queue::append(blob shared) {
-    segment added;
-    added.data = shared.bytes().data();
-    added.size = shared.size();
-    added.shared = std::move(shared);
-    push(std::move(added));
+    segment part;
+    part.data = shared.bytes().data();
+    part.size = shared.size();
+    part.shared = std::move(shared);
+    push(std::move(part));
 }
 
 void send_queue::append_payload(envelope_ptr message) {
     const payload& content = message->payload;
     const std::span<const std::byte> rest = content.unattached();
-    std::size_t done = 0;
+    std::size_t offset = 0;
     const auto push_until = [&](std::size_t end) {
         segment part;
-        part.data = rest.data() + done;
-        part.size = end - done;
-        done = end;
+        part.data = rest.data() + offset;
+        part.size = end - offset;
+        offset = end;
         push(std::move(part));
     };
     for (const payload::attachment& each : content.attachments()) {
@@ -79,9 +79,9 @@ void send_queue::consume(std::size_t count) {
     bytes_ -= count;
     offset_ += count;
     while (!segments_.empty() && offset_ >= segments_.front().size) {
-        segment& done = segments_.front();
-        offset_ -= done.size;
-        if (done.chunk && done.chunk->capacity() == chunk_bytes) spare_ = std::move(done.chunk);
+        segment& first = segments_.front();
+        offset_ -= first.size;
+        if (first.chunk && first.chunk->capacity() == chunk_bytes) spare_ = std::move(first.chunk);
         segments_.pop_front();
     }
 }

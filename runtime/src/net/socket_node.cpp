@@ -23,17 +23,17 @@ using detail::node_thread;
 constexpr std::size_t threads_max = 64;
 constexpr duration accept_pause{std::chrono::milliseconds(100)};
 
-/// Whom an address stands for: in IPv6 everybody has a network of 2^64 of them.
-std::string source_of(const asio::ip::address& from) {
-    if (!from.is_v6() || from.to_v6().is_v4_mapped()) return from.to_string();
-    auto bytes = from.to_v6().to_bytes();
+/// Identifies the client behind an address. In IPv6, one client owns a whole /64.
+std::string source_of(const asio::ip::address& address) {
+    if (!address.is_v6() || address.to_v6().is_v4_mapped()) return address.to_string();
+    auto bytes = address.to_v6().to_bytes();
     std::fill(bytes.begin() + 8, bytes.end(), std::uint8_t{0});
     return asio::ip::address_v6(bytes).to_string();
 }
 
 tl::expected<void, socket_error> check_channels(const socket_node_options& options) {
     for (const channel_options& each : options.channels) {
-        if (auto named = detail::check_name("channel", each.name); !named) return named;
+        if (auto status = detail::check_name("channel", each.name); !status) return status;
         const std::string name = "channel '" + each.name + "': ";
         if (each.parallelism < 1 || each.parallelism > 64) {
             return tl::unexpected(name + "parallelism is 1 to 64");
@@ -64,10 +64,10 @@ tl::expected<void, socket_error> check(const socket_node_options& options) {
     if (options.limits.turn_bytes < 4096) {
         return tl::unexpected<socket_error>("turn_bytes is 4 KiB or more");
     }
-    if (auto secured = check(options.security); !secured) return secured;
+    if (auto status = check(options.security); !status) return status;
     const detail::node_identity self{options.name, 1, options.advertise, options.role};
-    if (auto named = detail::check(self); !named) return named;
-    if (auto named = detail::check_name("cluster", options.cluster); !named) return named;
+    if (auto status = detail::check(self); !status) return status;
+    if (auto status = detail::check_name("cluster", options.cluster); !status) return status;
     return check_channels(options);
 }
 
@@ -93,37 +93,37 @@ struct socket_node::inside {
     bool stopped = false;
 };
 
-/// That of a node which listens everywhere; `bound`'s own, if there is no way there.
+/// Returns the local address on the route to `other`, or that of `bound` if there is none.
 static asio::ip::address own_address_towards(const std::string& other, const tcp::endpoint& bound,
                                              asio::io_context& io) {
     using asio::ip::udp;
-    const auto wanted = parse_address(other);
-    if (!wanted) return bound.address();
+    const auto address = parse_address(other);
+    if (!address) return bound.address();
     boost::system::error_code error;
-    udp::resolver from(io);
-    const auto found = bound.protocol() == tcp::v4()
-                           ? from.resolve(udp::v4(), wanted->host, wanted->port, error)
-                           : from.resolve(wanted->host, wanted->port, error);
-    if (error || found.empty()) return bound.address();
-    udp::socket probe(io);  // to connect it says nothing to anybody
-    probe.connect(found.begin()->endpoint(), error);
-    const udp::endpoint here = error ? udp::endpoint() : probe.local_endpoint(error);
-    return error ? bound.address() : here.address();
+    udp::resolver resolver(io);
+    const auto endpoints = bound.protocol() == tcp::v4()
+                               ? resolver.resolve(udp::v4(), address->host, address->port, error)
+                               : resolver.resolve(address->host, address->port, error);
+    if (error || endpoints.empty()) return bound.address();
+    udp::socket probe(io);  // a UDP connect sends no packets
+    probe.connect(endpoints.begin()->endpoint(), error);
+    const udp::endpoint local = error ? udp::endpoint() : probe.local_endpoint(error);
+    return error ? bound.address() : local.address();
 }
 
 tl::expected<void, socket_error> socket_node::inside::listen() {
-    const auto wanted = parse_address(group.options.listen);
-    if (!wanted) return tl::unexpected("listen: " + wanted.error());
+    const auto address = parse_address(group.options.listen);
+    if (!address) return tl::unexpected("listen: " + address.error());
     boost::system::error_code error;
     asio::io_context& io = group.threads.front()->io();
-    const auto found =
-        tcp::resolver(io).resolve(wanted->host, wanted->port, tcp::resolver::passive, error);
-    const auto failed = [&](const char* doing) {
-        return tl::unexpected(std::string("cannot ") + doing + " " + group.options.listen + ": " +
+    const auto endpoints =
+        tcp::resolver(io).resolve(address->host, address->port, tcp::resolver::passive, error);
+    const auto failed = [&](const char* verb) {
+        return tl::unexpected(std::string("cannot ") + verb + " " + group.options.listen + ": " +
                               error.message());
     };
-    if (error || found.empty()) return failed("resolve");
-    const tcp::endpoint endpoint = found.begin()->endpoint();
+    if (error || endpoints.empty()) return failed("resolve");
+    const tcp::endpoint endpoint = endpoints.begin()->endpoint();
     acceptor.emplace(io);
     acceptor->open(endpoint.protocol(), error);
     if (error) return failed("listen on");
@@ -143,15 +143,15 @@ tl::expected<void, socket_error> socket_node::inside::listen() {
 }
 
 void socket_node::inside::accept_next() {
-    node_thread& to = *group.threads[next++ % group.threads.size()];
+    node_thread& thread = *group.threads[next++ % group.threads.size()];
     acceptor->async_accept(
-        to.io(), [this, &to](const boost::system::error_code& error, tcp::socket from) {
+        thread.io(), [this, &thread](const boost::system::error_code& error, tcp::socket socket) {
             if (error == asio::error::operation_aborted) return;
             if (!error) {
-                accepted(std::move(from), to);
+                accepted(std::move(socket), thread);
                 return accept_next();
             }
-            // Out of file descriptors, most likely: that passes.
+            // Probably out of file descriptors, which is temporary.
             group.log("cannot accept: " + error.message());
             pause->expires_after(accept_pause);
             pause->async_wait([this](const boost::system::error_code& cancelled) {
@@ -160,34 +160,35 @@ void socket_node::inside::accept_next() {
         });
 }
 
-void socket_node::inside::accepted(tcp::socket from, node_thread& to) {
+void socket_node::inside::accepted(tcp::socket socket, node_thread& thread) {
     boost::system::error_code error;
-    const tcp::endpoint peer = from.remote_endpoint(error);
-    if (error) return void(++group.counters.refused);  // gone already
-    const std::uint64_t number = group.stranger_came(source_of(peer.address()), to.number());
-    const auto handed = std::make_shared<tcp::socket>(std::move(from));
-    asio::post(to.io(), [&to, handed, number] { to.accept(std::move(*handed), number); });
+    const tcp::endpoint peer = socket.remote_endpoint(error);
+    if (error) return void(++group.counters.refused);  // already disconnected
+    const std::uint64_t number = group.stranger_came(source_of(peer.address()), thread.number());
+    const auto shared = std::make_shared<tcp::socket>(std::move(socket));
+    asio::post(thread.io(),
+               [&thread, shared, number] { thread.accept(std::move(*shared), number); });
 }
 
 tl::expected<void, socket_error> socket_node::inside::start(const start_function& begin) {
-    std::promise<std::string> begun;
-    std::future<std::string> said = begun.get_future();
+    std::promise<std::string> startup;
+    std::future<std::string> answer = startup.get_future();
     for (const auto& each : group.threads) {
         const bool first = each->number() == 0;
         running.emplace_back([&, first, thread = each.get()] {
-            thread->run([&, first](node& here) {
+            thread->run([&, first](node& local) {
                 if (!first) return;
                 std::string trouble;
                 try {
-                    if (begin) begin(here);
+                    if (begin) begin(local);
                 } catch (const std::exception& error) {
                     trouble = std::string("the application does not start: ") + error.what();
                 }
-                begun.set_value(trouble);
+                startup.set_value(trouble);
             });
         });
     }
-    if (std::string trouble = said.get(); !trouble.empty()) return tl::unexpected(trouble);
+    if (std::string trouble = answer.get(); !trouble.empty()) return tl::unexpected(trouble);
     pause.emplace(group.threads.front()->io());
     asio::post(group.threads.front()->io(), [this] { accept_next(); });
     return {};
@@ -201,44 +202,45 @@ void socket_node::inside::stop() {
     changed.notify_all();
 }
 
-socket_node::socket_node(std::unique_ptr<inside> made) : inside_(std::move(made)) {}
+socket_node::socket_node(std::unique_ptr<inside> state) : inside_(std::move(state)) {}
 
 tl::expected<std::unique_ptr<socket_node>, socket_error> socket_node::open(
     const socket_node_options& options, start_function start) {
-    if (auto fine = check(options); !fine) return tl::unexpected(fine.error());
+    if (auto status = check(options); !status) return tl::unexpected(status.error());
     std::optional<detail::tls_context> tls;
     if (options.security.tls) {
-        auto loaded = detail::tls_context::load(*options.security.tls);
-        if (!loaded) return tl::unexpected(loaded.error());
-        tls.emplace(std::move(*loaded));
+        auto tls_state = detail::tls_context::load(*options.security.tls);
+        if (!tls_state) return tl::unexpected(tls_state.error());
+        tls.emplace(std::move(*tls_state));
     }
-    auto made = std::make_unique<inside>(options, std::move(tls));
-    detail::receipt_function hand_back;
-    // Where time is kept as in simulation, a batch takes as long as there.
+    auto state = std::make_unique<inside>(options, std::move(tls));
+    detail::receipt_function on_receipt;
+    // With a custom clock, a batch takes the same time as in simulation.
     if (!options.clock) {
-        hand_back = [&group = made->group](envelope_ptr receipt, std::optional<disk_error> error) {
+        on_receipt = [&group = state->group](envelope_ptr receipt,
+                                             std::optional<disk_error> error) {
             node_thread& home = *group.threads.at(receipt->destination.thread());
-            const auto held = std::make_shared<envelope_ptr>(std::move(receipt));
-            home.post_action([held, error](running_node& here) {
-                conclude(**held, error);
-                here.deliver_timer(std::move(*held));
+            const auto shared = std::make_shared<envelope_ptr>(std::move(receipt));
+            home.post_action([shared, error](running_node& local) {
+                conclude(**shared, error);
+                local.deliver_timer(std::move(*shared));
             });
         };
     }
-    auto storage = detail::open_storage(options.storage_directory, std::move(hand_back),
+    auto storage = detail::open_storage(options.storage_directory, std::move(on_receipt),
                                         options.disk_failed, options.before_sync);
     if (!storage) return tl::unexpected(storage.error());
-    made->group.storage = std::move(*storage);
+    state->group.storage = std::move(*storage);
     if (!options.storage_directory.empty() && options.incarnation == 0) {
-        if (auto kept = made->group.keep_life_in(options.storage_directory); !kept)
-            return tl::unexpected(kept.error());
+        if (auto status = state->group.keep_life_in(options.storage_directory); !status)
+            return tl::unexpected(status.error());
     }
     for (std::uint32_t number = 0; number < options.threads; ++number) {
-        made->group.threads.push_back(std::make_unique<node_thread>(made->group, number));
+        state->group.threads.push_back(std::make_unique<node_thread>(state->group, number));
     }
-    if (auto listening = made->listen(); !listening) return tl::unexpected(listening.error());
-    std::unique_ptr<socket_node> node(new socket_node(std::move(made)));
-    if (auto begun = node->inside_->start(start); !begun) return tl::unexpected(begun.error());
+    if (auto status = state->listen(); !status) return tl::unexpected(status.error());
+    std::unique_ptr<socket_node> node(new socket_node(std::move(state)));
+    if (auto status = node->inside_->start(start); !status) return tl::unexpected(status.error());
     return node;
 }
 
@@ -246,7 +248,7 @@ socket_node::~socket_node() {
     stop();
     for (const auto& each : inside_->group.threads) each->stop();
     for (std::thread& each : inside_->running) each.join();
-    inside_->group.storage.reset();  // it has a thread that speaks to theirs
+    inside_->group.storage.reset();  // its writer thread posts to the node threads
 }
 
 node_id socket_node::id() const { return inside_->group.self.id; }
@@ -265,15 +267,15 @@ namespace {
 /// Runs `action` on that thread and waits; false: the node was stopped first.
 bool run_on(node_thread& thread, const std::function<void(node&)>& action,
             const std::function<bool()>& stopped) {
-    const auto done = std::make_shared<std::promise<void>>();
-    std::future<void> ended = done->get_future();
-    thread.post_action([action, done](node& here) {
-        action(here);
-        done->set_value();
+    const auto promise = std::make_shared<std::promise<void>>();
+    std::future<void> future = promise->get_future();
+    thread.post_action([action, promise](node& local) {
+        action(local);
+        promise->set_value();
     });
     for (;;) {
-        constexpr auto glance = std::chrono::milliseconds(50);
-        if (ended.wait_for(glance) == std::future_status::ready) return true;
+        constexpr auto interval = std::chrono::milliseconds(50);
+        if (future.wait_for(interval) == std::future_status::ready) return true;
         if (stopped()) return false;
     }
 }
@@ -323,17 +325,17 @@ void socket_node::wait() {
 void socket_node::stop() { inside_->stop(); }
 
 socket_node::counters socket_node::count() const {
-    const auto& from = inside_->group.counters;
-    counters now;
-    now.connections = from.connections;
-    now.accepted = from.accepted;
-    now.refused = from.refused;
-    now.malformed = from.malformed;
-    now.messages_sent = from.messages_sent;
-    now.messages_received = from.messages_received;
-    now.messages_shed = from.messages_shed;
-    now.queued_bytes = from.queued_bytes;
-    return now;
+    const auto& source = inside_->group.counters;
+    counters snapshot;
+    snapshot.connections = source.connections;
+    snapshot.accepted = source.accepted;
+    snapshot.refused = source.refused;
+    snapshot.malformed = source.malformed;
+    snapshot.messages_sent = source.messages_sent;
+    snapshot.messages_received = source.messages_received;
+    snapshot.messages_shed = source.messages_shed;
+    snapshot.queued_bytes = source.queued_bytes;
+    return snapshot;
 }
 
 }  // namespace partita

@@ -8,15 +8,15 @@
 
 namespace partita::detail {
 
-/// From a trusted address comes what looks like many: who is there opens all lanes at once.
+/// Trusted addresses weigh less, because a member opens all its lanes at once.
 std::string waiting_room::crowd(std::uint64_t draw) const {
     constexpr std::size_t lanes_usual = 16;
-    std::tuple<std::size_t, std::uint64_t, const std::string*> most{};
-    for (const auto& [address, count] : from_) {
+    std::tuple<std::size_t, std::uint64_t, const std::string*> largest{};
+    for (const auto& [address, count] : counts_) {
         const std::size_t weight = trusted_.contains(address) ? count / lanes_usual : count;
-        most = std::max(most, {weight, mix_bits(name_hash(address) ^ draw), &address});
+        largest = std::max(largest, {weight, mix_bits(name_hash(address) ^ draw), &address});
     }
-    return *std::get<const std::string*>(most);
+    return *std::get<const std::string*>(largest);
 }
 
 void waiting_room::trust(const std::string& address) {
@@ -28,37 +28,37 @@ void waiting_room::trust(const std::string& address) {
 }
 
 std::uint64_t waiting_room::turn_out(std::uint64_t draw) {
-    const std::string from = crowd(draw);
-    const std::uint64_t gone =
+    const std::string address = crowd(draw);
+    const std::uint64_t victim =
         std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& each) {
-            return each.second == from;
+            return each.second == address;
         })->first;
-    leave(gone);
-    return gone;
+    leave(victim);
+    return victim;
 }
 
-std::optional<std::uint64_t> waiting_room::shrink(std::size_t most) {
-    most_ = most;
-    if (waiting_.size() <= most_) return std::nullopt;
+std::optional<std::uint64_t> waiting_room::shrink(std::size_t limit) {
+    limit_ = limit;
+    if (waiting_.size() <= limit_) return std::nullopt;
     return turn_out(mix_bits(waiting_.rbegin()->first));
 }
 
 std::optional<std::uint64_t> waiting_room::enter(std::uint64_t number, std::string address) {
-    std::optional<std::uint64_t> gone;
-    if (waiting_.size() >= most_ && !waiting_.empty()) {
-        gone = turn_out(mix_bits(number));
+    std::optional<std::uint64_t> victim;
+    if (waiting_.size() >= limit_ && !waiting_.empty()) {
+        victim = turn_out(mix_bits(number));
     }
-    ++from_[address];
+    ++counts_[address];
     waiting_[number] = std::move(address);
-    return gone;
+    return victim;
 }
 
 std::optional<std::string> waiting_room::leave(std::uint64_t number) {
-    auto place = waiting_.extract(number);
-    if (place.empty()) return std::nullopt;
-    const auto from = from_.find(place.mapped());
-    if (--from->second == 0) from_.erase(from);
-    return std::move(place.mapped());
+    auto entry = waiting_.extract(number);
+    if (entry.empty()) return std::nullopt;
+    const auto it = counts_.find(entry.mapped());
+    if (--it->second == 0) counts_.erase(it);
+    return std::move(entry.mapped());
 }
 
 std::optional<std::uint64_t> strangers::greet(std::uint64_t number) {

@@ -8,23 +8,22 @@
 
 namespace partita::detail {
 
-/// Accepted connections at one stage of the handshake. When there is no room for one more, another
-/// has to go: the oldest of the address that has most of them. So who floods a node throws out
-/// himself, and one that gets on with it is through long before it is the oldest. Who has more
-/// addresses than there is room, with one connection each, throws out anybody by chance, but not
-/// those whose address proved itself lately.
+/// Accepted connections at one stage of the handshake. When full, evicts the oldest connection of
+/// the address that has the most. A flooding client thus evicts itself, and a prompt client
+/// finishes long before it is the oldest. An attacker with more addresses than slots, one
+/// connection each, causes random evictions, but not of recently authenticated addresses.
 class waiting_room {
    public:
-    explicit waiting_room(std::size_t most) : most_(most) {}
+    explicit waiting_room(std::size_t limit) : limit_(limit) {}
 
-    /// Greater numbers come later. Returns who has to go.
+    /// Higher numbers are newer. Returns the evicted connection, if any.
     [[nodiscard]] std::optional<std::uint64_t> enter(std::uint64_t number, std::string address);
-    /// Its address; nothing when it is not there.
+    /// Removes a connection. Returns its address, or nullopt if absent.
     std::optional<std::string> leave(std::uint64_t number);
-    /// There is room for so many from now on; returns who has to go, if there are more: to be
-    /// called until nobody has.
-    [[nodiscard]] std::optional<std::uint64_t> shrink(std::size_t most);
-    /// Somebody at that address proved that he belongs here.
+    /// Sets the capacity and returns one evicted connection if it is exceeded. Call until it
+    /// returns nullopt.
+    [[nodiscard]] std::optional<std::uint64_t> shrink(std::size_t limit);
+    /// Records that a peer at `address` authenticated.
     void trust(const std::string& address);
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
@@ -33,31 +32,31 @@ class waiting_room {
     [[nodiscard]] std::uint64_t turn_out(std::uint64_t draw);
 
     static constexpr std::size_t trusted_max = 1'024;
-    std::size_t most_;
+    std::size_t limit_;
     std::uint64_t trustings_ = 0;
-    std::map<std::string, std::uint64_t> trusted_;  // when
+    std::map<std::string, std::uint64_t> trusted_;  // order of authentication
     std::map<std::uint64_t, std::string> waiting_;  // by age
-    std::map<std::string, std::size_t> from_;       // how many an address has
+    std::map<std::string, std::size_t> counts_;     // connections per address
 };
 
-/// Those that have not proved yet that they belong here, none of whom keeps a member out: they have
-/// room of their own, and those that said nothing yet have other room than those that did.
+/// Unauthenticated connections. They have their own capacity, so they cannot lock members out.
+/// Those before and after the hello are limited separately.
 class strangers {
    public:
-    explicit strangers(std::size_t most) : silent_(most), greeted_(most) {}
+    explicit strangers(std::size_t limit) : silent_(limit), greeted_(limit) {}
 
     [[nodiscard]] std::optional<std::uint64_t> enter(std::uint64_t number, std::string address) {
         return silent_.enter(number, std::move(address));
     }
     /// As waiting_room::shrink, at each stage.
-    [[nodiscard]] std::optional<std::uint64_t> shrink(std::size_t most) {
-        const auto gone = silent_.shrink(most);
-        return gone ? gone : greeted_.shrink(most);
+    [[nodiscard]] std::optional<std::uint64_t> shrink(std::size_t limit) {
+        const auto victim = silent_.shrink(limit);
+        return victim ? victim : greeted_.shrink(limit);
     }
-    /// It said a hello that makes sense.
+    /// The connection sent a valid hello.
     [[nodiscard]] std::optional<std::uint64_t> greet(std::uint64_t number);
     void leave(std::uint64_t number);
-    /// It leaves, for it has proved that it belongs here.
+    /// Removes a connection that has authenticated.
     void prove(std::uint64_t number);
     [[nodiscard]] std::size_t size() const { return silent_.size() + greeted_.size(); }
 

@@ -15,18 +15,18 @@ namespace {
 
 constexpr std::size_t read_buffer_bytes = std::size_t{64} * 1024;
 
-/// OpenSSL's own writes with write(), and SIGPIPE then ends the process when the other side has
-/// gone; a library may not change what the process does with signals.
+/// OpenSSL's socket BIO uses write(), which raises SIGPIPE if the peer has closed. A library must
+/// not change the process's signal handling.
 int write_without_signal(BIO* bio, const char* bytes, int count) {
     BIO_clear_retry_flags(bio);
     const int socket = static_cast<int>(BIO_get_fd(bio, nullptr));
-    const auto sent = ::send(socket, bytes, static_cast<std::size_t>(count), MSG_NOSIGNAL);
-    const int returned = static_cast<int>(sent);
-    if (returned <= 0 && BIO_sock_should_retry(returned) != 0) BIO_set_retry_write(bio);
-    return returned;
+    const auto length = ::send(socket, bytes, static_cast<std::size_t>(count), MSG_NOSIGNAL);
+    const int status = static_cast<int>(length);
+    if (status <= 0 && BIO_sock_should_retry(status) != 0) BIO_set_retry_write(bio);
+    return status;
 }
 
-/// OpenSSL's socket BIO, but for that.
+/// OpenSSL's socket BIO with write_without_signal.
 BIO_METHOD* make_socket_method() {
     const BIO_METHOD* base = BIO_s_socket();
     BIO_METHOD* method = BIO_meth_new(BIO_TYPE_SOCKET, "partita socket");
@@ -45,8 +45,8 @@ const BIO_METHOD* socket_method() {
 }
 
 /// Without it OpenSSL would ask for the password of an encrypted key at the terminal, and wait.
-int no_password(char*, int, int, void* was_asked) {
-    *static_cast<bool*>(was_asked) = true;
+int no_password(char*, int, int, void* is_encrypted) {
+    *static_cast<bool*>(is_encrypted) = true;
     return -1;
 }
 
@@ -54,10 +54,10 @@ void set_policy(SSL_CTX* context) {
     SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
     SSL_CTX_set_max_proto_version(context, TLS1_3_VERSION);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-    // Anybody may begin a handshake, and choose the group: larger ones cost the node ten to thirty
-    // times as much, and a flood of them would keep everybody else out.
+    // Unauthenticated clients choose the group. Larger groups cost ten to thirty times as much,
+    // which would allow denial of service.
     SSL_CTX_set1_groups_list(context, "X25519:P-256");
-    // Resumption would spare the other side from showing a certificate that may have expired.
+    // Resumption would skip the check of a certificate that may have expired.
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_options(context, SSL_OP_NO_TICKET);
     SSL_CTX_set_num_tickets(context, 0);
@@ -65,8 +65,8 @@ void set_policy(SSL_CTX* context) {
     SSL_CTX_set_default_read_buffer_len(context, read_buffer_bytes);
 }
 
-tl::unexpected<std::string> cannot_read(const char* what, const std::string& file) {
-    return tl::unexpected("cannot use the " + std::string(what) + " file " + file + ": " +
+tl::unexpected<std::string> cannot_read(const char* kind, const std::string& file) {
+    return tl::unexpected("cannot use the " + std::string(kind) + " file " + file + ": " +
                           openssl_reason());
 }
 
@@ -74,10 +74,10 @@ tl::expected<void, std::string> use_key(SSL_CTX* context, const std::string& fil
     bool is_encrypted = false;
     SSL_CTX_set_default_passwd_cb(context, no_password);
     SSL_CTX_set_default_passwd_cb_userdata(context, &is_encrypted);
-    const int used = SSL_CTX_use_PrivateKey_file(context, file.c_str(), SSL_FILETYPE_PEM);
+    const int status = SSL_CTX_use_PrivateKey_file(context, file.c_str(), SSL_FILETYPE_PEM);
     SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
     if (is_encrypted) return tl::unexpected("the key file " + file + " is encrypted");
-    if (used != 1) return cannot_read("key", file);
+    if (status != 1) return cannot_read("key", file);
     return {};
 }
 
@@ -102,8 +102,8 @@ tl::expected<tls_context, std::string> tls_context::load(const tls_options& file
     if (SSL_CTX_use_certificate_chain_file(context.get(), files.certificate_file.c_str()) != 1) {
         return cannot_read("certificate", files.certificate_file);
     }
-    if (auto used = use_key(context.get(), files.key_file); !used) {
-        return tl::unexpected(std::move(used.error()));
+    if (auto status = use_key(context.get(), files.key_file); !status) {
+        return tl::unexpected(std::move(status.error()));
     }
     if (SSL_CTX_load_verify_file(context.get(), files.authority_file.c_str()) != 1) {
         return cannot_read("authority", files.authority_file);

@@ -9,8 +9,8 @@
 
 namespace partita::detail {
 
-/// What this node presents and whom it trusts, read once from the files of tls_options; makes the
-/// TLS side of each connection, which may outlive it.
+/// This node's credentials and trusted authorities, loaded once from tls_options. Creates TLS
+/// streams, which may outlive it.
 class tls_context {
    public:
     /// An error names the file and OpenSSL's reason, as one line.
@@ -31,7 +31,7 @@ class tls_context {
     handle context_;
 };
 
-/// The reason of the first error OpenSSL noted on this thread, which this call clears.
+/// Returns the reason of this thread's first OpenSSL error and clears the queue.
 [[nodiscard]] std::string openssl_reason();
 
 }  // namespace partita::detail

@@ -13,7 +13,7 @@ std::string unknown_type(std::span<const std::byte> bytes) {
     return std::to_string(bytes.size()) + " bytes of a type that this program does not have";
 }
 
-/// Types that were met on the wire only. Lives as long as the program: envelopes point into it.
+/// Types seen only on the wire. Never destroyed, because envelopes point into it.
 class foreign_types {
    public:
     [[nodiscard]] static foreign_types& shared() {
@@ -23,19 +23,19 @@ class foreign_types {
 
     [[nodiscard]] const message_type* find(std::uint64_t hash) {
         const std::lock_guard guard(mutex_);
-        const auto found = types_.find(hash);
-        if (found != types_.end()) return found->second;
+        const auto it = types_.find(hash);
+        if (it != types_.end()) return it->second;
         return add(hash, "type " + std::to_string(hash));
     }
-    void name(std::uint64_t hash, std::string_view said) {
+    void name(std::uint64_t hash, std::string_view text) {
         const std::lock_guard guard(mutex_);
-        const auto found = types_.find(hash);
-        if (found == types_.end() || found->second->name != said) add(hash, std::string(said));
+        const auto it = types_.find(hash);
+        if (it == types_.end() || it->second->name != text) add(hash, std::string(text));
     }
     [[nodiscard]] std::optional<std::string_view> lasting(std::string_view name) {
         const std::lock_guard guard(mutex_);
-        const auto known = channels_.find(name);
-        if (known != channels_.end()) return *known;
+        const auto it = channels_.find(name);
+        if (it != channels_.end()) return *it;
         if (invented_ >= invented_max) return std::nullopt;
         ++invented_;
         return *channels_.emplace(name).first;
@@ -49,12 +49,12 @@ class foreign_types {
     static constexpr std::size_t types_max = 20'000;
     static constexpr std::size_t invented_max = 4'096;
 
-    const message_type* add(std::uint64_t hash, std::string said) {
-        if (made_.size() >= types_max) return nullptr;
-        const std::string& kept = *names_.emplace(std::move(said)).first;
-        types_[hash] = made_
+    const message_type* add(std::uint64_t hash, std::string text) {
+        if (storage_.size() >= types_max) return nullptr;
+        const std::string& stable_name = *names_.emplace(std::move(text)).first;
+        types_[hash] = storage_
                            .emplace_back(std::make_unique<message_type>(
-                               message_type{kept, hash, &unknown_type}))
+                               message_type{stable_name, hash, &unknown_type}))
                            .get();
         return types_[hash];
     }
@@ -62,9 +62,9 @@ class foreign_types {
     std::mutex mutex_;
     std::set<std::string, std::less<>> names_;
     std::set<std::string, std::less<>> channels_;
-    std::size_t invented_ = 0;  // of these, by peers
+    std::size_t invented_ = 0;  // channels declared only by peers
     std::map<std::uint64_t, const message_type*> types_;
-    std::vector<std::unique_ptr<message_type>> made_;
+    std::vector<std::unique_ptr<message_type>> storage_;
 };
 
 }  // namespace
@@ -87,8 +87,8 @@ void name_type(std::uint64_t hash, std::string_view name) {
 void keep_channel(std::string_view name) { foreign_types::shared().keep(name); }
 
 std::optional<channel> lasting_channel(std::string_view name) {
-    const auto kept = foreign_types::shared().lasting(name);
-    return kept ? std::optional<channel>(*kept) : std::nullopt;
+    const auto stable_name = foreign_types::shared().lasting(name);
+    return stable_name ? std::optional<channel>(*stable_name) : std::nullopt;
 }
 
 }  // namespace partita::detail

@@ -10,18 +10,18 @@
 
 namespace partita::detail {
 
-/// The message type with that hash: the one this program has if it has it, else one that prints as
-/// its size and bears the name that a peer said, or its hash. Good for ever, on any thread; so
-/// there are only so many, and null for any beyond.
+/// Returns this program's type for `hash`, or a placeholder that prints the message size and is
+/// named by a peer or by its hash. The pointer stays valid on any thread. Placeholders are never
+/// freed, so their number is bounded; returns null beyond the bound.
 [[nodiscard]] const message_type* type_with(std::uint64_t hash);
-/// The same for a message that is dropped soon: takes no place, and lasts as long as it is held.
+/// Like type_with, for a short-lived message: the type is reference-counted, not registered.
 [[nodiscard]] std::shared_ptr<const message_type> passing_type(std::uint64_t hash);
-/// A peer says what the type is called. Requires: hash == name_hash(name).
+/// Records a type name sent by a peer. Requires: hash == name_hash(name).
 void name_type(std::uint64_t hash, std::string_view name);
 
-/// This program declared that channel: however many peers invent, they may name it.
+/// Registers a locally declared channel, exempt from the limit on peers' channels.
 void keep_channel(std::string_view name);
-/// A channel whose name lives for ever; nothing when peers have invented too many.
+/// Returns a channel with an interned name, or nullopt if peers have added too many.
 [[nodiscard]] std::optional<channel> lasting_channel(std::string_view name);
 
 }  // namespace partita::detail
