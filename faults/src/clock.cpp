@@ -11,11 +11,11 @@
 namespace partita {
 namespace {
 
-/// What is wrong with a clock: `+3s` is ahead, `-2s` behind, `x1.01` goes fast by a hundredth.
+/// A clock error: `+3s` is ahead, `-2s` is behind, `x1.01` runs 1% fast.
 struct clock_error {
     static constexpr std::int64_t right_rate = 1'000'000;
     duration ahead{0};
-    std::int64_t rate = right_rate;  ///< microseconds that it tells of a second
+    std::int64_t rate = right_rate;  ///< microseconds reported per real second
 };
 
 /// From `0.1` to `10`, with up to six decimals.
@@ -28,9 +28,9 @@ std::optional<std::int64_t> parse_rate(std::string_view text) {
     const auto part = parse_number<std::int64_t>(decimals, 0);
     if (!part) return std::nullopt;
     const std::int64_t rate = *whole * clock_error::right_rate + *part;
-    constexpr std::int64_t most = 10;
-    const bool possible =
-        rate >= clock_error::right_rate / most && rate <= clock_error::right_rate * most;
+    constexpr std::int64_t factor_max = 10;
+    const bool possible = rate >= clock_error::right_rate / factor_max &&
+                          rate <= clock_error::right_rate * factor_max;
     return possible ? std::optional(rate) : std::nullopt;
 }
 
@@ -45,14 +45,16 @@ std::optional<clock_error> parse_clock_error(std::string_view word) {
     return clock_error{.ahead = word.front() == '-' ? -*shift : *shift};
 }
 
-/// floor((time * by + rounding) / of); of times above 2.9 years it takes so much.
-duration scaled(duration time, std::int64_t by, std::int64_t divisor, std::int64_t rounding = 0) {
-    if (by == divisor) return time;
-    const std::int64_t all = std::min(time.count(), std::numeric_limits<std::int64_t>::max() / 100);
-    return duration(all / divisor * by + (all % divisor * by + rounding) / divisor);
+/// floor((time * factor + rounding) / divisor), with `time` capped at 2.9 years.
+duration scaled(duration time, std::int64_t factor, std::int64_t divisor,
+                std::int64_t rounding = 0) {
+    if (factor == divisor) return time;
+    const std::int64_t ticks =
+        std::min(time.count(), std::numeric_limits<std::int64_t>::max() / 100);
+    return duration(ticks / divisor * factor + (ticks % divisor * factor + rounding) / divisor);
 }
 
-/// Off by that much, from now on; but no clock is set to a time before 0, where all begin.
+/// A clock that is skewed from its construction on. It never reports a time before 0.
 class wrong_clock final : public clock_port {
    public:
     wrong_clock(clock_port& real, const clock_error& error)
@@ -61,12 +63,12 @@ class wrong_clock final : public clock_port {
     }
 
     [[nodiscard]] time_point now() const override {
-        const duration passed = scaled(real_.now() - since_, error_.rate, clock_error::right_rate);
-        const time_point told = later(since_, passed);
-        return error_.ahead < duration{0} ? told + error_.ahead : later(told, error_.ahead);
+        const duration elapsed = scaled(real_.now() - since_, error_.rate, clock_error::right_rate);
+        const time_point reading = later(since_, elapsed);
+        return error_.ahead < duration{0} ? reading + error_.ahead : later(reading, error_.ahead);
     }
     timer_id start_timer(duration delay, envelope_ptr message) override {
-        // Rounded up: when it fires, this clock says so much time has passed.
+        // Round up so that this clock has advanced by at least `delay` when the timer fires.
         const duration real = scaled(delay, clock_error::right_rate, error_.rate, error_.rate - 1);
         return real_.start_timer(real, std::move(message));
     }
@@ -86,7 +88,7 @@ constexpr own_word clock_word{
     .example = "+3s",
     .fits = [](std::string_view word) { return parse_clock_error(word).has_value(); }};
 
-/// Half the shift, in whole milliseconds: what is left shows how exact clocks must be.
+/// Halves the shift, in whole milliseconds, so that shrinking finds the tolerated skew.
 std::optional<std::string> half_of(std::string_view word) {
     const duration half = std::chrono::duration_cast<std::chrono::milliseconds>(
         parse_clock_error(word).value_or(clock_error{}).ahead / 2);
@@ -103,9 +105,10 @@ constexpr std::array clock_windows{window_form{
     .about =
         "its clock is ahead (`+3s`), behind (`-2s`) or fast (`x1.01`); timers that run are not "
         "moved; of several the last one counts",
-    .effect = on_ports{[](const fault_arguments& words, node& where, bool on) {
+    .effect = on_ports{[](const fault_arguments& words, node& target, bool enabled) {
         const auto error = parse_clock_error(words.text);
-        where.set_clock(on ? std::make_shared<wrong_clock>(where.real_clock(), *error) : nullptr);
+        target.set_clock(enabled ? std::make_shared<wrong_clock>(target.real_clock(), *error)
+                                 : nullptr);
     }},
     .weaker = [](const fault_arguments& words, const std::vector<node_id>&) {
         const auto half = half_of(words.text);
@@ -122,16 +125,16 @@ constexpr std::array clock_sites{
               .own = &clock_word,
               .about = "the node's clock is off from just before",
               .offered =
-                  [](const site_offer& from) {
+                  [](const site_offer& offer) {
                       std::vector<fault_arguments> both(2);
-                      both[0].text = "+" + to_text(from.plan.size_of(fault_kind::clock));
-                      both[1].text = "-" + to_text(from.plan.size_of(fault_kind::clock));
+                      both[0].text = "+" + to_text(offer.plan.size_of(fault_kind::clock));
+                      both[1].text = "-" + to_text(offer.plan.size_of(fault_kind::clock));
                       return both;
                   },
               .fits = fits_every_message,
               .act =
-                  [](const fault_arguments& words, const passing& at, nemesis& all) {
-                      (void)all.inject(fault_step{"clock", {at.here.name(), words.text}});
+                  [](const fault_arguments& words, const passing& context, nemesis& injector) {
+                      (void)injector.inject(fault_step{"clock", {context.here.name(), words.text}});
                       return disposition::pass();
                   },
               .weaker =
@@ -153,10 +156,10 @@ constinit const fault_row clock_row{
     .sizes = clock_sizes,
     .windows = clock_windows,
     .sites = clock_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        const std::string size = to_text(from.plan.size_of(fault_kind::clock));
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        const std::string size = to_text(draw.plan.size_of(fault_kind::clock));
         const std::array<std::string, 4> all{"+" + size, "-" + size, "x1.1", "x0.9"};
-        return fault_step{"clock", {from.node.name(), all.at(from.bits % all.size())}};
+        return fault_step{"clock", {draw.node.name(), all.at(draw.bits % all.size())}};
     }};
 
 }  // namespace partita

@@ -8,15 +8,15 @@ namespace {
 disposition flip(const envelope& message, std::uint64_t bit) {
     payload bytes = message.payload;
     if (bytes.size() != 0) {
-        const std::uint64_t at = bit % (bytes.size() * 8);
-        bytes.bytes()[at / 8] ^= static_cast<std::byte>(1u << (at % 8));
+        const std::uint64_t index = bit % (bytes.size() * 8);
+        bytes.bytes()[index / 8] ^= static_cast<std::byte>(1u << (index % 8));
     }
     return disposition::rewrite(std::move(bytes), "bit flipped");
 }
 
-disposition flip_all(const fault_arguments& words, const passing& at) {
-    if (!at.is_sent() || !at.touches(words)) return {};
-    return flip(at.message, words.bit ? *words.bit : at.random.next());
+disposition flip_all(const fault_arguments& words, const passing& context) {
+    if (!context.is_sent() || !context.touches(words)) return {};
+    return flip(context.message, words.bit ? *words.bit : context.random.next());
 }
 
 constexpr std::array corruption_windows{window_form{
@@ -30,12 +30,12 @@ constexpr std::array corruption_windows{window_form{
     .effect = on_messages{flip_all},
     .weaker = nothing_weaker}};
 
-const message_rewrite* rewrite_for(const fault_arguments& words, const passing& at) {
-    const auto found =
-        std::find_if(at.rewrites.begin(), at.rewrites.end(), [&](const message_rewrite& each) {
-            return each.name == words.text && each.type_hash == at.message.type->hash;
+const message_rewrite* rewrite_for(const fault_arguments& words, const passing& context) {
+    const auto match = std::find_if(
+        context.rewrites.begin(), context.rewrites.end(), [&](const message_rewrite& each) {
+            return each.name == words.text && each.type_hash == context.message.type->hash;
         });
-    return found == at.rewrites.end() ? nullptr : &*found;
+    return match == context.rewrites.end() ? nullptr : &*match;
 }
 
 constexpr own_word rewrite_name{.shown = "NAME",
@@ -53,8 +53,10 @@ constexpr std::array corruption_sites{
               .about = "one bit of its payload flips; without `bit`, one chosen by the site",
               .offered = offered_by_size<fault_kind::corruption>,
               .fits = fits_every_message,
-              .act = [](const fault_arguments& words, const passing& at,
-                        nemesis&) { return flip(at.message, words.bit.value_or(at.site.value)); },
+              .act =
+                  [](const fault_arguments& words, const passing& context, nemesis&) {
+                      return flip(context.message, words.bit.value_or(context.site.value));
+                  },
               .weaker = nothing_weaker},
     site_form{.verb = "rewrite",
               .place = site_place::leaving,
@@ -64,20 +66,20 @@ constexpr std::array corruption_sites{
               .own = &rewrite_name,
               .about = "the application's own corruption of that name alters it",
               .offered =
-                  [](const site_offer& from) {
+                  [](const site_offer& offer) {
                       std::vector<fault_arguments> all;
-                      for (const message_rewrite& each : from.rewrites) {
+                      for (const message_rewrite& each : offer.rewrites) {
                           all.emplace_back().text = each.name;
                       }
                       return all;
                   },
               .fits = [](const fault_arguments& words,
-                         const passing& at) { return rewrite_for(words, at) != nullptr; },
+                         const passing& context) { return rewrite_for(words, context) != nullptr; },
               .act =
-                  [](const fault_arguments& words, const passing& at, nemesis&) {
-                      const message_rewrite* const own = rewrite_for(words, at);
-                      if (own == nullptr) return disposition::pass();
-                      return disposition::rewrite(own->apply(at.message.payload.bytes()),
+                  [](const fault_arguments& words, const passing& context, nemesis&) {
+                      const message_rewrite* const rewrite = rewrite_for(words, context);
+                      if (rewrite == nullptr) return disposition::pass();
+                      return disposition::rewrite(rewrite->apply(context.message.payload.bytes()),
                                                   "rewritten");
                   },
               .weaker = nothing_weaker}};
@@ -92,8 +94,8 @@ constinit const fault_row corruption_row{
     .sizes = {},
     .windows = corruption_windows,
     .sites = corruption_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        return corruption(from.node.name());
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return corruption(draw.node.name());
     }};
 
 }  // namespace partita

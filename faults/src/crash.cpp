@@ -12,8 +12,9 @@ constexpr std::array crash_windows{window_form{
     .own = nullptr,
     .usual_time = {},
     .about = "the node stops and loses its memory; `restart` starts it from its storage",
-    .effect = on_nodes{[](const fault_arguments& words, nemesis& all) { all.crash(words.node); },
-                       [](const fault_arguments& words, nemesis& all) { all.restart(words.node); }},
+    .effect = on_nodes{
+        [](const fault_arguments& words, nemesis& injector) { injector.crash(words.node); },
+        [](const fault_arguments& words, nemesis& injector) { injector.restart(words.node); }},
     .weaker = [](const fault_arguments& words, const std::vector<node_id>& nodes) {
         return nodes.size() > 1 ? std::vector{isolation(words.node, nodes)}
                                 : std::vector<fault_step>{};
@@ -24,25 +25,25 @@ constexpr own_word quiet_word{
         return word == "quiet";
     }};
 
-disposition crash_here(const passing& at, nemesis& all) {
-    all.note("crash " + at.here.name());
-    all.crash(at.here);
+disposition crash_here(const passing& context, nemesis& injector) {
+    injector.note("crash " + context.here.name());
+    injector.crash(context.here);
     return disposition::drop("node crashed");
 }
 
 enum class back : std::uint8_t { in_time, when_quiet, at_once };
 
 template <back when>
-std::vector<fault_arguments> crashes(const site_offer& from) {
+std::vector<fault_arguments> crashes(const site_offer& offer) {
     std::vector<fault_arguments> all;
-    for (const duration each : from.plan.sizes_of(fault_kind::crash)) {
-        const back found = each == until_quiet ? back::when_quiet
-                           : each == at_once   ? back::at_once
-                                               : back::in_time;
-        if (found != when) continue;
-        fault_arguments& one = all.emplace_back();
-        if (when == back::in_time) one.time = each;
-        if (when == back::when_quiet) one.text = "quiet";
+    for (const duration each : offer.plan.sizes_of(fault_kind::crash)) {
+        const back mode = each == until_quiet ? back::when_quiet
+                          : each == at_once   ? back::at_once
+                                              : back::in_time;
+        if (mode != when) continue;
+        fault_arguments& arguments = all.emplace_back();
+        if (when == back::in_time) arguments.time = each;
+        if (when == back::when_quiet) arguments.text = "quiet";
     }
     return all;
 }
@@ -59,10 +60,10 @@ constexpr std::array crash_sites{
         .offered = crashes<back::in_time>,
         .fits = fits_every_message,
         .act =
-            [](const fault_arguments& words, const passing& at, nemesis& all) {
-                const disposition lost = crash_here(at, all);
-                if (words.time > duration{0}) all.restart_after(at.here, words.time);
-                return lost;
+            [](const fault_arguments& words, const passing& context, nemesis& injector) {
+                const disposition drop = crash_here(context, injector);
+                if (words.time > duration{0}) injector.restart_after(context.here, words.time);
+                return drop;
             },
         .weaker =
             [](const fault_arguments& words, const site_label& site, const site_label&) {
@@ -82,10 +83,10 @@ constexpr std::array crash_sites{
               .offered = crashes<back::when_quiet>,
               .fits = fits_every_message,
               .act =
-                  [](const fault_arguments&, const passing& at, nemesis& all) {
-                      const disposition lost = crash_here(at, all);
-                      all.restart_when_quiet(at.here);
-                      return lost;
+                  [](const fault_arguments&, const passing& context, nemesis& injector) {
+                      const disposition drop = crash_here(context, injector);
+                      injector.restart_when_quiet(context.here);
+                      return drop;
                   },
               .weaker =
                   [](const fault_arguments&, const site_label& site, const site_label&) {
@@ -104,9 +105,9 @@ constexpr std::array crash_sites{
               .offered = crashes<back::at_once>,
               .fits = fits_every_message,
               .act =
-                  [](const fault_arguments&, const passing& at, nemesis& all) {
-                      all.note("restart " + at.here.name());
-                      all.restart_at_once(at.here);
+                  [](const fault_arguments&, const passing& context, nemesis& injector) {
+                      injector.note("restart " + context.here.name());
+                      injector.restart_at_once(context.here);
                       return disposition::drop("node crashed");
                   },
               .weaker =
@@ -127,8 +128,8 @@ constinit const fault_row crash_row{
     .sizes = crash_sizes,
     .windows = crash_windows,
     .sites = crash_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        return crash(from.node.name());
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return crash(draw.node.name());
     }};
 
 }  // namespace partita

@@ -4,7 +4,7 @@
 namespace partita {
 namespace {
 
-/// Under any name that the application registered; the words are its own.
+/// Matches any name that the application registered; the application parses the arguments.
 constexpr std::array custom_windows{
     window_form{.name = "NAME",
                 .ended_by = {},
@@ -24,34 +24,34 @@ constexpr std::array custom_sites{site_form{
     .own = nullptr,
     .about = "a fault of the application's own begins, on that node if it strikes single ones",
     .offered =
-        [](const site_offer& from) {
+        [](const site_offer& offer) {
             std::vector<fault_arguments> all;
-            for (const fault_step& each : from.custom) {
-                fault_arguments& made = all.emplace_back();
-                made.words = each.arguments;
-                // As the application's usage begins: it strikes single nodes.
-                if (!made.words.empty() && made.words.front() == "NODE") {
-                    made.text = "NODE";
-                    made.words.erase(made.words.begin());
+            for (const fault_step& each : offer.custom) {
+                fault_arguments& arguments = all.emplace_back();
+                arguments.words = each.arguments;
+                // A usage that begins with NODE targets a single node.
+                if (!arguments.words.empty() && arguments.words.front() == "NODE") {
+                    arguments.text = "NODE";
+                    arguments.words.erase(arguments.words.begin());
                 }
-                made.words.insert(made.words.begin(), each.name);
+                arguments.words.insert(arguments.words.begin(), each.name);
             }
             return all;
         },
     .fits = fits_every_message,
     .act =
-        [](const fault_arguments& words, const passing& at, nemesis& all) {
-            if (all.is_settling()) return disposition::pass();
-            read_fault known;
-            known.name = words.words.front();
-            known.form = &custom_windows.front();
-            known.arguments.words.assign(words.words.begin() + 1, words.words.end());
-            known.words = {known.name, known.arguments.words};
+        [](const fault_arguments& words, const passing& context, nemesis& injector) {
+            if (injector.is_settling()) return disposition::pass();
+            read_fault fault;
+            fault.name = words.words.front();
+            fault.form = &custom_windows.front();
+            fault.arguments.words.assign(words.words.begin() + 1, words.words.end());
+            fault.words = {fault.name, fault.arguments.words};
             if (words.text == "NODE") {
-                known.arguments.node = at.here;
-                known.words.arguments.insert(known.words.arguments.begin(), at.here.name());
+                fault.arguments.node = context.here;
+                fault.words.arguments.insert(fault.words.arguments.begin(), context.here.name());
             }
-            (void)all.inject(known);
+            (void)injector.inject(fault);
             return disposition::pass();
         },
     .weaker = nothing_weaker}};
@@ -66,9 +66,9 @@ constinit const fault_row custom_row{
     .sizes = {},
     .windows = custom_windows,
     .sites = custom_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        if (from.custom.empty()) return std::nullopt;
-        return from.custom[from.bits % from.custom.size()];
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        if (draw.custom.empty()) return std::nullopt;
+        return draw.custom[draw.bits % draw.custom.size()];
     }};
 
 }  // namespace partita

@@ -4,21 +4,22 @@ namespace partita {
 namespace {
 
 template <direction way>
-disposition hold(const fault_arguments& words, const passing& at) {
-    if (at.way != way || !at.touches(words)) return {};
+disposition hold(const fault_arguments& words, const passing& context) {
+    if (context.way != way || !context.touches(words)) return {};
     return disposition::hold(words.time, way == direction::send ? "egress delay" : "ingress delay");
 }
-disposition hold_both(const fault_arguments& words, const passing& at) {
-    return at.is_sent() ? hold<direction::send>(words, at) : hold<direction::receive>(words, at);
+disposition hold_both(const fault_arguments& words, const passing& context) {
+    return context.is_sent() ? hold<direction::send>(words, context)
+                             : hold<direction::receive>(words, context);
 }
 
-constexpr window_form window(std::string_view name, std::string_view about, on_messages effect) {
+constexpr window_form window(std::string_view name, std::string_view summary, on_messages effect) {
     return {.name = name,
             .ended_by = {},
             .words = {fault_word::node, fault_word::peer, fault_word::time},
             .own = nullptr,
             .usual_time = std::chrono::seconds(5),
-            .about = about,
+            .about = summary,
             .effect = effect,
             .weaker = nothing_weaker};
 }
@@ -54,10 +55,10 @@ constinit const fault_row delay_row{
     .sizes = delay_sizes,
     .windows = delay_windows,
     .sites = delay_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        const duration by = from.plan.size_of(fault_kind::delay);
-        return from.bits % 2 == 0 ? egress_delay(from.node.name(), {}, by)
-                                  : ingress_delay(from.node.name(), {}, by);
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        const duration delay = draw.plan.size_of(fault_kind::delay);
+        return draw.bits % 2 == 0 ? egress_delay(draw.node.name(), {}, delay)
+                                  : ingress_delay(draw.node.name(), {}, delay);
     }};
 
 }  // namespace partita

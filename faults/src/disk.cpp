@@ -4,40 +4,41 @@
 namespace partita {
 namespace {
 
-constexpr window_form window(std::string_view name, std::string_view about, on_disk effect,
+constexpr window_form window(std::string_view name, std::string_view summary, on_disk effect,
                              fault_word more = fault_word::none) {
     return {.name = name,
             .ended_by = {},
             .words = {fault_word::node, more, fault_word::none},
             .own = nullptr,
             .usual_time = std::chrono::milliseconds(100),
-            .about = about,
+            .about = summary,
             .effect = effect,
             .weaker = nothing_weaker};
 }
 
-bool needs_room(const disk_operation& what) {
-    return !what.unsynced && (what.verb == disk_verb::write || what.verb == disk_verb::create);
+bool needs_room(const disk_operation& operation) {
+    return !operation.unsynced &&
+           (operation.verb == disk_verb::write || operation.verb == disk_verb::create);
 }
 
 constexpr std::array disk_windows{
     window("slow_disk", "what the node does to its disk takes that much longer",
-           {[](const fault_arguments& words, disk_operation& what) {
-               if (!what.unsynced) what.delay += words.time;
+           {[](const fault_arguments& words, disk_operation& operation) {
+               if (!operation.unsynced) operation.delay += words.time;
            }},
            fault_word::time),
     window("failing_disk", "nothing can be done to its disk but read",
-           {[](const fault_arguments&, disk_operation& what) {
-               if (!what.unsynced) what.error = disk_error::failed;
+           {[](const fault_arguments&, disk_operation& operation) {
+               if (!operation.unsynced) operation.error = disk_error::failed;
            }}),
     window("full_disk", "there is no room left on it",
-           {[](const fault_arguments&, disk_operation& what) {
-               if (needs_room(what)) what.error = disk_error::full;
+           {[](const fault_arguments&, disk_operation& operation) {
+               if (needs_room(operation)) operation.error = disk_error::full;
            }})};
 
 template <disk_error error>
-disposition refuse(const fault_arguments&, const passing& at, nemesis&) {
-    if (at.operation != nullptr) at.operation->error = error;
+disposition refuse(const fault_arguments&, const passing& context, nemesis&) {
+    if (context.operation != nullptr) context.operation->error = error;
     return disposition::pass();
 }
 
@@ -53,8 +54,8 @@ constexpr std::array disk_sites{
               .offered = offered_by_size<fault_kind::disk>,
               .fits = fits_every_message,
               .act =
-                  [](const fault_arguments& words, const passing& at, nemesis&) {
-                      if (at.operation != nullptr) at.operation->delay += words.time;
+                  [](const fault_arguments& words, const passing& context, nemesis&) {
+                      if (context.operation != nullptr) context.operation->delay += words.time;
                       return disposition::pass();
                   },
               .weaker = nothing_weaker},
@@ -93,9 +94,9 @@ constinit const fault_row disk_row{
     .sizes = disk_sizes,
     .windows = disk_windows,
     .sites = disk_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        const window_form& form = disk_windows[from.bits % disk_windows.size()];
-        return fault_step{std::string(form.name), {from.node.name()}};
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        const window_form& form = disk_windows[draw.bits % disk_windows.size()];
+        return fault_step{std::string(form.name), {draw.node.name()}};
     }};
 
 }  // namespace partita

@@ -4,42 +4,44 @@
 namespace partita {
 namespace {
 
-constexpr site_form silent(std::string_view verb, std::string_view about,
+constexpr site_form silent(std::string_view verb, std::string_view summary,
                            disposition (*act)(const fault_arguments&, const passing&, nemesis&),
                            std::string_view keyword = {}) {
-    return {
-        .verb = verb,
-        .place = site_place::writing,
-        .keyword = keyword,
-        .argument = keyword.empty() ? fault_word::none : fault_word::bit,
-        .required = false,
-        .own = nullptr,
-        .about = about,
-        .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
-        .fits = [](const fault_arguments&, const passing& at) { return at.operation->bytes != 0; },
-        .act = act,
-        .weaker = nothing_weaker};
+    return {.verb = verb,
+            .place = site_place::writing,
+            .keyword = keyword,
+            .argument = keyword.empty() ? fault_word::none : fault_word::bit,
+            .required = false,
+            .own = nullptr,
+            .about = summary,
+            .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
+            .fits = [](const fault_arguments&,
+                       const passing& context) { return context.operation->bytes != 0; },
+            .act = act,
+            .weaker = nothing_weaker};
 }
 
 constexpr std::array disk_corruption_sites{
     silent("lose", "it is said to be done, and nothing is written",
-           [](const fault_arguments&, const passing& at, nemesis&) {
-               if (at.operation != nullptr) at.operation->lost = true;
+           [](const fault_arguments&, const passing& context, nemesis&) {
+               if (context.operation != nullptr) context.operation->lost = true;
                return disposition::pass();
            }),
     silent(
         "misdirect", "it goes to that offset of the file; without `to`, right behind its place",
-        [](const fault_arguments& words, const passing& at, nemesis&) {
-            disk_operation* const what = at.operation;
-            if (what != nullptr) what->offset = words.bit.value_or(what->offset + what->bytes);
+        [](const fault_arguments& words, const passing& context, nemesis&) {
+            disk_operation* const operation = context.operation;
+            if (operation != nullptr)
+                operation->offset = words.bit.value_or(operation->offset + operation->bytes);
             return disposition::pass();
         },
         "to"),
     silent(
         "rot",
         "one bit of it is another one when it is read; without `bit`, one chosen by the site",
-        [](const fault_arguments& words, const passing& at, nemesis&) {
-            if (at.operation != nullptr) at.operation->flipped = words.bit.value_or(at.site.value);
+        [](const fault_arguments& words, const passing& context, nemesis&) {
+            if (context.operation != nullptr)
+                context.operation->flipped = words.bit.value_or(context.site.value);
             return disposition::pass();
         },
         "bit")};

@@ -3,8 +3,8 @@
 namespace partita {
 namespace {
 
-disposition repeat(const fault_arguments& words, const passing& at) {
-    if (!at.is_sent() || !at.touches(words)) return {};
+disposition repeat(const fault_arguments& words, const passing& context) {
+    if (!context.is_sent() || !context.touches(words)) return {};
     return disposition::duplicate(1, "duplicated");
 }
 
@@ -42,8 +42,8 @@ constinit const fault_row duplication_row{
     .sizes = {},
     .windows = duplication_windows,
     .sites = duplication_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        return duplication(from.node.name());
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return duplication(draw.node.name());
     }};
 
 }  // namespace partita

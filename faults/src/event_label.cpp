@@ -60,9 +60,9 @@ event_label label_of_original(const envelope& message) {
 std::uint64_t word_of(node_id id) {
     if (id.bits() >> 63 != 0) return site_hasher::hash_of(id.name());
     std::uint64_t hash = name_hash({});
-    for (auto at = id.bits() >> 56; at-- > 0;) {
-        const auto letter = static_cast<char>((id.bits() >> (7 * at)) & 0x7f);
-        hash = name_hash({&letter, 1}, hash);
+    for (auto index = id.bits() >> 56; index-- > 0;) {
+        const auto character = static_cast<char>((id.bits() >> (7 * index)) & 0x7f);
+        hash = name_hash({&character, 1}, hash);
     }
     return hash;
 }
@@ -95,15 +95,15 @@ bool depends_on_other_node(const deviation& line) {
 
 site_id message_site(const envelope& message) { return id_of(label_of_original(message)); }
 
-void spell_message(std::string& into, const envelope& message) {
-    into += to_text(label_of_original(message));
+void spell_message(std::string& out, const envelope& message) {
+    out += to_text(label_of_original(message));
 }
 
 site_id node_site(node_id here, direction way, const envelope& message) {
-    constexpr std::uint64_t at = site_hasher::hash_of("at");
+    constexpr std::uint64_t at_hash = site_hasher::hash_of("at");
     constexpr std::uint64_t send = site_hasher::hash_of(site_of(event_kind::send).verb);
     constexpr std::uint64_t receive = site_hasher::hash_of(site_of(event_kind::deliver).verb);
-    const site_hasher words = site_hasher{}.hashed(word_of(here)).hashed(at);
+    const site_hasher words = site_hasher{}.hashed(word_of(here)).hashed(at_hash);
     return id_of(label_of_original(message), words.hashed(way == direction::send ? send : receive));
 }
 

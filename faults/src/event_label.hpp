@@ -30,7 +30,7 @@ class lazy_site final : public site {
    public:
     lazy_site(site_id identity, std::uint64_t number, Label label)
         : site(identity, number), label_(std::move(label)) {}
-    void spell(std::string& into) const override { into += label_(); }
+    void spell(std::string& out) const override { out += label_(); }
 
    private:
     Label label_;

@@ -25,14 +25,14 @@ fault_step send_omission(std::string_view node, std::string_view peer) {
 fault_step receive_omission(std::string_view node, std::string_view peer) {
     return made("receive_omission", node, peer);
 }
-fault_step egress_delay(std::string_view node, std::string_view peer, duration by) {
-    return made("egress_delay", node, peer, by);
+fault_step egress_delay(std::string_view node, std::string_view peer, duration delay) {
+    return made("egress_delay", node, peer, delay);
 }
-fault_step ingress_delay(std::string_view node, std::string_view peer, duration by) {
-    return made("ingress_delay", node, peer, by);
+fault_step ingress_delay(std::string_view node, std::string_view peer, duration delay) {
+    return made("ingress_delay", node, peer, delay);
 }
-fault_step link_delay(std::string_view node, std::string_view peer, duration by) {
-    return made("link_delay", node, peer, by);
+fault_step link_delay(std::string_view node, std::string_view peer, duration delay) {
+    return made("link_delay", node, peer, delay);
 }
 fault_step reordering(std::string_view node, duration window) {
     return made("reordering", node, {}, window);
@@ -51,14 +51,14 @@ fault_step heal() { return {"heal", {}}; }
 fault_step resolve_all() { return {"resolve_all", {}}; }
 fault_step resolve_all_with_crash() { return {"resolve_all_with_crash", {}}; }
 
-fault_step end(const fault_step& begun) {
-    const auto known = parse_fault(begun);
-    if (known && !known->form->ended_by.empty())
-        return {std::string(known->form->ended_by), begun.arguments};
-    fault_step words{"end", {begun.name}};
-    for (const std::string& each : begun.arguments) {
-        // How long it makes things need not be said again.
-        const auto& all = known ? known->form->words : decltype(known->form->words){};
+fault_step end(const fault_step& start) {
+    const auto fault = parse_fault(start);
+    if (fault && !fault->form->ended_by.empty())
+        return {std::string(fault->form->ended_by), start.arguments};
+    fault_step words{"end", {start.name}};
+    for (const std::string& each : start.arguments) {
+        // The end step omits the duration.
+        const auto& all = fault ? fault->form->words : decltype(fault->form->words){};
         const bool is_timed = std::ranges::find(all, fault_word::time) != all.end();
         if (!is_timed || !parse_duration(each)) words.arguments.push_back(each);
     }

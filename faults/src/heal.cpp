@@ -18,15 +18,15 @@ constexpr std::array heal_sites{site_form{
     .about = "every partition is lifted just before",
     .offered = offered_by_size<fault_kind::heal>,
     .fits =
-        [](const fault_arguments&, const passing& at) {
-            return at.operation == nullptr &&
-                   std::any_of(at.lasting.begin(), at.lasting.end(), [](const read_fault& each) {
-                       return each.kind == fault_kind::partition;
-                   });
+        [](const fault_arguments&, const passing& context) {
+            return context.operation == nullptr &&
+                   std::any_of(
+                       context.lasting.begin(), context.lasting.end(),
+                       [](const read_fault& each) { return each.kind == fault_kind::partition; });
         },
     .act =
-        [](const fault_arguments&, const passing&, nemesis& all) {
-            (void)all.inject(heal());
+        [](const fault_arguments&, const passing&, nemesis& injector) {
+            (void)injector.inject(heal());
             return disposition::pass();
         },
     .weaker = nothing_weaker}};

@@ -17,8 +17,8 @@ constexpr std::array late_copy_windows{window_form{
     .own = nullptr,
     .usual_time = usually,
     .about = "messages that the node sends arrive once more, that much later",
-    .effect = on_messages{[](const fault_arguments& words, const passing& at) {
-        return at.is_sent() && at.touches(words) ? repeat_later(words) : disposition{};
+    .effect = on_messages{[](const fault_arguments& words, const passing& context) {
+        return context.is_sent() && context.touches(words) ? repeat_later(words) : disposition{};
     }},
     .weaker = [](const fault_arguments& words, const std::vector<node_id>&) {
         return std::vector{duplication(words.node.name(), words.peer ? words.peer->name() : "")};
@@ -53,9 +53,9 @@ constinit const fault_row late_copy_row{
     .sizes = late_copy_sizes,
     .windows = late_copy_windows,
     .sites = late_copy_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        const duration late = from.plan.size_of(fault_kind::late_copy);
-        return fault_step{"late_copies", {from.node.name(), to_text(late)}};
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        const duration late = draw.plan.size_of(fault_kind::late_copy);
+        return fault_step{"late_copies", {draw.node.name(), to_text(late)}};
     }};
 
 }  // namespace partita

@@ -4,26 +4,26 @@
 namespace partita {
 namespace {
 
-constexpr window_form lift(std::string_view name, std::string_view about,
+constexpr window_form lift(std::string_view name, std::string_view summary,
                            void (*begin)(const fault_arguments&, nemesis&)) {
     return {.name = name,
             .ended_by = name,
             .words = {fault_word::none, fault_word::none, fault_word::none},
             .own = nullptr,
             .usual_time = {},
-            .about = about,
+            .about = summary,
             .effect = on_nodes{begin, nullptr},
             .weaker = nothing_weaker};
 }
 
 constexpr std::array forms{
     lift("heal", "lifts every partition",
-         [](const fault_arguments&, nemesis& all) { all.lift(fault_kind::partition); }),
+         [](const fault_arguments&, nemesis& injector) { injector.lift(fault_kind::partition); }),
     lift("resolve_all", "lifts every fault and restarts crashed nodes",
-         [](const fault_arguments&, nemesis& all) { all.resolve(false); }),
+         [](const fault_arguments&, nemesis& injector) { injector.resolve(false); }),
     lift("resolve_all_with_crash",
          "lifts every fault; nodes that omitted messages or were cut off crash",
-         [](const fault_arguments&, nemesis& all) { all.resolve(true); })};
+         [](const fault_arguments&, nemesis& injector) { injector.resolve(true); })};
 
 }  // namespace
 

@@ -51,7 +51,7 @@ envelope_ptr message_waits::take_next(node_id node) {
         }
         if (each.needs_overtake) waited_in_vain(node);
         if (each.condition == waits_for::count) name(each, to_text(each.last_event));
-        // A long wait is a fault that lasts, and properties may ask when the last one ended.
+        // A long wait counts as an active fault, and properties may ask when the last one ended.
         if (each.condition != waits_for::lane &&
             outside_.now() - each.since >= std::chrono::seconds(5)) {
             const std::string text = "release " + to_text(label_of(*each.message));
@@ -67,81 +67,82 @@ envelope_ptr message_waits::take_next(node_id node) {
     return nullptr;
 }
 
-/// The next message of a lane comes to its front.
+/// Moves the next queued message to the front of its lane.
 void message_waits::advance(node_id node, std::uint64_t lane) {
-    const auto found = queues_.find({node, lane});
-    if (found == queues_.end() || found->second.empty()) return;
-    waiting_message& next = found->second.front();
+    const auto queue = queues_.find({node, lane});
+    if (queue == queues_.end() || queue->second.empty()) return;
+    waiting_message& next = queue->second.front();
     const auto position =
         std::ranges::upper_bound(waiting_, next.arrival, {}, &waiting_message::arrival);
     waiting_.insert(position, std::move(next));
-    found->second.pop_front();
+    queue->second.pop_front();
 }
 
-void message_waits::overtake(const waiting_message& one) {
+void message_waits::overtake(const waiting_message& entry) {
     for (waiting_message& each : waiting_) {
-        if (&each == &one) break;
-        if (each.node == one.node && each.lane == one.lane) each.needs_overtake = false;
+        if (&each == &entry) break;
+        if (each.node == entry.node && each.lane == entry.lane) each.needs_overtake = false;
     }
 }
 
-bool message_waits::waits(waiting_message& one) {
-    if (one.condition == waits_for::lane) {
-        const action_id answer = choose(one);
+bool message_waits::waits(waiting_message& entry) {
+    if (entry.condition == waits_for::lane) {
+        const action_id answer = choose(entry);
         if (!answer) return false;
-        begin(one, answer);
+        begin(entry, answer);
     }
-    if (one.condition == waits_for::nothing) return false;
-    if (one.condition == waits_for::event || one.events < one.events_min) return true;
-    return one.condition == waits_for::chooser && choose(one);
+    if (entry.condition == waits_for::nothing) return false;
+    if (entry.condition == waits_for::event || entry.events < entry.events_min) return true;
+    return entry.condition == waits_for::chooser && choose(entry);
 }
 
-action_id message_waits::choose(waiting_message& one) {
-    const envelope& message = *one.message;
+action_id message_waits::choose(waiting_message& entry) {
+    const envelope& message = *entry.message;
     std::array<action_id, 2> actions;
     std::size_t count = 0;
-    if (plan_ != nullptr && may_begin_ && plan_->covers(one.node) &&
+    if (plan_ != nullptr && may_begin_ && plan_->covers(entry.node) &&
         (plan_->membership || message.channel.hash != membership_channel.hash)) {
-        const bool is_first = one.condition == waits_for::lane;
+        const bool is_first = entry.condition == waits_for::lane;
         for (const action_id each : {wait_for_event, let_overtake, wait_longer}) {
             if (is_first != (each == wait_longer) && permits(each)) actions[count++] = each;
         }
     }
     const std::span alternatives(actions.data(), count);
-    const lazy_site question(arrival_of(one.id, one.events), message.ordinal,
+    const lazy_site question(arrival_of(entry.id, entry.events), message.ordinal,
                              [&] { return to_text(label_of(message)); });
     const action_id answer = may_begin_ ? chooser_->choose(question, alternatives) : action_id{};
     if (outside_.arrivals != nullptr) {
         outside_.arrivals->ready({.message = message,
-                                  .id = one.id,
-                                  .lane = one.lane,
+                                  .id = entry.id,
+                                  .lane = entry.lane,
                                   .question = question.id,
                                   .alternatives = alternatives,
-                                  .has_waited = one.has_waited,
+                                  .has_waited = entry.has_waited,
                                   .waits = static_cast<bool>(answer)});
     }
-    one.events_min = one.events + 1;
-    one.progress = progress_;
+    entry.events_min = entry.events + 1;
+    entry.progress = progress_;
     return answer;
 }
 
-void message_waits::begin(waiting_message& one, action_id answer) {
+void message_waits::begin(waiting_message& entry, action_id answer) {
     const site_action* const action = actions_.find(answer);
-    one.alone = action == nullptr ? answer == let_overtake : action->kind == fault_kind::reordering;
+    entry.alone =
+        action == nullptr ? answer == let_overtake : action->kind == fault_kind::reordering;
     if (action == nullptr) {
-        one.condition = waits_for::chooser;
-        one.needs_overtake = one.alone && permits(wait_for_event);
+        entry.condition = waits_for::chooser;
+        entry.needs_overtake = entry.alone && permits(wait_for_event);
     } else if (action->arguments.bit) {
-        one.events_min = *action->arguments.bit;
-        one.condition = one.events_min == 0 ? waits_for::nothing : waits_for::count;
+        entry.events_min = *action->arguments.bit;
+        entry.condition = entry.events_min == 0 ? waits_for::nothing : waits_for::count;
     } else {
-        one.until = action->arguments.message;
-        const node_id* const node = past_.find(one.until.value);
-        const bool is_past = node != nullptr && (*node == one.node || outside_.wake);
-        one.condition = is_past ? waits_for::nothing : waits_for::event;
+        entry.until = action->arguments.message;
+        const node_id* const node = past_.find(entry.until.value);
+        const bool is_past = node != nullptr && (*node == entry.node || outside_.wake);
+        entry.condition = is_past ? waits_for::nothing : waits_for::event;
     }
-    one.since = outside_.now();
-    ++(one.alone ? reorders_ : holds_);
+    entry.since = outside_.now();
+    ++(entry.alone ? reorders_ : holds_);
 }
 
 void message_waits::happened(const event_label& event) {
@@ -202,21 +203,21 @@ bool message_waits::end_all() {
     return any;
 }
 
-/// Without another event of its node. That is still a new execution if others made progress.
-void message_waits::end(waiting_message& one) {
-    if (one.condition == waits_for::chooser && one.progress == progress_) waited_in_vain({});
-    pass_timer(one, {});
-    if (one.condition == waits_for::count && !one.passed_quiet) name(one, "quiet");
-    one.condition = waits_for::nothing;
-    wake(one.node);
+/// Ends a wait without an event of its node. The execution is new if others made progress.
+void message_waits::end(waiting_message& entry) {
+    if (entry.condition == waits_for::chooser && entry.progress == progress_) waited_in_vain({});
+    pass_timer(entry, {});
+    if (entry.condition == waits_for::count && !entry.passed_quiet) name(entry, "quiet");
+    entry.condition = waits_for::nothing;
+    wake(entry.node);
 }
 
 /// From here on the wait counts as a delay, not as an order.
-void message_waits::pass_timer(waiting_message& one, node_id cause) {
-    if (one.condition != waits_for::chooser || std::exchange(one.passed_timer, true)) return;
+void message_waits::pass_timer(waiting_message& entry, node_id cause) {
+    if (entry.condition != waits_for::chooser || std::exchange(entry.passed_timer, true)) return;
     const bool may_delay = delays_ < bound_of(fault_kind::delay);
-    one.needs_overtake = one.needs_overtake && may_delay;
-    if (one.alone) return;
+    entry.needs_overtake = entry.needs_overtake && may_delay;
+    if (entry.alone) return;
     ++delays_;
     if (!may_delay) waited_in_vain(cause);
 }
@@ -231,9 +232,9 @@ bool message_waits::permits(action_id action) const {
            holds_ < bound_of(fault_kind::order) + bound_of(fault_kind::delay);
 }
 
-void message_waits::name(const waiting_message& one, const std::string& event) {
-    named_.push_back({one.alone ? "reorder" : "hold", site_label(to_text(label_of(*one.message))),
-                      words_in("until " + event)});
+void message_waits::name(const waiting_message& entry, const std::string& event) {
+    named_.push_back({entry.alone ? "reorder" : "hold",
+                      site_label(to_text(label_of(*entry.message))), words_in("until " + event)});
 }
 
 void message_waits::waited_in_vain(node_id cause) const {

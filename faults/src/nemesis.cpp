@@ -14,13 +14,13 @@
 namespace partita {
 namespace {
 
-/// Whether the end of a fault means that one: how long, or which bit, need not be said again.
-bool ended_by(const read_fault& begun, const read_fault& end) {
-    const fault_arguments& one = begun.arguments;
+/// Whether `end` ends `fault`. The duration and the bit need not be repeated.
+bool ended_by(const read_fault& fault, const read_fault& end) {
+    const fault_arguments& one = fault.arguments;
     const fault_arguments& other = end.arguments;
-    return begun.form == end.form && one.node == other.node && one.peer == other.peer &&
+    return fault.form == end.form && one.node == other.node && one.peer == other.peer &&
            one.groups == other.groups && (other.text.empty() || one.text == other.text) &&
-           begun.name == end.name && one.words == other.words;
+           fault.name == end.name && one.words == other.words;
 }
 
 void add_unique(std::vector<node_id>& nodes, node_id id) {
@@ -34,9 +34,9 @@ const fault_plan& no_plan() {
 
 }  // namespace
 
-nemesis::nemesis(nemesis_environment outside, const std::vector<message_rewrite>& rewrites,
+nemesis::nemesis(nemesis_environment environment, const std::vector<message_rewrite>& rewrites,
                  const action_table& actions)
-    : outside_(std::move(outside)),
+    : outside_(std::move(environment)),
       rewrites_(rewrites),
       actions_(actions),
       plan_(&no_plan()),
@@ -44,22 +44,22 @@ nemesis::nemesis(nemesis_environment outside, const std::vector<message_rewrite>
       waits_(outside_, actions),
       random_(outside_.seed) {}
 
-void nemesis::ask(chooser& who, const asked_sites& where) {
-    chooser_ = &who;
-    waits_.ask(who);
-    asked_.add(where);
+void nemesis::ask(chooser& choices, const asked_sites& sites) {
+    chooser_ = &choices;
+    waits_.ask(choices);
+    sites_.add(sites);
 }
 
 void nemesis::offer(const fault_plan& plan, std::span<const action_id> alternatives, vocabulary&) {
     waits_.offer(plan);
     alternatives_.reserve(alternatives.size());
     for (const fault_kind each : {fault_kind::order, fault_kind::delay, fault_kind::reordering})
-        if (plan.reverses(each)) asked_.add(site_place::arriving);
+        if (plan.reverses(each)) sites_.add(site_place::arriving);
     plan_ = &plan;
     budget_ = fault_budget(plan);
     for (const action_id each : alternatives) {
         alternatives_.emplace_back(each, actions_.find(each));
-        asked_.add(alternatives_.back().second->form->place);
+        sites_.add(alternatives_.back().second->form->place);
     }
 }
 
@@ -74,21 +74,21 @@ bool nemesis::may_affect_nodes() const {
     });
 }
 
-void nemesis::attach(node& fresh) {
-    const node_id here = fresh.id();
-    fresh.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
+void nemesis::attach(node& target) {
+    const node_id here = target.id();
+    target.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
         if (!awaited_.empty() && std::erase(awaited_, std::pair(here, message_site(message))) != 0)
             (void)outside_.find(here)->release(message_site(message).value);
-        const bool matters = asked_.nodes || !active_.empty() || !stalls_.empty() ||
-                             (way == direction::send ? asked_.messages : asked_.arrivals);
+        const bool matters = sites_.nodes || !active_.empty() || !stalls_.empty() ||
+                             (way == direction::send ? sites_.messages : sites_.arrivals);
         return matters ? answer(here, way, message) : disposition{};
     });
     for (const read_fault& each : active_) {
-        if (each.arguments.node == here) fit(each, fresh, true);
+        if (each.arguments.node == here) fit(each, target, true);
     }
-    if (!asked_.nodes && !asked_.arrivals) return;
-    static_cast<running_node&>(fresh).set_gate(*this);
-    if (outside_.wake && fresh.incarnation() > 1)
+    if (!sites_.nodes && !sites_.arrivals) return;
+    static_cast<running_node&>(target).set_gate(*this);
+    if (outside_.wake && target.incarnation() > 1)
         happened(numbered({.kind = event_kind::restart, .node = here}));
 }
 
@@ -103,11 +103,11 @@ void nemesis::note(std::string_view text) {
                              text});
 }
 
-// ---- when nothing else is left to happen --------------------------------------------------------
+// ---- quiescence --------------------------------------------------------------------------------
 
-disposition nemesis::hold(const passing& at, site_id other) {
+disposition nemesis::hold(const passing& context, site_id other) {
     if (settling_) return {};
-    awaited_.emplace_back(at.here, other);
+    awaited_.emplace_back(context.here, other);
     return disposition::wait(other.value, "held");
 }
 
@@ -122,8 +122,8 @@ bool nemesis::when_quiet() {
         for (const node_id each : outside_.control->nodes()) handled(each);
         return true;
     }
-    const bool struck = returning_.empty() && strike_at_end();
-    return restart_oldest() || struck;
+    const bool has_crashed = returning_.empty() && strike_at_end();
+    return restart_oldest() || has_crashed;
 }
 
 bool nemesis::restart_oldest() {
@@ -143,48 +143,48 @@ void nemesis::strike(node_id here, const site_action& action) {
         {here, direction::receive, none, {}, random_, rewrites_, active_, settling_}, *this);
 }
 
-// ---- faults that last --------------------------------------------------------------------------
+// ---- active faults -----------------------------------------------------------------------------
 
 result<void> nemesis::inject(const fault_step& words) {
-    const auto known = parse_fault(words);
-    if (!known) return tl::unexpected(known.error());
-    return inject(*known);
+    const auto fault = parse_fault(words);
+    if (!fault) return tl::unexpected(fault.error());
+    return inject(*fault);
 }
 
-result<void> nemesis::inject(const read_fault& known) {
+result<void> nemesis::inject(const read_fault& fault) {
     const std::vector<node_id> nodes = outside_.control->nodes();
-    for (const node_id id : known.nodes()) {
+    for (const node_id id : fault.nodes()) {
         if (std::find(nodes.begin(), nodes.end(), id) == nodes.end()) {
             return fail(error_code::unknown_name,
                         "fault names " + id.name() + ": expected one of the " +
                             std::to_string(nodes.size()) + " nodes of this schedule");
         }
     }
-    note(to_text(step{known.words}));
-    if (outside_.recorded && (known.acts<on_messages>() || known.acts<on_nodes>())) return {};
-    if (known.acts<by_application>()) {
-        if (auto struck = outside_.custom(known); !struck) return struck;
+    note(to_text(step{fault.words}));
+    if (outside_.recorded && (fault.acts<on_messages>() || fault.acts<on_nodes>())) return {};
+    if (fault.acts<by_application>()) {
+        if (auto status = outside_.custom(fault); !status) return status;
     }
-    known.ends ? end(known) : begin(known);
-    if (outside_.injected) outside_.injected(known);
+    fault.ends ? end(fault) : begin(fault);
+    if (outside_.injected) outside_.injected(fault);
     return {};
 }
 
 void nemesis::change_overlay(node_id id, std::string_view overlay) {
-    node* const running = outside_.find(id);
-    if (running == nullptr) return;
-    if (const auto asked = switch_overlay(*running, overlay); !asked) note(asked.error());
+    node* const target = outside_.find(id);
+    if (target == nullptr) return;
+    if (const auto status = switch_overlay(*target, overlay); !status) note(status.error());
 }
 
-void nemesis::begin(const read_fault& known) {
-    if (row_of(known.kind).makes_faulty && !acting_) {
-        for (const node_id id : known.faulty()) budget_.strike(id);
+void nemesis::begin(const read_fault& fault) {
+    if (row_of(fault.kind).makes_faulty && !acting_) {
+        for (const node_id id : fault.faulty()) budget_.strike(id);
     }
-    if (const auto* const effect = std::get_if<on_nodes>(&known.form->effect))
-        return effect->begin(known.arguments, *this);
-    active_.push_back(known);
-    fit(known, true);
-    changed(known.kind);
+    if (const auto* const effect = std::get_if<on_nodes>(&fault.form->effect))
+        return effect->begin(fault.arguments, *this);
+    active_.push_back(fault);
+    fit(fault, true);
+    changed(fault.kind);
 }
 
 void nemesis::changed(fault_kind kind) {
@@ -192,53 +192,53 @@ void nemesis::changed(fault_kind kind) {
 }
 
 bool nemesis::is_cut(node_id from, node_id to) const {
-    envelope sign;
-    sign.link_from = from;
-    sign.link_to = to;
+    envelope probe;
+    probe.link_from = from;
+    probe.link_to = to;
     random_source unused{0};
     return std::any_of(active_.begin(), active_.end(), [&](const read_fault& each) {
         if (each.kind != fault_kind::partition) return false;
         const auto& effect = std::get<on_messages>(each.form->effect);
         return effect
             .alter(each.arguments,
-                   {from, direction::send, sign, {}, unused, rewrites_, active_, settling_})
+                   {from, direction::send, probe, {}, unused, rewrites_, active_, settling_})
             .dropped;
     });
 }
 
-void nemesis::end(const read_fault& known) {
-    if (const auto* const effect = std::get_if<on_nodes>(&known.form->effect))
-        return effect->end(known.arguments, *this);
-    // Of several the last one.
-    const auto begun = std::find_if(active_.rbegin(), active_.rend(),
-                                    [&](const read_fault& each) { return ended_by(each, known); });
-    if (begun == active_.rend()) return;
-    fit(*begun, false);
-    active_.erase(std::next(begun).base());
-    changed(known.kind);
-    if (!known.acts<on_ports>()) return;
+void nemesis::end(const read_fault& fault) {
+    if (const auto* const effect = std::get_if<on_nodes>(&fault.form->effect))
+        return effect->end(fault.arguments, *this);
+    // End the most recent match.
+    const auto match = std::find_if(active_.rbegin(), active_.rend(),
+                                    [&](const read_fault& each) { return ended_by(each, fault); });
+    if (match == active_.rend()) return;
+    fit(*match, false);
+    active_.erase(std::next(match).base());
+    changed(fault.kind);
+    if (!fault.acts<on_ports>()) return;
     for (const read_fault& each : active_) {
-        if (each.arguments.node == known.arguments.node) fit(each, true);
+        if (each.arguments.node == fault.arguments.node) fit(each, true);
     }
 }
 
-void nemesis::fit(const read_fault& known, bool on) {
-    if (!known.acts<on_ports>()) return;
-    if (node* const running = outside_.find(known.arguments.node)) fit(known, *running, on);
+void nemesis::fit(const read_fault& fault, bool enabled) {
+    if (!fault.acts<on_ports>()) return;
+    if (node* const target = outside_.find(fault.arguments.node)) fit(fault, *target, enabled);
 }
 
-void nemesis::fit(const read_fault& known, node& where, bool on) {
-    const auto* const effect = std::get_if<on_ports>(&known.form->effect);
-    if (effect != nullptr) effect->fit(known.arguments, where, on);
+void nemesis::fit(const read_fault& fault, node& target, bool enabled) {
+    const auto* const effect = std::get_if<on_ports>(&fault.form->effect);
+    if (effect != nullptr) effect->fit(fault.arguments, target, enabled);
 }
 
 void nemesis::inject_after(duration delay, fault_step words) {
     outside_.after(delay, [this, words = std::move(words)] { (void)inject(words); });
 }
 
-void nemesis::end_after(duration time, const fault_step& begun) {
+void nemesis::end_after(duration time, const fault_step& fault) {
     if (!active_.empty()) active_.back().until = later(outside_.now(), time);
-    inject_after(time, partita::end(begun));
+    inject_after(time, partita::end(fault));
 }
 
 // ---- whole nodes -------------------------------------------------------------------------------
@@ -266,8 +266,8 @@ bool nemesis::returns_when_quiet(node_id id) const {
 
 void nemesis::restart_after(node_id id, duration time) {
     back_at_ = std::max(back_at_, later(outside_.now(), time));
-    outside_.after(time, [this, id, which = crashes_ever_] {
-        if (last_crashes_[id] == which) (void)inject(partita::restart(id.name()));
+    outside_.after(time, [this, id, crash_id = crashes_ever_] {
+        if (last_crashes_[id] == crash_id) (void)inject(partita::restart(id.name()));
     });
 }
 
@@ -289,8 +289,8 @@ void nemesis::stall(node_id id, duration time) {
     stalls_.emplace_back(id, later(outside_.now(), time));
 }
 
-/// A node that pauses at an event does not get to it before it goes on: what it sends in the
-/// handler it stopped in, or the message that it stopped at, waits.
+/// Returns the remaining pause of a node that paused at a site. The message at that site and those
+/// sent by the current handler are held for this long.
 duration nemesis::stalled_for(node_id here) const {
     const time_point now = outside_.now();
     for (const auto& [node, until] : stalls_) {
@@ -301,26 +301,26 @@ duration nemesis::stalled_for(node_id here) const {
 
 void nemesis::lift(fault_kind kind) {
     if (active_.empty()) return;
-    // Taken out first: what the application does at the end may meet a site, and begin another.
+    // Remove them first: the application's end handler may reach a site and begin another fault.
     const auto rest = std::stable_partition(active_.begin(), active_.end(),
                                             [kind](const auto& each) { return each.kind != kind; });
-    std::vector<read_fault> lifted(std::make_move_iterator(rest),
+    std::vector<read_fault> faults(std::make_move_iterator(rest),
                                    std::make_move_iterator(active_.end()));
     active_.erase(rest, active_.end());
-    for (read_fault& each : lifted) {
+    for (read_fault& each : faults) {
         fit(each, false);
         each.ends = true;
         if (each.acts<by_application>()) (void)outside_.custom(each);
     }
-    if (!lifted.empty()) changed(kind);
+    if (!faults.empty()) changed(kind);
 }
 
 void nemesis::resolve(bool crash) {
-    const std::vector<read_fault> lifted = active_;
+    const std::vector<read_fault> faults = active_;
     for (const fault_kind each : all_fault_kinds()) lift(each);
     for (const node_id id : outside_.control->nodes()) resume(id);
     if (crash) {
-        for (const read_fault& each : lifted) {
+        for (const read_fault& each : faults) {
             if (each.kind != fault_kind::omission && each.kind != fault_kind::partition) continue;
             for (const node_id id : each.faulty()) this->crash(id);
         }
@@ -335,7 +335,7 @@ void nemesis::resolve(bool crash) {
 void nemesis::settle() {
     settling_ = true;
     for (const auto& [id, message] : std::exchange(awaited_, {}))
-        if (node* const running = outside_.find(id)) (void)running->release(message.value);
+        if (node* const target = outside_.find(id)) (void)target->release(message.value);
     if (!outside_.settles_by_quiet) {
         waits_.allow(false);
         waits_.end_all();

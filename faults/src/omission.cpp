@@ -4,12 +4,13 @@ namespace partita {
 namespace {
 
 template <direction way>
-disposition lose(const fault_arguments& words, const passing& at) {
-    if (at.way != way || !at.touches(words)) return {};
+disposition lose(const fault_arguments& words, const passing& context) {
+    if (context.way != way || !context.touches(words)) return {};
     return disposition::drop(way == direction::send ? "send omission" : "receive omission");
 }
-disposition lose_both(const fault_arguments& words, const passing& at) {
-    return at.is_sent() ? lose<direction::send>(words, at) : lose<direction::receive>(words, at);
+disposition lose_both(const fault_arguments& words, const passing& context) {
+    return context.is_sent() ? lose<direction::send>(words, context)
+                             : lose<direction::receive>(words, context);
 }
 
 constexpr std::array target{fault_word::node, fault_word::peer, fault_word::none};
@@ -71,10 +72,10 @@ constinit const fault_row omission_row{
     .sizes = {},
     .windows = omission_windows,
     .sites = omission_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        const std::string node = from.node.name();
-        return from.bits % 3 == 0   ? omission(node)
-               : from.bits % 3 == 1 ? send_omission(node)
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        const std::string node = draw.node.name();
+        return draw.bits % 3 == 0   ? omission(node)
+               : draw.bits % 3 == 1 ? send_omission(node)
                                     : receive_omission(node);
     }};
 

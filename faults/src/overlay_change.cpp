@@ -5,7 +5,7 @@
 namespace partita {
 namespace {
 
-/// An application may have overlays of its own, so that only a trial knows which there are.
+/// Applications can define overlays, so the name is only checked during a trial.
 constexpr own_word overlay_word{
     .shown = "OVERLAY",
     .expected = "an overlay such as hyparview or hyparview:active=4",
@@ -19,8 +19,8 @@ constexpr std::array overlay_windows{
                 .own = &overlay_word,
                 .usual_time = {},
                 .about = "the node has all move to another overlay",
-                .effect = on_nodes{[](const fault_arguments& words, nemesis& all) {
-                                       all.change_overlay(words.node, words.text);
+                .effect = on_nodes{[](const fault_arguments& words, nemesis& injector) {
+                                       injector.change_overlay(words.node, words.text);
                                    },
                                    [](const fault_arguments&, nemesis&) {}},
                 .weaker = nothing_weaker}};
@@ -35,14 +35,14 @@ constinit const fault_row overlay_change_row{
     .sizes = {},
     .windows = overlay_windows,
     .sites = {},
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
         std::vector<std::string_view> all;
         for (const overlay_kind each : all_overlays()) {
             const overlay_row& row = row_of(each);
             if (!row.has_roles && !row.takes_all) all.push_back(row.name);
         }
         return fault_step{"switch",
-                          {from.node.name(), std::string(all.at(from.bits % all.size()))}};
+                          {draw.node.name(), std::string(all.at(draw.bits % all.size()))}};
     }};
 
 }  // namespace partita

@@ -9,13 +9,13 @@ namespace {
 using node_groups = std::vector<std::vector<node_id>>;
 
 fault_step cut(std::string_view name, const node_groups& groups) {
-    fault_step made{std::string(name), {}};
+    fault_step fault{std::string(name), {}};
     for (const auto& group : groups) {
-        made.arguments.emplace_back("{");
-        for (const node_id each : group) made.arguments.push_back(each.name());
-        made.arguments.emplace_back("}");
+        fault.arguments.emplace_back("{");
+        for (const node_id each : group) fault.arguments.push_back(each.name());
+        fault.arguments.emplace_back("}");
     }
-    return made;
+    return fault;
 }
 
 bool has_node(const std::vector<node_id>& nodes, node_id id) {
@@ -23,25 +23,25 @@ bool has_node(const std::vector<node_id>& nodes, node_id id) {
 }
 
 std::size_t group_of(const node_groups& groups, node_id node) {
-    std::size_t at = 0;
-    while (at < groups.size() &&
-           std::find(groups[at].begin(), groups[at].end(), node) == groups[at].end()) {
-        ++at;
+    std::size_t index = 0;
+    while (index < groups.size() &&
+           std::find(groups[index].begin(), groups[index].end(), node) == groups[index].end()) {
+        ++index;
     }
-    return at;
+    return index;
 }
 
 template <bool one_way>
-disposition sever(const fault_arguments& words, const passing& at) {
-    if (!at.is_sent()) return {};
-    const std::size_t from = group_of(words.groups, at.message.link_from);
-    const std::size_t to = group_of(words.groups, at.message.link_to);
+disposition sever(const fault_arguments& words, const passing& context) {
+    if (!context.is_sent()) return {};
+    const std::size_t from = group_of(words.groups, context.message.link_from);
+    const std::size_t to = group_of(words.groups, context.message.link_to);
     const std::size_t none = words.groups.size();
     if (from == none || to == none || from == to || (one_way && from != 0)) return {};
     return disposition::drop("partition");
 }
 
-/// Everybody knows what a partition is; one that lets something pass takes more to understand.
+/// A full partition is easier to understand than a one-way partition, so shrink to it.
 std::vector<fault_step> whole(const fault_arguments& words, const std::vector<node_id>&) {
     return {cut("partition", words.groups)};
 }
@@ -68,97 +68,98 @@ constexpr std::array partition_windows{
 
 // ---- at the events of a node ----
 
-/// Those with the node, and all others.
-node_groups sides(const passing& at, const fault_arguments& words,
+/// Returns the node's group and the group of all other nodes.
+node_groups sides(const passing& context, const fault_arguments& words,
                   const std::vector<node_id>& nodes) {
-    node_groups groups{{at.here}, {}};
+    node_groups groups{{context.here}, {}};
     for (const node_id each : nodes) {
-        if (each == at.here) continue;
-        const bool beside = !words.groups.empty() && has_node(words.groups.front(), each);
-        groups[beside ? 0 : 1].push_back(each);
+        if (each == context.here) continue;
+        const bool same_side = !words.groups.empty() && has_node(words.groups.front(), each);
+        groups[same_side ? 0 : 1].push_back(each);
     }
     return groups;
 }
 
-disposition begin_cut(const fault_arguments& words, nemesis& all, const fault_step& begun) {
-    // Once all settles this message is lost, but nobody is cut off for good.
-    if (!all.is_settling()) {
-        (void)all.inject(begun);
-        if (words.time > duration{0}) all.end_after(words.time, begun);
+disposition begin_cut(const fault_arguments& words, nemesis& injector, const fault_step& fault) {
+    // In the settle phase, drop this message but do not begin a partition.
+    if (!injector.is_settling()) {
+        (void)injector.inject(fault);
+        if (words.time > duration{0}) injector.end_after(words.time, fault);
     }
     return disposition::drop("partition");
 }
 
-disposition isolate(const fault_arguments& words, const passing& at, nemesis& all) {
-    return begin_cut(words, all, cut("partition", sides(at, words, all.control().nodes())));
+disposition isolate(const fault_arguments& words, const passing& context, nemesis& injector) {
+    return begin_cut(words, injector,
+                     cut("partition", sides(context, words, injector.control().nodes())));
 }
 
-/// What the node sends is lost, or what it receives.
+/// Drops either the outgoing or the incoming messages of the node.
 template <direction lost>
-disposition cut_one_way(const fault_arguments& words, const passing& at, nemesis& all) {
-    node_groups groups = sides(at, words, all.control().nodes());
+disposition cut_one_way(const fault_arguments& words, const passing& context, nemesis& injector) {
+    node_groups groups = sides(context, words, injector.control().nodes());
     if (lost == direction::receive) std::swap(groups[0], groups[1]);
-    const disposition answer = begin_cut(words, all, cut("one_way", groups));
-    return at.way == lost ? answer : disposition::pass();
+    const disposition answer = begin_cut(words, injector, cut("one_way", groups));
+    return context.way == lost ? answer : disposition::pass();
 }
 
-/// Until when partitions that last keep messages from passing between a node and most others.
+/// Until when active partitions separate a node from most others, by direction.
 struct cut_ways {
     time_point sends{};
     time_point receives{};
 };
 
-cut_ways cut_now(const passing& at) {
+cut_ways cut_now(const passing& context) {
     cut_ways cut;
-    for (const read_fault& each : at.lasting) {
+    for (const read_fault& each : context.lasting) {
         const node_groups& groups = each.arguments.groups;
-        const std::size_t with = group_of(groups, at.here);
-        if (with == groups.size()) continue;
-        std::size_t all = 0;
-        for (const auto& group : groups) all += group.size();
-        if (2 * groups[with].size() > all) continue;
+        const std::size_t side = group_of(groups, context.here);
+        if (side == groups.size()) continue;
+        std::size_t total = 0;
+        for (const auto& group : groups) total += group.size();
+        if (2 * groups[side].size() > total) continue;
         const bool one_way = each.form->name == "one_way";
-        if (!one_way || with == 0) cut.sends = std::max(cut.sends, each.until);
-        if (!one_way || with != 0) cut.receives = std::max(cut.receives, each.until);
+        if (!one_way || side == 0) cut.sends = std::max(cut.sends, each.until);
+        if (!one_way || side != 0) cut.receives = std::max(cut.receives, each.until);
     }
     return cut;
 }
 
-/// Whether it would cut anything that passes still, or would pass before it ends. What is done to
-/// disks passes nobody: before the next message is soon enough.
+/// Whether the partition would block anything that active ones do not. False at disk operations:
+/// partitioning at the next message is equivalent.
 template <bool sends, bool receives>
-bool cuts_more(const fault_arguments& words, const passing& at) {
-    if (at.operation != nullptr) return false;
-    const cut_ways now = cut_now(at);
+bool cuts_more(const fault_arguments& words, const passing& context) {
+    if (context.operation != nullptr) return false;
+    const cut_ways now = cut_now(context);
     const time_point until =
-        words.time == duration{0} ? time_point::max() : later(at.now, words.time);
+        words.time == duration{0} ? time_point::max() : later(context.now, words.time);
     return (sends && now.sends < until) || (receives && now.receives < until);
 }
 
-/// Once for each size of the plan. While all settles, cuts of all shapes cost the same one message:
-/// then only the first isolation is chosen, which bears a mark.
-std::vector<fault_arguments> cuts(const site_offer& from) {
-    std::vector<fault_arguments> all = offered_by_size<fault_kind::partition>(from);
+/// One entry per size in the plan. In the settle phase every partition drops the same single
+/// message, so only the first isolation, marked here, is offered.
+std::vector<fault_arguments> cuts(const site_offer& offer) {
+    std::vector<fault_arguments> all = offered_by_size<fault_kind::partition>(offer);
     all.front().text = "first";
     return all;
 }
 
 template <bool sends, bool receives>
-bool fits_one_way(const fault_arguments& words, const passing& at) {
-    return !at.settling && cuts_more<sends, receives>(words, at);
+bool fits_one_way(const fault_arguments& words, const passing& context) {
+    return !context.settling && cuts_more<sends, receives>(words, context);
 }
-bool fits_isolation(const fault_arguments& words, const passing& at) {
-    return (!at.settling || !words.text.empty()) && cuts_more<true, true>(words, at);
+bool fits_isolation(const fault_arguments& words, const passing& context) {
+    return (!context.settling || !words.text.empty()) && cuts_more<true, true>(words, context);
 }
-bool fits_group(const fault_arguments& words, const passing& at) {
-    return !at.settling && !has_node(words.groups.front(), at.here) &&
-           cuts_more<true, true>(words, at);
+bool fits_group(const fault_arguments& words, const passing& context) {
+    return !context.settling && !has_node(words.groups.front(), context.here) &&
+           cuts_more<true, true>(words, context);
 }
 
-/// Groups that with one more node are no more than half of all; of up to three, or there would be
-/// too many to try.
-std::vector<fault_arguments> companions(const site_offer& from) {
-    const std::vector<node_id>& nodes = from.nodes;
+/// Groups that, with one more node, are at most half of the cluster and at most three nodes. Larger
+/// groups would be too many to try.
+std::vector<fault_arguments> companions(const site_offer& offer) {
+    const std::vector<node_id>& nodes = offer.nodes;
     std::vector<fault_arguments> all;
     for (std::size_t one = 0; nodes.size() >= 4 && one < nodes.size(); ++one) {
         all.emplace_back().groups = {{nodes[one]}};
@@ -176,7 +177,7 @@ std::vector<deviation> weaker_cut(std::string_view verb, const fault_arguments& 
     return all;
 }
 
-constexpr site_form cut_site(std::string_view verb, std::string_view about,
+constexpr site_form cut_site(std::string_view verb, std::string_view summary,
                              bool (*fits)(const fault_arguments&, const passing&),
                              disposition (*act)(const fault_arguments&, const passing&, nemesis&),
                              std::vector<deviation> (*weaker)(const fault_arguments&,
@@ -188,7 +189,7 @@ constexpr site_form cut_site(std::string_view verb, std::string_view about,
             .argument = fault_word::time,
             .required = false,
             .own = nullptr,
-            .about = about,
+            .about = summary,
             .offered = cuts,
             .fits = fits,
             .act = act,
@@ -240,30 +241,31 @@ constinit const fault_row partition_row{
     .sizes = partition_sizes,
     .windows = partition_windows,
     .sites = partition_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        if (from.nodes.size() < 2) return std::nullopt;
-        // The node stands alone, or with every other one that a bit of the draw gives it.
-        node_groups groups{{from.node}, {}};
-        for (const node_id other : from.nodes) {
-            if (other == from.node) continue;
-            const bool beside = from.bits % 2 == 1 && (mix_bits(from.bits ^ other.bits()) & 1) != 0;
-            groups[beside ? 0 : 1].push_back(other);
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        if (draw.nodes.size() < 2) return std::nullopt;
+        // Isolate the node alone or with a random subset of the others.
+        node_groups groups{{draw.node}, {}};
+        for (const node_id other : draw.nodes) {
+            if (other == draw.node) continue;
+            const bool same_side =
+                draw.bits % 2 == 1 && (mix_bits(draw.bits ^ other.bits()) & 1) != 0;
+            groups[same_side ? 0 : 1].push_back(other);
         }
         if (groups[1].empty()) {
             groups[1].push_back(groups[0].back());
             groups[0].pop_back();
         }
-        return cut(from.bits % 8 == 0 ? "one_way" : "partition", groups);
+        return cut(draw.bits % 8 == 0 ? "one_way" : "partition", groups);
     }};
 
-fault_step partition(std::initializer_list<std::string_view> one,
-                     std::initializer_list<std::string_view> other) {
-    return cut("partition", {{one.begin(), one.end()}, {other.begin(), other.end()}});
+fault_step partition(std::initializer_list<std::string_view> first,
+                     std::initializer_list<std::string_view> second) {
+    return cut("partition", {{first.begin(), first.end()}, {second.begin(), second.end()}});
 }
-fault_step isolation(node_id alone, const std::vector<node_id>& nodes) {
-    node_groups groups{{alone}, {}};
+fault_step isolation(node_id target, const std::vector<node_id>& nodes) {
+    node_groups groups{{target}, {}};
     std::ranges::copy_if(nodes, std::back_inserter(groups[1]),
-                         [alone](node_id each) { return each != alone; });
+                         [target](node_id each) { return each != target; });
     return cut("partition", groups);
 }
 fault_step one_way_partition(std::initializer_list<std::string_view> from,

@@ -12,8 +12,9 @@ constexpr std::array pause_windows{window_form{
     .own = nullptr,
     .usual_time = {},
     .about = "the node stalls; `resume` lets it go on",
-    .effect = on_nodes{[](const fault_arguments& words, nemesis& all) { all.pause(words.node); },
-                       [](const fault_arguments& words, nemesis& all) { all.resume(words.node); }},
+    .effect = on_nodes{
+        [](const fault_arguments& words, nemesis& injector) { injector.pause(words.node); },
+        [](const fault_arguments& words, nemesis& injector) { injector.resume(words.node); }},
     .weaker = nothing_weaker}};
 
 constexpr std::array pause_sites{
@@ -27,11 +28,11 @@ constexpr std::array pause_sites{
               .offered = offered_by_size<fault_kind::pause>,
               .fits = fits_every_message,
               .act =
-                  [](const fault_arguments& words, const passing& at, nemesis& all) {
-                      const std::string node = at.here.name();
-                      all.note("pause " + node);
-                      all.stall(at.here, words.time);
-                      all.inject_after(words.time, resume(node));
+                  [](const fault_arguments& words, const passing& context, nemesis& injector) {
+                      const std::string node = context.here.name();
+                      injector.note("pause " + node);
+                      injector.stall(context.here, words.time);
+                      injector.inject_after(words.time, resume(node));
                       return disposition::pass();
                   },
               .weaker =
@@ -51,8 +52,8 @@ constinit const fault_row pause_row{
     .sizes = pause_sizes,
     .windows = pause_windows,
     .sites = pause_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        return pause(from.node.name());
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return pause(draw.node.name());
     }};
 
 }  // namespace partita

@@ -15,8 +15,8 @@ bool holds(const std::vector<node_id>& nodes, node_id id) {
 }  // namespace
 
 std::span<const duration> fault_plan::sizes_of(fault_kind kind) const {
-    const std::vector<duration>& own = sizes[static_cast<std::size_t>(kind)];
-    return own.empty() ? row_of(kind).sizes : std::span<const duration>(own);
+    const std::vector<duration>& overrides = sizes[static_cast<std::size_t>(kind)];
+    return overrides.empty() ? row_of(kind).sizes : std::span<const duration>(overrides);
 }
 
 duration fault_plan::size_of(fault_kind kind) const {
@@ -38,16 +38,17 @@ fault_plan fault_plan::usual() {
     return plan;
 }
 
-bool fault_budget::permits(fault_kind kind, std::span<const node_id> struck) const {
+bool fault_budget::permits(fault_kind kind, std::span<const node_id> targets) const {
     if (used_[static_cast<std::size_t>(kind)] >= plan_->most_of(kind)) return false;
-    const auto fresh = std::count_if(struck.begin(), struck.end(),
-                                     [&](node_id id) { return !holds(faulty_, id); });
-    return fresh == 0 || faulty_.size() + static_cast<std::size_t>(fresh) <= plan_->tolerance;
+    const auto new_count = std::count_if(targets.begin(), targets.end(),
+                                         [&](node_id id) { return !holds(faulty_, id); });
+    return new_count == 0 ||
+           faulty_.size() + static_cast<std::size_t>(new_count) <= plan_->tolerance;
 }
 
-void fault_budget::take(fault_kind kind, std::span<const node_id> struck) {
+void fault_budget::take(fault_kind kind, std::span<const node_id> targets) {
     ++used_[static_cast<std::size_t>(kind)];
-    for (const node_id id : struck) strike(id);
+    for (const node_id id : targets) strike(id);
 }
 
 void fault_budget::strike(node_id id) {
@@ -81,24 +82,25 @@ std::string details_of(const fault_plan& plan, fault_kind kind) {
             sizes += (sizes.empty() ? "" : ", ") + in_words(each);
     }
     const std::string scope(row_of(kind).scope);
-    const std::string between = scope.empty() || sizes.empty() ? "" : "; ";
-    return scope.empty() && sizes.empty() ? "" : " (" + scope + between + sizes + ")";
+    const std::string separator = scope.empty() || sizes.empty() ? "" : "; ";
+    return scope.empty() && sizes.empty() ? "" : " (" + scope + separator + sizes + ")";
 }
 
 }  // namespace
 
 std::string in_words(const fault_plan& plan, fault_kind kind) {
-    const std::uint32_t most = plan.most_of(kind);
+    const std::uint32_t limit = plan.most_of(kind);
     const std::string plural(row_of(kind).plural);
-    if (most == 0) return plural + " 0";
-    return plural + (most == fault_plan::unbounded ? " unbounded" : " <= " + std::to_string(most)) +
+    if (limit == 0) return plural + " 0";
+    return plural +
+           (limit == fault_plan::unbounded ? " unbounded" : " <= " + std::to_string(limit)) +
            details_of(plan, kind);
 }
 
 std::string in_words(const fault_plan& plan) {
     std::string words;
     for (const fault_kind kind : all_fault_kinds()) {
-        // These two are always told: so many searches are about them.
+        // Always report these two, the subject of many searches.
         const bool always = kind == fault_kind::omission || kind == fault_kind::crash;
         if (plan.allows(kind) || always)
             words += (words.empty() ? "" : ", ") + in_words(plan, kind);

@@ -7,13 +7,13 @@
 namespace partita {
 namespace {
 
-/// Every other message, by a seeded coin.
-disposition let_overtake(const fault_arguments& words, const passing& at) {
-    if (!at.is_sent() || !at.touches(words) || words.time == duration{0}) return {};
-    if (!at.random.chance(1, 2)) return {};
-    const auto most = static_cast<std::uint64_t>(words.time.count());
-    return disposition::reorder(duration(static_cast<std::int64_t>(at.random.below(most) + 1)),
-                                "overtaken");
+/// Delays each message with probability 1/2 (seeded).
+disposition let_overtake(const fault_arguments& words, const passing& context) {
+    if (!context.is_sent() || !context.touches(words) || words.time == duration{0}) return {};
+    if (!context.random.chance(1, 2)) return {};
+    const auto delay_max = static_cast<std::uint64_t>(words.time.count());
+    return disposition::reorder(
+        duration(static_cast<std::int64_t>(context.random.below(delay_max) + 1)), "overtaken");
 }
 
 constexpr std::array reordering_windows{
@@ -56,8 +56,8 @@ constinit const fault_row reordering_row{
     .sizes = reordering_sizes,
     .windows = reordering_windows,
     .sites = reordering_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        return reordering(from.node.name(), from.plan.size_of(fault_kind::reordering));
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return reordering(draw.node.name(), draw.plan.size_of(fault_kind::reordering));
     }};
 
 }  // namespace partita

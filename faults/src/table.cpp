@@ -40,48 +40,48 @@ std::vector<known_window> known_windows() {
     return all;
 }
 
-/// Reads the words of one fault; `problem` keeps the first thing that was wrong.
+/// Parses the arguments of one fault; `problem_` holds the first error.
 class word_reader {
    public:
     word_reader(const window_form& form, std::span<const std::string> words, bool ends)
         : form_(form), rest_(words), ends_(ends) {}
 
     result<fault_arguments> read(std::string_view name) {
-        fault_arguments made;
-        made.time = form_.usual_time;
-        for (const fault_word each : form_.words) take(each, made);
+        fault_arguments arguments;
+        arguments.time = form_.usual_time;
+        for (const fault_word each : form_.words) take(each, arguments);
         if (!rest_.empty()) complain("expected nothing more");
         if (!problem_.empty())
             return fail(error_code::bad_input, "fault " + std::string(name) + ": " + problem_);
-        return made;
+        return arguments;
     }
 
    private:
-    void take(fault_word shape, fault_arguments& into) {
+    void take(fault_word shape, fault_arguments& out) {
         switch (shape) {
             case fault_word::none:
             case fault_word::event:
                 return;
             case fault_word::node:
-                into.node = node();
+                out.node = node();
                 return;
             case fault_word::peer:
-                if (is_node(next())) into.peer = node();
+                if (is_node(next())) out.peer = node();
                 return;
             case fault_word::time:
-                return take_time(into.time);
+                return take_time(out.time);
             case fault_word::bit:
-                return take_bit(into.bit);
+                return take_bit(out.bit);
             case fault_word::groups:
-                return take_groups(into.groups);
+                return take_groups(out.groups);
             case fault_word::own:
-                if (ends_ && rest_.empty()) return;  // which one is clear
+                if (ends_ && rest_.empty()) return;  // optional in an end step
                 if (!form_.own->fits(next()))
                     return complain("expected " + std::string(form_.own->expected));
-                into.text = next();
+                out.text = next();
                 return skip();
             case fault_word::rest:
-                into.words.assign(rest_.begin(), rest_.end());
+                out.words.assign(rest_.begin(), rest_.end());
                 rest_ = {};
                 return;
         }
@@ -100,35 +100,35 @@ class word_reader {
         skip();
         return id;
     }
-    void take_time(duration& into) {
+    void take_time(duration& out) {
         if (rest_.empty()) return;
-        const auto read = parse_duration(next());
-        if (!read) return complain("expected a duration such as 500ms");
-        into = *read;
+        const auto time = parse_duration(next());
+        if (!time) return complain("expected a duration such as 500ms");
+        out = *time;
         skip();
     }
-    void take_bit(std::optional<std::uint64_t>& into) {
+    void take_bit(std::optional<std::uint64_t>& out) {
         if (next() != "bit") return;
         skip();
-        into = parse_number(next());
-        if (!into) return complain("expected a number after 'bit'");
+        out = parse_number(next());
+        if (!out) return complain("expected a number after 'bit'");
         skip();
     }
-    void take_groups(std::vector<std::vector<node_id>>& into) {
+    void take_groups(std::vector<std::vector<node_id>>& out) {
         while (next() == "{") {
             skip();
-            auto& group = into.emplace_back();
+            auto& group = out.emplace_back();
             while (!rest_.empty() && next() != "}" && problem_.empty()) group.push_back(node());
             if (next() != "}") complain("expected '}'");
             if (!problem_.empty()) return;
             skip();
         }
-        if (into.size() < 2) complain("expected at least two groups such as { n1 } { n2 n3 }");
+        if (out.size() < 2) complain("expected at least two groups such as { n1 } { n2 n3 }");
     }
-    void complain(std::string_view what) {
+    void complain(std::string_view message) {
         if (!problem_.empty()) return;
-        problem_ = std::string(what) + (rest_.empty() ? ", found nothing more"
-                                                      : ", found '" + std::string(next()) + "'");
+        problem_ = std::string(message) + (rest_.empty() ? ", found nothing more"
+                                                         : ", found '" + std::string(next()) + "'");
     }
 
     const window_form& form_;
@@ -177,13 +177,13 @@ std::string usage_of(const site_form& form) {
                                                                      : " MESSAGE";
     std::string text = std::string(form.verb) + std::string(place);
     if (form.argument == fault_word::none) return text;
-    const std::string_view shown = form.argument == fault_word::time     ? "DURATION"
-                                   : form.argument == fault_word::bit    ? "N"
-                                   : form.argument == fault_word::event  ? "EVENT"
-                                   : form.argument == fault_word::groups ? "{ NODES }"
-                                   : form.argument == fault_word::rest   ? "NAME words..."
-                                                                         : form.own->shown;
-    const std::string words = std::string(form.keyword) + " " + std::string(shown);
+    const std::string_view placeholder = form.argument == fault_word::time     ? "DURATION"
+                                         : form.argument == fault_word::bit    ? "N"
+                                         : form.argument == fault_word::event  ? "EVENT"
+                                         : form.argument == fault_word::groups ? "{ NODES }"
+                                         : form.argument == fault_word::rest   ? "NAME words..."
+                                                                               : form.own->shown;
+    const std::string words = std::string(form.keyword) + " " + std::string(placeholder);
     return text + (form.required ? " " + words : " [" + words + "]");
 }
 
@@ -192,27 +192,27 @@ std::string usage_of(const site_form& form) {
 std::string_view to_text(fault_kind kind) { return names[static_cast<std::size_t>(kind)]; }
 
 result<fault_kind> parse_fault_kind(std::string_view text) {
-    const auto found = std::find(names.begin(), names.end(), text);
-    if (found != names.end()) return static_cast<fault_kind>(found - names.begin());
+    const auto match = std::find(names.begin(), names.end(), text);
+    if (match != names.end()) return static_cast<fault_kind>(match - names.begin());
     return fail(error_code::unknown_name,
                 "unknown fault kind '" + std::string(text) + "': expected one of " + joined(names));
 }
 
 const std::vector<fault_kind>& all_fault_kinds() {
     static const std::vector<fault_kind> all = [] {
-        std::vector<fault_kind> made;
-        for (std::size_t at = 0; at < fault_kinds; ++at)
-            made.push_back(static_cast<fault_kind>(at));
-        return made;
+        std::vector<fault_kind> kinds;
+        for (std::size_t index = 0; index < fault_kinds; ++index)
+            kinds.push_back(static_cast<fault_kind>(index));
+        return kinds;
     }();
     return all;
 }
 
 const std::vector<fault_kind>& usual_fault_kinds() {
     static const std::vector<fault_kind> usual = [] {
-        std::vector<fault_kind> made = all_fault_kinds();
-        std::erase_if(made, [](fault_kind kind) { return !row_of(kind).usual; });
-        return made;
+        std::vector<fault_kind> kinds = all_fault_kinds();
+        std::erase_if(kinds, [](fault_kind kind) { return !row_of(kind).usual; });
+        return kinds;
     }();
     return usual;
 }
@@ -257,35 +257,35 @@ std::vector<node_id> cut_off_by(const std::vector<std::vector<node_id>>& groups)
 result<read_fault> parse_fault(const fault_step& words, const std::vector<std::string>& custom) {
     std::string name = words.name;
     std::span<const std::string> arguments = words.arguments;
-    const bool said_end = name == "end";
-    if (said_end) {
+    const bool has_end = name == "end";
+    if (has_end) {
         if (arguments.empty())
             return fail(error_code::bad_input, "fault end: expected the fault that ends");
         name = arguments.front();
         arguments = arguments.subspan(1);
     }
-    const auto read = [&](const known_window& known, bool ends) -> result<read_fault> {
-        auto made = word_reader(*known.form, arguments, ends).read(name);
-        if (!made) return tl::unexpected(made.error());
-        return read_fault{name, known.kind, known.form, std::move(*made), ends, words};
+    const auto read = [&](const known_window& window, bool ends) -> result<read_fault> {
+        auto values = word_reader(*window.form, arguments, ends).read(name);
+        if (!values) return tl::unexpected(values.error());
+        return read_fault{name, window.kind, window.form, std::move(*values), ends, words};
     };
     std::string expected;
-    for (const known_window& known : known_windows()) {
-        const window_form& form = *known.form;
+    for (const known_window& window : known_windows()) {
+        const window_form& form = *window.form;
         const bool ends = !form.ended_by.empty() && form.ended_by != form.name;
-        if (said_end && !form.ended_by.empty() && (name == form.name || name == form.ended_by)) {
+        if (has_end && !form.ended_by.empty() && (name == form.name || name == form.ended_by)) {
             return fail(error_code::bad_input,
                         "fault end " + name +
                             (ends ? ": write '" + std::string(form.ended_by) + "' instead"
                                   : ": expected a fault that lasts"));
         }
-        if (name == form.name) return read(known, said_end);
-        if (ends && name == form.ended_by && !said_end) return read(known, true);
+        if (name == form.name) return read(window, has_end);
+        if (ends && name == form.ended_by && !has_end) return read(window, true);
         expected += (expected.empty() ? "" : ", ") + std::string(form.name);
         if (ends) expected += ", " + std::string(form.ended_by);
     }
     if (std::find(custom.begin(), custom.end(), name) != custom.end())
-        return read({fault_kind::custom, &custom_row.windows.front()}, said_end);
+        return read({fault_kind::custom, &custom_row.windows.front()}, has_end);
     for (const std::string& own : custom) expected += ", " + own;
     return fail(error_code::unknown_name,
                 "unknown fault '" + name + "': expected one of " + expected);
@@ -317,8 +317,9 @@ bool is_site_of(site_place place, std::string_view label) {
 
 namespace {
 
-tl::unexpected<error> complain(const deviation& about, std::string_view what) {
-    return fail(error_code::bad_input, "deviation '" + to_text(about) + "': " + std::string(what));
+tl::unexpected<error> complain(const deviation& line, std::string_view message) {
+    return fail(error_code::bad_input,
+                "deviation '" + to_text(line) + "': " + std::string(message));
 }
 
 /// Whether `NODE at VERB ...` is an event that a message can wait for.
@@ -348,47 +349,47 @@ bool takes(const site_form& form, const std::vector<std::string>& words) {
     return !form.keyword.empty() && words[0] == form.keyword;
 }
 
-result<void> read_argument(const deviation& about, site_action& action) {
-    const std::string& word = about.arguments[1];
-    fault_arguments& into = action.arguments;
+result<void> read_argument(const deviation& line, site_action& action) {
+    const std::string& word = line.arguments[1];
+    fault_arguments& out = action.arguments;
     if (action.form->argument == fault_word::bit) {
-        into.bit = parse_number(word);
-        if (!into.bit) return complain(about, "expected a number, found '" + word + "'");
+        out.bit = parse_number(word);
+        if (!out.bit) return complain(line, "expected a number, found '" + word + "'");
     } else if (action.form->argument == fault_word::time) {
         const auto time = parse_duration(word);
-        if (!time) return complain(about, "expected a duration such as 3s, found '" + word + "'");
+        if (!time) return complain(line, "expected a duration such as 3s, found '" + word + "'");
         if (action.form->at_node() && *time == duration{0})
-            return complain(about, "expected a time above 0, or no 'for' for a permanent fault");
-        into.time = *time;
+            return complain(line, "expected a time above 0, or no 'for' for a permanent fault");
+        out.time = *time;
     } else {
         const own_word& own = *action.form->own;
         if (!own.fits(word))
-            return complain(about,
+            return complain(line,
                             "expected " + std::string(own.expected) + ", found '" + word + "'");
-        into.text = word;
+        out.text = word;
     }
     return {};
 }
 
 /// `with { n3 n4 }`.
-result<site_action> read_group(const deviation& about, site_action action) {
-    const std::vector<std::string>& words = about.arguments;
+result<site_action> read_group(const deviation& line, site_action action) {
+    const std::vector<std::string>& words = line.arguments;
     const bool braced = words.size() >= 4 && words[1] == "{" && words.back() == "}";
     std::vector<node_id>& group = action.arguments.groups.emplace_back();
-    for (std::size_t at = 2; braced && at + 1 < words.size(); ++at) {
-        if (!is_node(words[at]))
-            return complain(about, "expected a node such as n1, found '" + words[at] + "'");
-        group.emplace_back(words[at]);
+    for (std::size_t index = 2; braced && index + 1 < words.size(); ++index) {
+        if (!is_node(words[index]))
+            return complain(line, "expected a node such as n1, found '" + words[index] + "'");
+        group.emplace_back(words[index]);
     }
-    if (group.empty()) return complain(about, "expected 'with' and nodes such as '{ n3 }'");
+    if (group.empty()) return complain(line, "expected 'with' and nodes such as '{ n3 }'");
     return action;
 }
 
 /// `until n1 -> n2 commit #1`, `until n2 at timer retry #1`, `until quiet`.
-result<site_action> read_event(const deviation& about, site_action action) {
-    const std::vector<std::string>& words = about.arguments;
-    const auto word = [&](std::size_t at) {
-        return at < words.size() ? std::string_view(words[at]) : std::string_view{};
+result<site_action> read_event(const deviation& line, site_action action) {
+    const std::vector<std::string>& words = line.arguments;
+    const auto word = [&](std::size_t index) {
+        return index < words.size() ? std::string_view(words[index]) : std::string_view{};
     };
     std::size_t begin = 1;
     if (word(2) == "at" && word(3) == "receive") begin = 4;  // the same as the message itself
@@ -397,7 +398,7 @@ result<site_action> read_event(const deviation& about, site_action action) {
     const bool is_quiet = word(1) == "quiet" && words.size() == 2;
     const bool has_ordinal = words.back().starts_with('#');
     if (!is_quiet && !((is_message || is_event) && has_ordinal)) {
-        return complain(about,
+        return complain(line,
                         "expected '" + std::string(action.form->keyword) +
                             "' and a message such as 'n1 -> n2 commit #1', an event such as 'n2 at "
                             "timer retry #1' or 'n2 at command #2', or 'quiet'");
@@ -447,7 +448,7 @@ result<site_action> parse_action(const deviation& words) {
         return complain(
             words, "expected '" + std::string(form.keyword) + "' and one word after the ordinal");
     }
-    if (auto read = read_argument(words, action); !read) return tl::unexpected(read.error());
+    if (auto status = read_argument(words, action); !status) return tl::unexpected(status.error());
     return action;
 }
 
@@ -501,16 +502,16 @@ action_id action_table::add(const site_action& action) {
 }
 
 const site_action* action_table::find(action_id id) const {
-    const auto found = std::find_if(actions_.begin(), actions_.end(),
+    const auto match = std::find_if(actions_.begin(), actions_.end(),
                                     [id](const auto& each) { return each.first == id; });
-    return found == actions_.end() ? nullptr : &found->second;
+    return match == actions_.end() ? nullptr : &match->second;
 }
 
-std::vector<site_action> actions_of(const site_offer& from) {
+std::vector<site_action> actions_of(const site_offer& offer) {
     std::vector<site_action> all;
     for (const auto& [kind, form] : known_sites()) {
-        if (!from.plan.allows(kind)) continue;
-        for (fault_arguments& each : form->offered(from))
+        if (!offer.plan.allows(kind)) continue;
+        for (fault_arguments& each : form->offered(offer))
             all.push_back({kind, form, std::move(each)});
     }
     return all;

@@ -10,7 +10,7 @@ namespace partita {
 /// `VERB MESSAGE until EVENT` and `VERB MESSAGE past N`. Neither does anything by itself:
 /// message_waits asks for them and keeps the message back.
 [[nodiscard]] constexpr std::array<site_form, 2> waits_of(std::string_view verb,
-                                                          std::string_view about) {
+                                                          std::string_view summary) {
     constexpr auto none = [](const site_offer&) { return std::vector<fault_arguments>{}; };
     constexpr auto pass = [](const fault_arguments&, const passing&, nemesis&) {
         return disposition{};
@@ -21,7 +21,7 @@ namespace partita {
                       .argument = fault_word::event,
                       .required = true,
                       .own = nullptr,
-                      .about = about,
+                      .about = summary,
                       .offered = none,
                       .fits = fits_every_message,
                       .act = pass,

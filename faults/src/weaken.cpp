@@ -12,85 +12,87 @@ namespace {
 
 /// The message of a node's site: `n1 -> n2 commit #1` of `n2 at receive n1 -> n2 commit #1`.
 site_label message_of(const site_label& site) {
-    for (const std::string_view before : {" at receive ", " at send "}) {
-        const std::size_t at = site.text().find(before);
-        if (at != std::string::npos) return site_label(site.text().substr(at + before.size()));
+    for (const std::string_view marker : {" at receive ", " at send "}) {
+        const std::size_t index = site.text().find(marker);
+        if (index != std::string::npos)
+            return site_label(site.text().substr(index + marker.size()));
     }
     return site;
 }
 
-std::vector<node_id> nodes_in(const schedule& from) {
-    const auto count = from.application.parameters.find("nodes");
-    if (count == from.application.parameters.end()) return {};
-    const std::size_t most = parse_number(count->second).value_or(0);
+std::vector<node_id> nodes_in(const schedule& base) {
+    const auto count = base.application.parameters.find("nodes");
+    if (count == base.application.parameters.end()) return {};
+    const std::size_t node_count = parse_number(count->second).value_or(0);
     std::vector<node_id> all;
-    for (std::size_t number = 1; number <= most; ++number)
+    for (std::size_t number = 1; number <= node_count; ++number)
         all.emplace_back("n" + std::to_string(number));
     return all;
 }
 
-bool loses_messages(const read_fault& known) {
-    return !known.ends && (known.kind == fault_kind::omission ||
-                           known.kind == fault_kind::partition || known.kind == fault_kind::crash);
+bool loses_messages(const read_fault& fault) {
+    return !fault.ends && (fault.kind == fault_kind::omission ||
+                           fault.kind == fault_kind::partition || fault.kind == fault_kind::crash);
 }
 
-bool has_deviation_at(const schedule& from, const site_label& site) {
-    return std::any_of(from.deviations.begin(), from.deviations.end(),
+bool has_deviation_at(const schedule& base, const site_label& site) {
+    return std::any_of(base.deviations.begin(), base.deviations.end(),
                        [&](const deviation& each) { return each.site == site; });
 }
 
-/// One of these messages suffers in place of all that the step does.
-void add_single_messages(const schedule& from, std::size_t at, const std::vector<std::string>& all,
-                         const deviation& instead, std::vector<schedule>& into) {
+/// Adds schedules that replace the step with a deviation on a single message.
+void add_single_messages(const schedule& base, std::size_t index,
+                         const std::vector<std::string>& all, const deviation& substitute,
+                         std::vector<schedule>& out) {
     for (const std::string& label : all) {
         const site_label site(label);
-        if (has_deviation_at(from, site)) continue;
-        schedule& weak = into.emplace_back(from);
-        weak.steps.erase(weak.steps.begin() + static_cast<std::ptrdiff_t>(at));
-        weak.deviations.push_back({instead.action, site, instead.arguments});
+        if (has_deviation_at(base, site)) continue;
+        schedule& candidate = out.emplace_back(base);
+        candidate.steps.erase(candidate.steps.begin() + static_cast<std::ptrdiff_t>(index));
+        candidate.deviations.push_back({substitute.action, site, substitute.arguments});
     }
 }
 
-void add_weaker_steps(const schedule& from, std::size_t at, const std::vector<std::string>& lost,
+void add_weaker_steps(const schedule& base, std::size_t index, const std::vector<std::string>& lost,
                       const std::vector<std::string>& late, std::vector<schedule>& all) {
-    const auto* const begun = std::get_if<fault_step>(&from.steps[at]);
-    const auto known = begun == nullptr ? result<read_fault>{} : parse_fault(*begun);
-    if (begun == nullptr || !known || known->ends) return;
-    if (loses_messages(*known)) add_single_messages(from, at, lost, {"omit", {}, {}}, all);
-    if (known->kind == fault_kind::delay) {
-        const std::string time = to_text(known->arguments.time);
-        add_single_messages(from, at, late, {"delay", {}, {"by", time}}, all);
+    const auto* const start = std::get_if<fault_step>(&base.steps[index]);
+    const auto fault = start == nullptr ? result<read_fault>{} : parse_fault(*start);
+    if (start == nullptr || !fault || fault->ends) return;
+    if (loses_messages(*fault)) add_single_messages(base, index, lost, {"omit", {}, {}}, all);
+    if (fault->kind == fault_kind::delay) {
+        const std::string time = to_text(fault->arguments.time);
+        add_single_messages(base, index, late, {"delay", {}, {"by", time}}, all);
     }
-    for (fault_step& each : known->form->weaker(known->arguments, nodes_in(from))) {
-        schedule weak = from;
-        weak.steps[at] = std::move(each);
-        all.push_back(std::move(weak));
+    for (fault_step& each : fault->form->weaker(fault->arguments, nodes_in(base))) {
+        schedule candidate = base;
+        candidate.steps[index] = std::move(each);
+        all.push_back(std::move(candidate));
     }
 }
 
-void add_weaker_deviations(const schedule& from, std::size_t at, std::vector<schedule>& all) {
-    const deviation& strong = from.deviations[at];
-    const auto action = parse_action(strong);
+void add_weaker_deviations(const schedule& base, std::size_t index, std::vector<schedule>& all) {
+    const deviation& original = base.deviations[index];
+    const auto action = parse_action(original);
     if (!action) return;
     for (deviation& each :
-         action->form->weaker(action->arguments, strong.site, message_of(strong.site))) {
-        if (each.site != strong.site && has_deviation_at(from, each.site)) continue;
+         action->form->weaker(action->arguments, original.site, message_of(original.site))) {
+        if (each.site != original.site && has_deviation_at(base, each.site)) continue;
         if (!parse_action(each)) continue;  // at a disk, there is no message to omit
-        schedule weak = from;
-        weak.deviations[at] = std::move(each);
-        all.push_back(std::move(weak));
+        schedule candidate = base;
+        candidate.deviations[index] = std::move(each);
+        all.push_back(std::move(candidate));
     }
 }
 
 }  // namespace
 
-std::vector<schedule> weaker(const schedule& from, const std::vector<std::string>& lost,
+std::vector<schedule> weaker(const schedule& base, const std::vector<std::string>& lost,
                              const std::vector<std::string>& late) {
     std::vector<schedule> all;
-    for (std::size_t at = 0; at < from.steps.size(); ++at)
-        add_weaker_steps(from, at, lost, late, all);
-    for (std::size_t at = 0; at < from.deviations.size(); ++at)
-        add_weaker_deviations(from, at, all);
+    for (std::size_t index = 0; index < base.steps.size(); ++index)
+        add_weaker_steps(base, index, lost, late, all);
+    for (std::size_t index = 0; index < base.deviations.size(); ++index)
+        add_weaker_deviations(base, index, all);
     return all;
 }
 

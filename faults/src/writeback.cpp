@@ -27,7 +27,7 @@ std::optional<sector_range> parse_range(std::string_view word) {
     return last && *last >= *first ? std::optional(sector_range{*first, *last}) : std::nullopt;
 }
 
-/// Ranges with commas between them.
+/// Parses comma-separated ranges.
 std::optional<sector_list> parse_sectors(std::string_view words) {
     sector_list all;
     for (std::size_t from = 0; from <= words.size();) {
@@ -48,9 +48,9 @@ constexpr own_word sectors_word{
     .example = "2..",
     .fits = [](std::string_view word) { return parse_sectors(word).has_value(); }};
 
-/// Besides what other answers keep.
-void keep(disk_operation& what, const sector_list& ranges) {
-    what.kept = [before = std::move(what.kept), ranges](std::uint64_t sector) {
+/// Adds `ranges` to the sectors that survive a crash.
+void keep(disk_operation& operation, const sector_list& ranges) {
+    operation.kept = [before = std::move(operation.kept), ranges](std::uint64_t sector) {
         return (before && before(sector)) ||
                std::any_of(ranges.begin(), ranges.end(), [&](const sector_range& each) {
                    return sector >= each.first && sector <= each.last;
@@ -65,8 +65,8 @@ constexpr std::array writeback_windows{
                 .own = nullptr,
                 .usual_time = {},
                 .about = "a crash of the node leaves all that it did to its files, synced or not",
-                .effect = on_disk{[](const fault_arguments&, disk_operation& what) {
-                    if (what.unsynced) keep(what, {{}});
+                .effect = on_disk{[](const fault_arguments&, disk_operation& operation) {
+                    if (operation.unsynced) keep(operation, {{}});
                 }},
                 .weaker = nothing_weaker}};
 
@@ -88,18 +88,18 @@ constexpr std::array writeback_sites{site_form{
             return all;
         },
     .fits =
-        [](const fault_arguments& words, const passing& at) {
-            const std::uint64_t least = words.text == all_but_the_second ? 3 : 2;
-            return words.text.empty() || at.operation->sectors() >= least;
+        [](const fault_arguments& words, const passing& context) {
+            const std::uint64_t sectors_min = words.text == all_but_the_second ? 3 : 2;
+            return words.text.empty() || context.operation->sectors() >= sectors_min;
         },
     .act =
-        [](const fault_arguments& words, const passing& at, nemesis& all) {
-            if (at.operation == nullptr) return disposition::pass();
-            keep(*at.operation, parse_sectors(words.text).value_or(sector_list{{}}));
-            all.note("the disk of " + at.here.name() + " keeps " +
-                     std::string(to_text(at.operation->verb)) + " " +
-                     std::string(at.operation->file) + " #" +
-                     std::to_string(at.operation->ordinal));
+        [](const fault_arguments& words, const passing& context, nemesis& injector) {
+            if (context.operation == nullptr) return disposition::pass();
+            keep(*context.operation, parse_sectors(words.text).value_or(sector_list{{}}));
+            injector.note("the disk of " + context.here.name() + " keeps " +
+                          std::string(to_text(context.operation->verb)) + " " +
+                          std::string(context.operation->file) + " #" +
+                          std::to_string(context.operation->ordinal));
             return disposition::pass();
         },
     .weaker =
@@ -118,8 +118,8 @@ constinit const fault_row writeback_row{
     .sizes = {},
     .windows = writeback_windows,
     .sites = writeback_sites,
-    .draw = [](const fault_draw& from) -> std::optional<fault_step> {
-        return fault_step{"writeback", {from.node.name()}};
+    .draw = [](const fault_draw& draw) -> std::optional<fault_step> {
+        return fault_step{"writeback", {draw.node.name()}};
     }};
 
 }  // namespace partita

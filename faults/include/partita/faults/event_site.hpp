@@ -14,7 +14,7 @@ struct event_site {
     std::string_view verb;
     /// Whether it runs code of the node, so that `after EVENT` and `until EVENT` can name it.
     bool is_step;
-    /// Whether anything remains of it when its node crashes immediately afterwards.
+    /// Whether its effect survives if its node crashes immediately afterwards.
     bool is_observable;
 };
 

@@ -17,7 +17,7 @@
 #include <partita/runtime/random_source.hpp>
 #include <partita/schedules/chooser.hpp>
 
-/// What a kind of fault is made of. No part has a default: one that is forgotten does not compile.
+/// The definition of a fault kind. No field has a default, so omitting one is a compile error.
 namespace partita {
 
 class nemesis;
@@ -28,25 +28,25 @@ class node;
 struct message_rewrite {
     std::string name;
     std::uint64_t type_hash = 0;
-    /// The altered payload; of one that is no such message, the same.
+    /// Returns the altered payload, or the input if it is not a message of this type.
     std::function<payload(std::span<const std::byte>)> apply;
 };
 
-/// The words that stand behind a fault's name.
+/// The types of argument that follow a fault's name.
 enum class fault_word : std::uint8_t {
     none,
     node,             ///< `NODE`
-    peer,             ///< `[PEER]`: only what passes between the two
+    peer,             ///< `[PEER]`: only messages between the two nodes
     time,             ///< `DURATION`
     bit,              ///< `bit N`
     groups,           ///< `{ NODES } { NODES } ...`
-    own,              ///< one word with a meaning of its own; see own_word
-    event,            ///< what another message waits for, at sites only
-    rest,             ///< all that follows
+    own,              ///< one kind-specific word; see own_word
+    event,            ///< the event that a message waits for; at sites only
+    rest,             ///< all remaining words
     message = event,  ///< alias
 };
 
-/// A word that only one kind of fault knows.
+/// An argument specific to one fault kind.
 struct own_word {
     std::string_view shown;     ///< `SHIFT`, for usage
     std::string_view expected;  ///< `a shift such as +3s, -2s or x1.01`, for errors
@@ -54,7 +54,7 @@ struct own_word {
     bool (*fits)(std::string_view);
 };
 
-/// The words, read.
+/// The parsed arguments of a fault.
 struct fault_arguments {
     node_id node;
     std::optional<node_id> peer;
@@ -66,21 +66,21 @@ struct fault_arguments {
     std::vector<std::string> words;  ///< rest
 };
 
-/// A message as it passes a node, or something that is done to a disk, for faults to look at.
+/// The context of a fault: a message passing through a node, or a disk operation.
 struct passing {
     node_id here;
     direction way;
-    const envelope& message;  ///< empty: it is about a disk
+    const envelope& message;  ///< empty for a disk operation
     site_id site;
     random_source& random;
     const std::vector<message_rewrite>& rewrites;
-    std::span<const read_fault> lasting;  ///< the faults that are on
-    bool settling = false;                ///< none begins to last any more
-    time_point now{};                     ///< known where something may be chosen
-    disk_operation* operation = nullptr;  ///< null: it is about a message
+    std::span<const read_fault> lasting;  ///< the active faults
+    bool settling = false;                ///< if true, no new fault becomes active
+    time_point now{};                     ///< set where a fault may be chosen
+    disk_operation* operation = nullptr;  ///< null for a message
 
-    /// Whether it passes the fault's node; with a peer, whether it goes from the one to the other,
-    /// whoever relays it. What stands in the way of a link is a partition.
+    /// Whether the message is at the fault's node and, if the fault names a peer, has these two as
+    /// its endpoints, regardless of relays. To block a link, use a partition.
     [[nodiscard]] bool touches(const fault_arguments& words) const {
         if (here != words.node) return false;
         if (!words.peer) return true;
@@ -90,32 +90,32 @@ struct passing {
     [[nodiscard]] bool is_sent() const { return way == direction::send; }
 };
 
-/// What a fault that lasts does: to messages while it is on,
+/// An effect on messages while the fault is active.
 struct on_messages {
     disposition (*alter)(const fault_arguments&, const passing&);
 };
-/// to what is done to the files of its node,
+/// An effect on the disk operations of the fault's node.
 struct on_disk {
     void (*alter)(const fault_arguments&, disk_operation&);
 };
-/// to whole nodes, when it begins and when it ends,
+/// An effect on whole nodes when the fault begins and ends.
 struct on_nodes {
     void (*begin)(const fault_arguments&, nemesis&);
     void (*end)(const fault_arguments&, nemesis&);
 };
-/// to what a node has of the world: at the beginning, at each later start of the node while it is
-/// on, when another one of that node ended, and (`on` false) at the end.
+/// An effect on a node's ports. Applied when the fault begins, when the node restarts while it is
+/// active, when another such fault of the node ends, and at the end (`enabled` false).
 struct on_ports {
-    void (*fit)(const fault_arguments&, node&, bool on);
+    void (*fit)(const fault_arguments&, node&, bool enabled);
 };
-/// What the application does itself.
+/// An effect implemented by the application.
 struct by_application {};
 
 /// A fault between two steps: `fault NAME words...`.
 struct window_form {
     std::string_view name;
-    /// The name of its end, `restart`; empty: it ends by `fault end NAME ...`; the same name: it
-    /// does not last.
+    /// The step that ends it, such as `restart`. Empty: it ends by `fault end NAME ...`. Equal to
+    /// `name`: the fault is instantaneous.
     std::string_view ended_by;
     std::array<fault_word, 3> words;
     const own_word* own;
@@ -126,28 +126,26 @@ struct window_form {
     std::vector<fault_step> (*weaker)(const fault_arguments&, const std::vector<node_id>& nodes);
 };
 
-/// What a search chooses from, besides the plan.
+/// The inputs that determine which actions a search may choose.
 struct site_offer {
     const fault_plan& plan;
     const std::vector<message_rewrite>& rewrites;
     const std::vector<node_id>& nodes;
-    const std::vector<fault_step>& custom;  ///< the application's own, without the node struck
+    const std::vector<fault_step>& custom;  ///< application-defined, without the target node
 };
 
-/// When an answer is asked for.
+/// The kinds of site at which the chooser is called.
 enum class site_place : std::uint8_t {
     leaving,   ///< at `MESSAGE`, as it leaves its node
     arriving,  ///< at `MESSAGE`, as it would reach its actor
     node,      ///< at `NODE at send|receive MESSAGE` or `NODE at VERB FILE`, just before
-    node_end,  ///< there too, at `NODE at sync`, between commands at `NODE at command`, and when
-               ///< nothing is left at `NODE at end`
-    moment,    ///< there too, at `NODE after EVENT` of any node, and at `NODE at send MESSAGE` of a
-               ///< message for it
+    node_end,  ///< as `node`, plus `NODE at sync|command|end` (end: when quiescent)
+    moment,    ///< as `node_end`, `NODE after EVENT` of any node, and sends to NODE
     disk,      ///< at `NODE at VERB FILE` only, where VERB is one of disk_verbs
     writing,   ///< at `NODE at write FILE` only
-    unsynced,  ///< at `NODE at VERB FILE`, when the node crashes and that was not synced
+    unsynced,  ///< at `NODE at VERB FILE`, when the node crashes before it is synced
 };
-/// Whether a label names such a place: `n1 at sync db #3`.
+/// Whether `label`, such as `n1 at sync db #3`, names a site of this kind.
 [[nodiscard]] bool is_site_of(site_place, std::string_view label);
 /// Whether it is placed after, or waits for, an event of another node.
 [[nodiscard]] bool depends_on_other_node(const deviation&);
@@ -158,41 +156,41 @@ struct site_form {
     site_place place;
     std::string_view keyword;
     fault_word argument;
-    bool required;  ///< the argument
+    bool required;  ///< whether the argument is mandatory
     const own_word* own;
     std::string_view about;
-    /// What a search may choose of it: the arguments, with the sizes of the plan.
+    /// Returns the arguments that a search may choose, given the sizes of the plan.
     std::vector<fault_arguments> (*offered)(const site_offer&);
-    /// Whether it makes sense for this message.
+    /// Whether the action applies to this message.
     bool (*fits)(const fault_arguments&, const passing&);
     disposition (*act)(const fault_arguments&, const passing&, nemesis&);
     /// Deviations that are one step weaker. `message`: the label of the site's message.
     std::vector<deviation> (*weaker)(const fault_arguments&, const site_label& site,
                                      const site_label& message);
 
-    /// Not at a message.
+    /// Whether the site belongs to a node rather than a message.
     [[nodiscard]] bool at_node() const { return place >= site_place::node; }
 };
 
-/// What a random schedule draws a fault from.
+/// The inputs for drawing a random fault.
 struct fault_draw {
-    node_id node;        ///< whom it strikes
-    std::uint32_t bits;  ///< chance
+    node_id node;        ///< the target
+    std::uint32_t bits;  ///< random bits
     const std::vector<node_id>& nodes;
     const fault_plan& plan;
-    const std::vector<fault_step>& custom;  ///< drawn of the application's own
+    const std::vector<fault_step>& custom;  ///< drawn from the application's faults
 };
 
-/// One kind of fault, whole.
+/// The complete definition of one fault kind.
 struct fault_row {
     std::string_view plural;          ///< `omissions`
     bool usual;                       ///< see usual_fault_kinds
     bool makes_faulty;                ///< its nodes count against the plan's tolerance
-    std::string_view scope;           ///< what a search strikes with it, where that is not plain
+    std::string_view scope;           ///< what a search applies it to, if not obvious
     std::span<const duration> sizes;  ///< see fault_plan::sizes
     std::span<const window_form> windows;
     std::span<const site_form> sites;
-    /// A window of this kind, on that node; none: it has none to draw.
+    /// Draws a fault step for the target node, or nullopt if this kind has none.
     std::optional<fault_step> (*draw)(const fault_draw&);
 };
 
@@ -200,7 +198,7 @@ struct fault_row {
 PARTITA_FAULTS(PARTITA_DECLARE_ROW)
 #undef PARTITA_DECLARE_ROW
 [[nodiscard]] const fault_row& row_of(fault_kind);
-/// What lifts faults of all kinds: `heal`, `resolve_all`, ...
+/// Steps that end several faults: `heal`, `resolve_all`, ...
 extern const std::span<const window_form> lifting_forms;
 
 // Parts that many rows share.
@@ -209,31 +207,32 @@ extern const std::span<const window_form> lifting_forms;
 [[nodiscard]] std::vector<deviation> nothing_weaker(const fault_arguments&, const site_label&,
                                                     const site_label&);
 [[nodiscard]] bool fits_every_message(const fault_arguments&, const passing&);
-/// Once for each size that the plan gives to that kind.
+/// Returns one set of arguments for each size of `kind` in the plan.
 template <fault_kind kind>
-[[nodiscard]] std::vector<fault_arguments> offered_by_size(const site_offer& from) {
+[[nodiscard]] std::vector<fault_arguments> offered_by_size(const site_offer& offer) {
     std::vector<fault_arguments> all;
-    for (const duration each : from.plan.sizes_of(kind)) all.emplace_back().time = each;
+    for (const duration each : offer.plan.sizes_of(kind)) all.emplace_back().time = each;
     if (all.empty()) all.emplace_back();
     return all;
 }
 
-/// The same for kinds that a search has wait for events unless they have sizes
+/// Like offered_by_size(), but empty if the search uses waits for events instead
 /// (fault_plan::reverses).
 template <fault_kind kind>
-[[nodiscard]] std::vector<fault_arguments> offered_by_own_size(const site_offer& from) {
-    return from.plan.reverses(kind) ? std::vector<fault_arguments>{} : offered_by_size<kind>(from);
+[[nodiscard]] std::vector<fault_arguments> offered_by_own_size(const site_offer& offer) {
+    return offer.plan.reverses(kind) ? std::vector<fault_arguments>{}
+                                     : offered_by_size<kind>(offer);
 }
 
-/// A fault step with its words looked up.
+/// A parsed fault step.
 struct read_fault {
-    std::string name;  ///< `crash`, also where it ends
+    std::string name;  ///< the step's name, without a leading `end`
     fault_kind kind = fault_kind::custom;
     const window_form* form = nullptr;
     fault_arguments arguments;
     bool ends = false;
     fault_step words;
-    time_point until = time_point::max();  ///< it ends by itself
+    time_point until = time_point::max();  ///< when it expires
 
     template <typename Effect>
     [[nodiscard]] bool acts() const {
@@ -241,30 +240,30 @@ struct read_fault {
     }
     /// Every node it names.
     [[nodiscard]] std::vector<node_id> nodes() const;
-    /// Those that are faulty while it lasts: of a partition, all but its largest group.
+    /// The nodes that it makes faulty: for a partition, all outside the largest group.
     [[nodiscard]] std::vector<node_id> faulty() const;
 };
-/// An error says what was expected. `custom`: names of the application's own.
+/// Errors state what was expected. `custom` lists application-defined fault names.
 [[nodiscard]] result<read_fault> parse_fault(const fault_step&,
                                              const std::vector<std::string>& custom = {});
 
-/// A deviation's action with its argument read.
+/// A deviation's action with its parsed argument.
 struct site_action {
     fault_kind kind = fault_kind::omission;
     const site_form* form = nullptr;
     fault_arguments arguments;
 };
 [[nodiscard]] result<site_action> parse_action(const deviation&);
-/// The words behind the site.
+/// Returns the words that follow the site in the text form.
 [[nodiscard]] std::vector<std::string> words_of(const site_action&);
 
-/// What the decisions of a trial may do, by identity.
+/// The actions available to the decisions of a trial, by id.
 class action_table {
    public:
     action_id add(const site_action&);
-    /// That action at that site.
+    /// Adds the action and returns the decision that takes it at the site.
     decision add(const site_action&, const site_label&);
-    /// Null: there is none such.
+    /// Returns null if the id is unknown.
     [[nodiscard]] const site_action* find(action_id) const;
     /// Whether any action makes a message wait for events.
     [[nodiscard]] bool names_events() const { return names_events_; }
@@ -277,13 +276,13 @@ class action_table {
 /// The actions that a plan allows: first those at messages, then those at nodes.
 [[nodiscard]] std::vector<site_action> actions_of(const site_offer&);
 
-/// The nodes that a partition cuts off: all but those of its largest group, the last of equals.
+/// Returns the nodes outside the largest group. In a tie, the last group counts as the largest.
 [[nodiscard]] std::vector<node_id> cut_off_by(const std::vector<std::vector<node_id>>& groups);
 
-/// What can be written in a schedule: `omit MESSAGE`, `fault [end] omission NODE [PEER]`.
+/// One form of schedule syntax: `omit MESSAGE`, `fault [end] omission NODE [PEER]`.
 struct fault_line {
     std::string usage;
-    std::string kind;  ///< empty: lifts those of several
+    std::string kind;  ///< empty if it ends faults of several kinds
     std::string about;
 };
 [[nodiscard]] std::vector<fault_line> fault_lines();

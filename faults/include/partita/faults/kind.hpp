@@ -47,7 +47,7 @@ inline constexpr std::size_t fault_kinds = 0 PARTITA_FAULTS(PARTITA_ONE_MORE);
 [[nodiscard]] result<fault_kind> parse_fault_kind(std::string_view);
 /// In the order of the table.
 [[nodiscard]] const std::vector<fault_kind>& all_fault_kinds();
-/// Those that a search draws unless told otherwise: what happens on any network, to any machine.
+/// The kinds that a search draws by default: those that occur on any network and machine.
 [[nodiscard]] const std::vector<fault_kind>& usual_fault_kinds();
 
 }  // namespace partita

@@ -25,13 +25,13 @@ struct ready_message {
     bool waits;
 };
 
-/// Follows a trial of a search over orders.
+/// Observes a trial of a search over message orders.
 class arrival_listener {
    public:
     virtual void ready(const ready_message&) = 0;
-    /// A message arrived behind one that waits.
+    /// A message was queued after a waiting one.
     virtual void queued(const envelope&) = 0;
-    /// An event that is no message of another node. `cause`: of a local message.
+    /// Any event other than a remote message. `cause` is set for a local message.
     virtual void happened(const event_label&, event_id cause) = 0;
     /// A fault was chosen at that node.
     virtual void deviated(node_id) = 0;
@@ -53,8 +53,8 @@ struct nemesis_environment;
 class message_waits {
    public:
     /// Both must outlive this.
-    message_waits(const nemesis_environment& outside, const action_table& actions)
-        : outside_(outside), actions_(actions) {}
+    message_waits(const nemesis_environment& environment, const action_table& actions)
+        : outside_(environment), actions_(actions) {}
     void ask(chooser& choices) { chooser_ = &choices; }
     /// Offers the waits that this plan allows. It must outlive this.
     void offer(const fault_plan& plan) {
@@ -71,8 +71,8 @@ class message_waits {
     /// Drops the messages for a node that crashed.
     void lose(node_id);
 
-    /// Nothing else is left to happen: ends the oldest wait, at that node if one is named. False:
-    /// there is none.
+    /// Call when quiescent. Ends the oldest wait, at the given node if any. Returns false if there
+    /// is none.
     bool end_oldest(node_id = {});
     /// Ends all waits. False: there is none.
     bool end_all();
@@ -88,7 +88,7 @@ class message_waits {
 
    private:
     enum class waits_for : std::uint8_t {
-        lane,     ///< those before it in its lane; it was not asked yet
+        lane,     ///< earlier messages of its lane; not asked yet
         event,    ///< the event that a schedule names
         count,    ///< the number of events that a schedule names
         chooser,  ///< one event; then it is asked again
@@ -130,15 +130,15 @@ class message_waits {
     chooser* chooser_ = nullptr;
     const fault_plan* plan_ = nullptr;      // null: nothing is offered
     std::vector<waiting_message> waiting_;  // in the order of arrival
-    /// By node and lane: those behind one that waits with its lane.
+    /// Messages blocked by a waiting message, by node and lane.
     std::map<std::pair<node_id, std::uint64_t>, std::list<waiting_message>> queues_;
     std::uint64_t arrivals_ = 0;
     digest_table<node_id> past_;  // where events happened, if the schedule names any
     std::vector<deviation> named_;
     std::uint64_t progress_ = 0;  // timers and commands of all nodes; with delays, all events
-    std::uint64_t holds_ = 0;     // waits with their lane,
-    std::uint64_t delays_ = 0;    // those of them that passed a timer,
-    std::uint64_t reorders_ = 0;  // and waits without their lane
+    std::uint64_t holds_ = 0;     // waits that block their lane
+    std::uint64_t delays_ = 0;    // holds that passed a timer
+    std::uint64_t reorders_ = 0;  // waits that can be overtaken
     bool delays_allowed_ = false;
     bool may_begin_ = true;
     bool expects_steps_ = false;

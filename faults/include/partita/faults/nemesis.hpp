@@ -17,24 +17,24 @@
 
 namespace partita {
 
-/// What a nemesis needs of the world, simulated or real, besides the nodes' interposition.
+/// What a nemesis needs from the simulated or real world, apart from interposition.
 struct nemesis_environment {
     node_control_port* control = nullptr;
     observer* events = nullptr;
     std::function<time_point()> now;
     std::function<void(duration, std::function<void()>)> after;
     std::uint64_t seed = 0;
-    /// The node as it runs now; null: it is down, or not here.
+    /// Returns the running node, or null if it is down or remote.
     std::function<node*(node_id)> find;
-    /// Applies a fault of the application's own.
+    /// Applies an application-defined fault.
     std::function<result<void>(const read_fault&)> custom;
     /// Not used.
     std::function<std::vector<const envelope*>(node_id)> under_way{};
-    /// Told of each fault that begins or ends, for others that must know; null: nobody.
+    /// Called when a fault begins or ends. May be null.
     std::function<void(const read_fault&)> injected{};
-    /// Told when partitions begin or end; null: nobody. See is_cut().
+    /// Called when a partition begins or ends. May be null. See is_cut().
     std::function<void()> links_changed{};
-    /// What faults that last do to messages and to whole nodes comes about without this nemesis.
+    /// If true, a recording supplies the effects of fault steps on messages and whole nodes.
     bool recorded = false;
     /// when_quiet() is called in the settle phase too, until it returns false. Where it is not, the
     /// settle phase begins by releasing all messages that wait.
@@ -45,27 +45,27 @@ struct nemesis_environment {
     std::function<void(node_id)> wake{};
     /// Whether each node has a site after the events of all others, too.
     bool after_others = false;
-    /// How many observable events there were; see fault_plan::skips_unobservable. May be null.
+    /// The number of observable events; see fault_plan::skips_unobservable. May be null.
     const std::uint64_t* observable = nullptr;
     arrival_listener* arrivals = nullptr;  ///< null: no search asks for orders
 };
 
-/// The sites at which a chooser is asked: at others it would have nothing to say.
+/// The kinds of site at which the chooser is called. It has no answers for the others.
 struct asked_sites {
     bool messages = false;
     bool nodes = false;
     bool arrivals = false;
     bool disks = false;
     bool unsynced = false;
-    /// Those where one of these actions may be taken.
+    /// Returns the kinds of site at which these decisions apply.
     [[nodiscard]] static asked_sites of(std::span<const decision>, const action_table&);
     void add(site_place);
-    void add(const asked_sites& more);
+    void add(const asked_sites& other);
 };
 
-/// Makes faults happen while a trial runs: asks the chooser at each site and does what it says, and
-/// keeps the faults that last. What a fault is, it reads from the table (fault_row.hpp). It sits in
-/// every node's interposition under the name "nemesis" and knows nothing of simulators.
+/// Injects faults during a trial: calls the chooser at each site, applies its answer, and tracks
+/// the active faults. Faults are defined by the table in fault_row.hpp. The nemesis is installed on
+/// every node as the interposer "nemesis" and does not depend on the simulator.
 class nemesis final : private event_gate {
    public:
     /// The tables must outlive the nemesis.
@@ -73,69 +73,69 @@ class nemesis final : private event_gate {
     nemesis(const nemesis&) = delete;
     nemesis& operator=(const nemesis&) = delete;
 
-    /// Whom to ask, and where. Call before the nodes start; the chooser must outlive the nemesis.
+    /// Sets the chooser, which must outlive the nemesis. Call before the nodes start.
     void ask(chooser&, const asked_sites&);
-    /// What may be chosen there, within this plan; without a call of this, nothing is offered.
+    /// Offers `alternatives` within the bounds of the plan. By default nothing is offered.
     void offer(const fault_plan&, std::span<const action_id> alternatives, vocabulary&);
     void stop_offers();
     /// How many faults were not offered since the last decision, as they have no effect.
     [[nodiscard]] std::uint32_t unobservable() const { return unobservable_; }
-    /// Whether a fault lasts, or a fault of a whole node may still be chosen.
+    /// Whether a fault is active, or a node fault may still be chosen.
     [[nodiscard]] bool may_affect_nodes() const;
 
     /// Installs the hooks; to be called at every start of a node.
     void attach(node&);
-    /// To be called before that node does something to its disk, and before a timer of it fires.
+    /// Call before a disk operation of the node, and before one of its timers fires.
     void at_disk(node_id, disk_operation&);
     void at_timer(node_id, const envelope&);
     /// To be called before that node learns that a peer came up or went down.
     void at_peer(node_id, node_id peer);
-    /// To be called when all that follows from an event at once is done.
+    /// Call after all immediate effects of an event are complete.
     void after_event();
     /// Begins or ends a fault now.
     result<void> inject(const fault_step&);
     result<void> inject(const read_fault&);
-    /// Does to that node what an action at one of its events does.
+    /// Applies the action to the node as if it had been chosen at one of its sites.
     void strike(node_id, const site_action&);
-    /// The settle phase begins: lifts every fault but crashes, which last until a restart is asked
-    /// for (`fault restart`, `crash ... for`, `fault resolve_all`).
+    /// Begins the settle phase: ends all faults except crashes, which last until a restart (`fault
+    /// restart`, `crash ... for`, `fault resolve_all`).
     void settle();
     [[nodiscard]] bool is_settling() const { return settling_; }
     /// When a fault last began or ended.
     [[nodiscard]] time_point last_fault() const { return last_fault_; }
-    /// Every node that crashed, paused or was cut off, in order of happening.
+    /// Every node that crashed, paused or was partitioned, in order of occurrence.
     [[nodiscard]] const std::vector<node_id>& faulty() const { return budget_.faulty(); }
-    /// The faults that last now, in the order in which they began.
+    /// The active faults, oldest first.
     [[nodiscard]] const std::vector<read_fault>& active() const { return active_; }
 
-    // What the rows of the table do.
+    // Operations used by the rows of the fault table.
     [[nodiscard]] node_control_port& control() { return *outside_.control; }
     void crash(node_id);
     void restart(node_id);
     void pause(node_id);
     void resume(node_id);
-    /// Pauses it until then; what it sends in the handler that it stopped in waits as well.
+    /// Pauses the node. Messages sent by its current handler are held for the duration.
     void stall(node_id, duration);
-    /// Has that node move all to another overlay. Nothing happens while it is down.
+    /// Makes the node switch the cluster to another overlay. No effect if it is down.
     void change_overlay(node_id, std::string_view overlay);
     void inject_after(duration, fault_step);
-    /// The fault that began last ends after that time.
-    void end_after(duration, const fault_step& begun);
-    /// For a receive hook: keeps a message back until its node receives that other one, or the
-    /// settle phase begins. Schedules use waits().
+    /// Ends the most recent fault after the duration.
+    void end_after(duration, const fault_step& fault);
+    /// For a receive hook: holds a message until its node receives `other` or the settle phase
+    /// begins. Schedules use waits().
     [[nodiscard]] disposition hold(const passing&, site_id other);
-    /// It comes back after that time, unless it did so before.
+    /// Restarts the node after the duration, unless it has restarted by then.
     void restart_after(node_id, duration);
-    /// That node is faulty from the beginning, or will be, whatever is chosen.
+    /// Counts the node as faulty regardless of the chooser's answers.
     void expect_faulty(node_id id) { budget_.strike(id); }
-    /// It comes back when nothing else is left to happen.
+    /// Restarts the node when the world is quiescent.
     void restart_when_quiet(node_id id) { returning_.push_back(id); }
-    /// It loses its memory if it is up, and runs again before anything else happens.
+    /// Crashes the node if it is up, and restarts it before any other event.
     void restart_at_once(node_id);
-    /// Whether it is down, and will come back when nothing else is left to happen.
+    /// Whether the node is down and will restart when the world is quiescent.
     [[nodiscard]] bool returns_when_quiet(node_id) const;
-    /// Nothing is left to happen: lets the message go that has been held for longest, or else a
-    /// node come back, or crash where that is chosen. False when there is none of them.
+    /// Call when quiescent. Releases the oldest held message, or else restarts a node, or crashes
+    /// one if the chooser decides so. Returns false if there was nothing to do.
     bool when_quiet();
     /// Restarts one node that is down until quiet. False: there is none.
     bool restart_oldest();
@@ -146,26 +146,26 @@ class nemesis final : private event_gate {
     /// from these.
     using event_counts = std::vector<std::pair<std::uint64_t, std::uint64_t>>;
     [[nodiscard]] event_counts& ordinals() { return ordinals_; }
-    /// A command is about to begin, and before it any node may crash that has nothing else to do
-    /// until then. How long the command waits: until those are back that crash here for a time.
+    /// Call before a command, so that idle nodes can crash too. Returns how long the command must
+    /// wait for nodes that crash here for a fixed time.
     [[nodiscard]] duration before_command(std::uint64_t number);
-    /// That command has begun there.
+    /// Call after the command has begun on the node.
     void after_command(node_id, std::uint64_t number);
-    /// Whether a partition keeps everything back that goes from one node to the other.
+    /// Whether a partition blocks all messages from `from` to `to`.
     [[nodiscard]] bool is_cut(node_id from, node_id to) const;
     /// Ends all faults of a kind.
     void lift(fault_kind);
-    /// Ends all. `crash`: nodes that omitted messages or were cut off crash for good; otherwise
+    /// Ends all faults. If `crash`, nodes with omissions or partitions crash permanently; otherwise
     /// crashed nodes restart (Partisan's two ways to resolve).
     void resolve(bool crash);
-    /// For the trace.
+    /// Records a fault event in the trace.
     void note(std::string_view text);
 
    private:
     [[nodiscard]] bool admits(envelope_ptr&, std::uint64_t lane) override;
     void before_local(const envelope&) override;
     void handled(node_id) override;
-    /// With the next ordinal of its kind.
+    /// Assigns the next ordinal for this kind of event.
     [[nodiscard]] event_label numbered(event_label);
     void happened(const event_label&, event_id cause = {});
     [[nodiscard]] passing passing_of(node_id here, direction, const envelope&, site_id);
@@ -174,9 +174,9 @@ class nemesis final : private event_gate {
     void choose_between_sent_to(const envelope&);
     void choose_at_moment(node_id, const site&, const envelope&);
     [[nodiscard]] bool strike_at_end();
-    /// Sites of all nodes that are up, where nothing happens but to the whole node.
+    /// Visits a site of each running node. Only whole-node faults apply there.
     void choose_between_events(const std::string& event, std::uint64_t ordinal);
-    void permit(const passing&, site_place here, std::span<const site_action* const> chosen);
+    void permit(const passing&, site_place here, std::span<const site_action* const> answers);
     [[nodiscard]] bool is_unobservable(action_id, const site_action&, const passing&);
     void decide(const site&, const passing&, site_place here, disposition& sum);
     void decide(const site&, const passing&, site_place here);
@@ -187,34 +187,34 @@ class nemesis final : private event_gate {
     [[nodiscard]] duration stalled_for(node_id) const;
     void begin(const read_fault&);
     void end(const read_fault&);
-    void fit(const read_fault&, bool on);
-    static void fit(const read_fault&, node&, bool on);
+    void fit(const read_fault&, bool enabled);
+    static void fit(const read_fault&, node&, bool enabled);
 
     nemesis_environment outside_;
     const std::vector<message_rewrite>& rewrites_;
     const action_table& actions_;
     chooser* chooser_ = nullptr;
-    asked_sites asked_;
+    asked_sites sites_;
     std::vector<std::pair<action_id, const site_action*>> alternatives_;
     std::vector<action_id> permitted_;  // scratch of decide()
     const fault_plan* plan_;
     fault_budget budget_;
     std::vector<read_fault> active_;
-    bool settling_ = false;  // no fault begins to last any more
-    bool ended_ = false;     // it was asked what happens after all
+    bool settling_ = false;  // no new fault becomes active
+    bool ended_ = false;     // the `at end` sites were visited
     bool restarts_offered_ = true;
-    time_point back_at_{};  // when those are back that crashed before a command
+    time_point back_at_{};  // restart time of nodes that crashed before a command
     time_point last_fault_{};
     std::vector<node_id> crashed_;
-    std::vector<node_id> returning_;  // when all is quiet
+    std::vector<node_id> returning_;  // restart when quiescent
     std::map<node_id, std::uint64_t> last_crashes_;
     std::uint64_t crashes_ever_ = 0;
-    bool acting_ = false;          // doing what was chosen at a site, which was counted already
-    std::vector<node_id> struck_;  // scratch of struck_by()
+    bool acting_ = false;           // applying a chosen action, which is already counted
+    std::vector<node_id> targets_;  // scratch of struck_by()
     message_waits waits_;
     std::vector<std::pair<node_id, site_id>> awaited_;  // by hold()
-    std::optional<event_label> event_;                  // that is being handled, for after_event()
-    std::vector<node_id> sent_to_;                      // while it is
+    std::optional<event_label> event_;                  // the current event, for after_event()
+    std::vector<node_id> sent_to_;                      // destinations during event_
     event_counts ordinals_;                             // sorted
     digest_table<std::uint64_t> last_offers_;           // by node and crash: the moment
     std::uint32_t unobservable_ = 0;
@@ -222,10 +222,10 @@ class nemesis final : private event_gate {
     random_source random_;
 };
 
-/// The identity of the site `n1 -> n2 [on CHANNEL] TYPE #k` of a message, and its label, appended.
-/// A copy that a fault made has those of its original.
+/// The id of a message's site, `n1 -> n2 [on CHANNEL] TYPE #k`; spell_message() appends its label.
+/// A duplicate has the id and label of its original.
 [[nodiscard]] site_id message_site(const envelope&);
-void spell_message(std::string& into, const envelope&);
+void spell_message(std::string& out, const envelope&);
 /// The same for `NODE at send|receive MESSAGE`.
 [[nodiscard]] site_id node_site(node_id here, direction, const envelope&);
 

@@ -17,18 +17,18 @@ namespace partita {
 struct fault_plan {
     static constexpr std::uint32_t unbounded = UINT32_MAX;
 
-    /// The most faults of each kind in one schedule; 0 = the kind is not allowed.
+    /// The maximum number of faults of each kind per schedule; 0 disables the kind.
     std::array<std::uint32_t, fault_kinds> most{};
-    /// How long a fault of each kind lasts, or how late it makes a message: an exhaustive search
-    /// tries each, a random one draws the first between steps. None: as usual.
+    /// Fault durations or message delays, by kind. An exhaustive search tries each; a random search
+    /// uses the first for fault steps. Empty selects the defaults.
     std::array<std::vector<duration>, fault_kinds> sizes{};
-    /// f: the most distinct nodes that crash, pause or are cut off in one schedule of an exhaustive
-    /// search; a random one counts those that are so at once.
+    /// f: the maximum number of nodes that crash, pause or are partitioned. An exhaustive search
+    /// counts distinct nodes per schedule; a random search counts simultaneously faulty nodes.
     std::uint32_t tolerance = 1;
-    /// The nodes that may be faulty, and whose messages may suffer; empty = all.
+    /// The nodes that faults may affect, including their messages; empty = all.
     std::vector<node_id> nodes;
-    /// Whether the messages by which an overlay keeps its members may suffer, too. What is sent
-    /// for the application's sake (monitors, acknowledgements) always may.
+    /// Whether faults may affect the overlay's membership messages. Messages sent on behalf of the
+    /// application (monitors, acknowledgements) are always eligible.
     bool membership = false;
     /// Whether a search leaves out orders of messages that make no difference to the actor that
     /// receives them; see behaviour::copy().
@@ -41,20 +41,20 @@ struct fault_plan {
         return most[static_cast<std::size_t>(kind)];
     }
     [[nodiscard]] std::span<const duration> sizes_of(fault_kind) const;
-    /// The first of them; 0: there is none.
+    /// Returns the first size, or 0 if there is none.
     [[nodiscard]] duration size_of(fault_kind) const;
     [[nodiscard]] bool allows(fault_kind kind) const { return most_of(kind) != 0; }
-    /// Whether a search makes messages late by events of their node, not by a time: the kinds of
-    /// fault that make them so, unless they are given sizes.
+    /// Whether a search holds messages until events of their node instead of for a duration. True
+    /// for order, delay and reordering if the kind is allowed and has no explicit sizes.
     [[nodiscard]] bool reverses(fault_kind) const;
-    /// Whether that node may be faulty, or its messages suffer.
+    /// Whether faults may affect the node or its messages.
     [[nodiscard]] bool covers(node_id) const;
     fault_plan& allow(fault_kind kind, std::uint32_t count = unbounded) {
         most[static_cast<std::size_t>(kind)] = count;
         return *this;
     }
-    /// A crash of size 0 is permanent; of another, the node comes back after that time, `at_once`,
-    /// or `until_quiet`.
+    /// A crash of size 0 is permanent. Otherwise the node restarts after that time, `at_once`, or
+    /// `until_quiet`.
     fault_plan& sized(fault_kind kind, std::vector<duration> times) {
         sizes[static_cast<std::size_t>(kind)] = std::move(times);
         return *this;
@@ -63,26 +63,26 @@ struct fault_plan {
     [[nodiscard]] static fault_plan of(fault_kind kind, std::uint32_t count = unbounded) {
         return fault_plan().allow(kind, count);
     }
-    /// All usual kinds, as many as there may be.
+    /// Allows all usual kinds, with unbounded counts.
     [[nodiscard]] static fault_plan usual();
 };
 
-/// The size of a fault that ends when nothing else is left to happen.
+/// The size of a fault that ends when the world is quiescent.
 inline constexpr duration until_quiet = duration::max();
-/// The size of a crash whose node runs again before anything else happens.
+/// The size of a crash whose node restarts before any other event.
 inline constexpr duration at_once{-1};
 
-/// What a schedule has used of its plan.
+/// Tracks how much of its plan a schedule has used.
 class fault_budget {
    public:
     /// The plan must outlive this.
     explicit fault_budget(const fault_plan& plan) : plan_(&plan) {}
     /// Whether one more fault of that kind, which makes these nodes faulty, is within the plan.
-    [[nodiscard]] bool permits(fault_kind, std::span<const node_id> struck) const;
-    void take(fault_kind, std::span<const node_id> struck);
-    /// That node is faulty, whatever the plan says.
+    [[nodiscard]] bool permits(fault_kind, std::span<const node_id> targets) const;
+    void take(fault_kind, std::span<const node_id> targets);
+    /// Marks the node as faulty, regardless of the plan.
     void strike(node_id);
-    /// In the order in which they became so.
+    /// In the order in which they became faulty.
     [[nodiscard]] const std::vector<node_id>& faulty() const { return faulty_; }
 
    private:
@@ -91,17 +91,17 @@ class fault_budget {
     std::vector<node_id> faulty_;
 };
 
-/// Whether `tolerance` keeps some schedules out that the bounds of the kinds would let in.
+/// Whether `tolerance` excludes schedules that the per-kind bounds allow.
 [[nodiscard]] bool limits_nodes(const fault_plan&);
 
 /// `3s`, `permanent`, `until quiet`.
 [[nodiscard]] std::string in_words(duration size);
 
-/// `pauses <= 2 (3s)`: one kind, with all that bounds it.
+/// Formats one kind with its bounds: `pauses <= 2 (3s)`.
 [[nodiscard]] std::string in_words(const fault_plan&, fault_kind);
 
-/// `omissions <= 12, crashes 0`: the kinds that a plan allows, with their sizes and all else that
-/// bounds them, and, always, omissions and crashes.
+/// Formats the allowed kinds with their sizes and bounds: `omissions <= 12, crashes 0`. Omissions
+/// and crashes are always included.
 [[nodiscard]] std::string in_words(const fault_plan&);
 
 }  // namespace partita

@@ -11,11 +11,11 @@ namespace partita {
 ///
 ///     crash -> crash and restart -> partition -> one omission -> delay
 ///
-/// `lost` and `late` are the labels of the messages that faults made disappear, or held back, in
-/// the trial of `from`: one of them alone may replace a window of omission, a partition or a crash,
-/// or a window of delay. Each result is strictly weaker than `from`, so weakening again and again
-/// comes to an end.
-[[nodiscard]] std::vector<schedule> weaker(const schedule& from,
+/// `lost` and `late` label the messages that faults dropped or delayed in the trial of `base`. One
+/// lost message may replace an omission window, a partition or a crash; one late message may
+/// replace a delay window. Each result is strictly weaker than `base`, so repeated weakening
+/// terminates.
+[[nodiscard]] std::vector<schedule> weaker(const schedule& base,
                                            const std::vector<std::string>& lost,
                                            const std::vector<std::string>& late = {});
 
