@@ -12,9 +12,9 @@ action_id action_id_of(std::string_view verb, const std::vector<std::string>& ar
     return action_id{words.id().value};
 }
 
-std::size_t deviations_of(std::span<const decision> taken) {
+std::size_t deviations_of(std::span<const decision> decisions) {
     return static_cast<std::size_t>(std::ranges::count_if(
-        taken, [](const decision& each) { return each.action != wait_longer; }));
+        decisions, [](const decision& each) { return each.action != wait_longer; }));
 }
 
 void vocabulary::add(site_id id, std::string label) {
@@ -34,111 +34,111 @@ action_id vocabulary::add_action(std::string verb, std::vector<std::string> argu
     return id;
 }
 
-void vocabulary::spell(std::span<const decision> taken, std::vector<deviation>& into) const {
-    for (const decision& each : taken) {
+void vocabulary::spell(std::span<const decision> decisions, std::vector<deviation>& out) const {
+    for (const decision& each : decisions) {
         const site_label site(label_of(each.site));
         if (const auto action = actions_.find(each.action); action != actions_.end()) {
-            into.push_back({action->second.verb, site, action->second.arguments});
+            out.push_back({action->second.verb, site, action->second.arguments});
             continue;
         }
         if (!is_wait(each)) {
             const std::string& other = label_of(held_until(each.action));
-            into.push_back({"hold", site, words_in("until " + other)});
+            out.push_back({"hold", site, words_in("until " + other)});
             continue;
         }
-        std::uint64_t passed = 0;
-        while (arrival_of(site.id(), passed) != each.site) ++passed;
-        const std::vector<std::string> past{"past", std::to_string(passed + 1)};
-        const auto same = std::find_if(into.begin(), into.end(), [&](const deviation& one) {
-            return passed > 0 && one.site == site && !one.arguments.empty() &&
-                   one.arguments.front() == "past";
+        std::uint64_t events = 0;
+        while (arrival_of(site.id(), events) != each.site) ++events;
+        const std::vector<std::string> past{"past", std::to_string(events + 1)};
+        const auto match = std::find_if(out.begin(), out.end(), [&](const deviation& line) {
+            return events > 0 && line.site == site && !line.arguments.empty() &&
+                   line.arguments.front() == "past";
         });
-        if (same != into.end()) {
-            same->arguments = past;
+        if (match != out.end()) {
+            match->arguments = past;
         } else {
-            into.push_back({each.action == let_overtake ? "reorder" : "hold", site, past});
+            out.push_back({each.action == let_overtake ? "reorder" : "hold", site, past});
         }
     }
 }
 
-deviation vocabulary::spelled(const decision& one) const {
+deviation vocabulary::spelled(const decision& choice) const {
     std::vector<deviation> deviations;
-    spell({&one, 1}, deviations);
+    spell({&choice, 1}, deviations);
     return deviations.front();
 }
 
 std::string with_names(std::string_view label, const name_map& names) {
-    std::string renamed;
+    std::string text;
     for (const std::string& word : words_in(label)) {
         const auto other = names.find(word);
-        if (!renamed.empty()) renamed += ' ';
-        renamed += other == names.end() ? word : other->second;
+        if (!text.empty()) text += ' ';
+        text += other == names.end() ? word : other->second;
     }
-    return renamed;
+    return text;
 }
 
-decision vocabulary::renamed(const decision& one, const name_map& names) {
-    const std::string& label = label_of(one.site);
+decision vocabulary::renamed(const decision& choice, const name_map& names) {
+    const std::string& label = label_of(choice.site);
     const std::string other = with_names(label, names);
-    const site_id before = site_id_of(label);
-    const site_id after = site_id_of(other);
-    decision found{after, one.action};
-    if (one.site != before) found.site = unsynced_of(after);
-    add(found.site, other);
-    if (const auto action = actions_.find(one.action); action != actions_.end()) {
+    const site_id old_id = site_id_of(label);
+    const site_id new_id = site_id_of(other);
+    decision mapping{new_id, choice.action};
+    if (choice.site != old_id) mapping.site = unsynced_of(new_id);
+    add(mapping.site, other);
+    if (const auto action = actions_.find(choice.action); action != actions_.end()) {
         std::vector<std::string> arguments = action->second.arguments;
         for (std::string& each : arguments) {
             if (const auto word = names.find(each); word != names.end()) each = word->second;
         }
-        found.action = add_action(action->second.verb, std::move(arguments));
+        mapping.action = add_action(action->second.verb, std::move(arguments));
     }
-    return found;
+    return mapping;
 }
 
-bool scripted_chooser::is_wanted(const site& where) const {
-    constexpr std::uint64_t first_ones = 8;
-    const std::uint64_t one_in = where.ordinal / first_ones;
-    return !salt_ || one_in == 0 || mix_bits(where.id.value ^ *salt_) % one_in == 0;
+bool scripted_chooser::is_wanted(const site& point) const {
+    constexpr std::uint64_t threshold = 8;
+    const std::uint64_t period = point.ordinal / threshold;
+    return !salt_ || period == 0 || mix_bits(point.id.value ^ *salt_) % period == 0;
 }
 
-void scripted_chooser::take_down(const site& where, std::span<const action_id> alternatives) {
-    constexpr std::size_t usually = 16;
-    if (offers_.capacity() == 0) offers_.reserve(usually);
-    for (const action_id each : alternatives) offers_.push_back({where.id, each});
+void scripted_chooser::take_down(const site& point, std::span<const action_id> alternatives) {
+    constexpr std::size_t capacity = 16;
+    if (offers_.capacity() == 0) offers_.reserve(capacity);
+    for (const action_id each : alternatives) offers_.push_back({point.id, each});
     if (takes_labels_) {
-        where.spell(labels_.lines);
+        point.spell(labels_.lines);
         labels_.lines.push_back('\n');
     }
-    if (words_ != nullptr && !words_->knows(where.id)) words_->add(where.id, where.label());
+    if (words_ != nullptr && !words_->knows(point.id)) words_->add(point.id, point.label());
 }
 
-action_id scripted_chooser::choose(const site& where, std::span<const action_id> alternatives) {
-    // Asked again when the schedule named one answer for this site, and may name another.
-    const bool first_question = std::exchange(last_asked_, where.id) != where.id;
-    if (first_question && ((takes_labels_ && is_wanted(where)) || !alternatives.empty()))
-        take_down(where, alternatives);
+action_id scripted_chooser::choose(const site& point, std::span<const action_id> alternatives) {
+    // A site is asked again after each answer, because a schedule may name several.
+    const bool first_question = std::exchange(last_asked_, point.id) != point.id;
+    if (first_question && ((takes_labels_ && is_wanted(point)) || !alternatives.empty()))
+        take_down(point, alternatives);
     if (std::exchange(adds_, false) && !first_question) {
-        for (const action_id each : alternatives) offers_.push_back({where.id, each});
+        for (const action_id each : alternatives) offers_.push_back({point.id, each});
     }
-    for (std::size_t at = 0; at < decisions_.size(); ++at) {
-        if (decisions_[at].site != where.id || met_[at]) continue;
-        met_[at] = true;
+    for (std::size_t index = 0; index < decisions_.size(); ++index) {
+        if (decisions_[index].site != point.id || met_[index]) continue;
+        met_[index] = true;
         ++met_count_;
-        if (at < fixed_) {
-            std::erase_if(offers_, [&](const decision& each) { return each.site == where.id; });
+        if (index < fixed_) {
+            std::erase_if(offers_, [&](const decision& each) { return each.site == point.id; });
         } else {
             offers_.clear();
             adds_ = true;
         }
-        return decisions_[at].action;
+        return decisions_[index].action;
     }
     return {};
 }
 
-void scripted_chooser::report(trial_report& into) {
-    into.met = std::move(met_);
-    into.offers = std::move(offers_);
-    into.sites = std::move(labels_);
+void scripted_chooser::report(trial_report& out) {
+    out.met = std::move(met_);
+    out.offers = std::move(offers_);
+    out.sites = std::move(labels_);
 }
 
 }  // namespace partita

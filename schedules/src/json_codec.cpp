@@ -11,23 +11,23 @@
 namespace partita {
 namespace {
 
-// JSON strings hold UTF-8 only, words of a schedule any bytes. A byte B from 0x80 that belongs to
-// no well-formed letter stands in JSON as the private-use letter U+EF00 + B; so does each byte of
-// such a letter that is in the word itself, or it could not be told from one that means a byte.
+// JSON strings must be UTF-8, but schedule words may hold any bytes. An invalid byte B >= 0x80 is
+// encoded as the private-use character U+EF00 + B. If the word itself contains such a character,
+// its bytes are encoded too, to avoid ambiguity.
 constexpr char32_t byte_letters = 0xef00;
 
-bool stands_for_byte(char32_t letter) {
-    return letter >= byte_letters + 0x80 && letter <= byte_letters + 0xff;
+bool stands_for_byte(char32_t character) {
+    return character >= byte_letters + 0x80 && character <= byte_letters + 0xff;
 }
 
 std::string json_word(std::string_view word) {
     std::string text;
     text.reserve(word.size());
     while (!word.empty()) {
-        const utf8_letter letter = first_letter(word);
-        const bool stands = letter.size > 0 && !stands_for_byte(letter.code);
-        const std::size_t size = stands ? letter.size : 1;
-        if (stands) {
+        const utf8_letter character = first_letter(word);
+        const bool is_literal = character.size > 0 && !stands_for_byte(character.code);
+        const std::size_t size = is_literal ? character.size : 1;
+        if (is_literal) {
             text += word.substr(0, size);
         } else {
             append_utf8(text, byte_letters + static_cast<unsigned char>(word.front()));
@@ -42,10 +42,10 @@ std::string plain_word(std::string_view text) {
     std::string word;
     word.reserve(text.size());
     while (!text.empty()) {
-        const utf8_letter letter = first_letter(text);
-        const std::size_t size = std::max<std::size_t>(letter.size, 1);
-        if (stands_for_byte(letter.code)) {
-            word += static_cast<char>(letter.code - byte_letters);
+        const utf8_letter character = first_letter(text);
+        const std::size_t size = std::max<std::size_t>(character.size, 1);
+        if (stands_for_byte(character.code)) {
+            word += static_cast<char>(character.code - byte_letters);
         } else {
             word += text.substr(0, size);
         }
@@ -63,61 +63,61 @@ std::string json_of(const std::vector<std::string>& words) {
     return json_texts(texts);
 }
 
-std::string json_of(const command& given) {
-    json_object made;
-    made.raw("arguments", json_of(given.arguments));
-    if (given.background) made.flag("background", true);
-    made.text("name", json_word(given.name)).text("node", json_word(given.node));
-    return json_object{}.raw("command", made.done()).done();
+std::string json_of(const command& input) {
+    json_object object;
+    object.raw("arguments", json_of(input.arguments));
+    if (input.background) object.flag("background", true);
+    object.text("name", json_word(input.name)).text("node", json_word(input.node));
+    return json_object{}.raw("command", object.done()).done();
 }
 
-std::string json_of(const fault_step& given) {
-    json_object made;
-    made.raw("arguments", json_of(given.arguments)).text("name", json_word(given.name));
-    return json_object{}.raw("fault", made.done()).done();
+std::string json_of(const fault_step& input) {
+    json_object object;
+    object.raw("arguments", json_of(input.arguments)).text("name", json_word(input.name));
+    return json_object{}.raw("fault", object.done()).done();
 }
 
-std::string json_of(const wait_step& given) {
-    return json_object{}.signed_number("wait_ns", given.duration.count()).done();
+std::string json_of(const wait_step& input) {
+    return json_object{}.signed_number("wait_ns", input.duration.count()).done();
 }
 std::string json_of(const await_step&) { return json_object{}.flag("await", true).done(); }
-std::string json_of(const check_step& given) {
-    return json_object{}.text("check", json_word(given.property)).done();
+std::string json_of(const check_step& input) {
+    return json_object{}.text("check", json_word(input.property)).done();
 }
 
-std::string json_of(const deviation& given) {
+std::string json_of(const deviation& input) {
     return json_object{}
-        .text("action", json_word(given.action))
-        .raw("arguments", json_of(given.arguments))
-        .text("site", json_word(given.site.text()))
+        .text("action", json_word(input.action))
+        .raw("arguments", json_of(input.arguments))
+        .text("site", json_word(input.site.text()))
         .done();
 }
 
-// ---- reading: every key that the form has, of its type, and no other ---------------------------
+// ---- reading: rejects missing keys, unknown keys and wrong types -------------------------------
 
-std::string word_in(const json_reader& from) { return plain_word(from.text()); }
+std::string word_in(const json_reader& json) { return plain_word(json.text()); }
 
-std::vector<std::string> words_in(const json_reader& from) {
+std::vector<std::string> words_in(const json_reader& json) {
     std::vector<std::string> words;
-    for (const json_reader& each : from.items()) words.push_back(word_in(each));
+    for (const json_reader& each : json.items()) words.push_back(word_in(each));
     return words;
 }
 
-/// A key that is absent unless it says true.
-void expect_true(const json_reader& from) {
-    const bool* const flag = std::get_if<bool>(&from.value().is);
-    if (flag == nullptr || !*flag) from.expected("true");
+/// For a key that is either absent or true.
+void expect_true(const json_reader& json) {
+    const bool* const flag = std::get_if<bool>(&json.value().is);
+    if (flag == nullptr || !*flag) json.expected("true");
 }
 
-/// The version comes first of all: a newer form may have keys that this one does not know.
-void check_version(const json_reader& from) {
-    const auto* const number = std::get_if<std::int64_t>(&from.value().is);
-    const auto* const huge = std::get_if<std::uint64_t>(&from.value().is);
+/// Check the version first: a newer format may have unknown keys.
+void check_version(const json_reader& json) {
+    const auto* const number = std::get_if<std::int64_t>(&json.value().is);
+    const auto* const huge = std::get_if<std::uint64_t>(&json.value().is);
     if (huge == nullptr && (number == nullptr || *number < 1)) {
-        from.expected("a version number from 1");
+        json.expected("a version number from 1");
     }
     if (huge != nullptr || *number > schedule_version) {
-        from.refuse("version " +
+        json.refuse("version " +
                         (huge != nullptr ? std::to_string(*huge) : std::to_string(*number)) +
                         " is newer than " + std::to_string(schedule_version) +
                         ", the newest that this build reads",
@@ -125,35 +125,35 @@ void check_version(const json_reader& from) {
     }
 }
 
-application_reference application_in(const json_reader& from) {
-    from.expect_keys({"name", "parameters"});
-    application_reference made{word_in(from["name"]), {}};
-    const json_reader parameters = from["parameters"];
+application_reference application_in(const json_reader& json) {
+    json.expect_keys({"name", "parameters"});
+    application_reference output{word_in(json["name"]), {}};
+    const json_reader parameters = json["parameters"];
     for (const auto& [key, value] : parameters.members()) {
-        // Two spellings of one key are possible: a byte of it plain, or as its private-use letter.
-        const auto [place, fresh] = made.parameters.try_emplace(plain_word(key));
-        if (!fresh) parameters.refuse("the key " + shown(key) + " is given twice");
-        place->second = word_in(value);
+        // A key can have two spellings: with plain bytes or with private-use characters.
+        const auto [entry, is_new] = output.parameters.try_emplace(plain_word(key));
+        if (!is_new) parameters.refuse("the key " + shown(key) + " is given twice");
+        entry->second = word_in(value);
     }
-    return made;
+    return output;
 }
 
-command command_in(const json_reader& from) {
-    from.expect_keys({"arguments", "name", "node"}, {"background"});
-    const bool background = from.has("background");
-    if (background) expect_true(from["background"]);
-    return {word_in(from["node"]), word_in(from["name"]), words_in(from["arguments"]), background};
+command command_in(const json_reader& json) {
+    json.expect_keys({"arguments", "name", "node"}, {"background"});
+    const bool background = json.has("background");
+    if (background) expect_true(json["background"]);
+    return {word_in(json["node"]), word_in(json["name"]), words_in(json["arguments"]), background};
 }
 
-fault_step fault_in(const json_reader& from) {
-    from.expect_keys({"arguments", "name"});
-    return {word_in(from["name"]), words_in(from["arguments"])};
+fault_step fault_in(const json_reader& json) {
+    json.expect_keys({"arguments", "name"});
+    return {word_in(json["name"]), words_in(json["arguments"])};
 }
 
-step step_in(const json_reader& from) {
-    const auto members = from.members();
+step step_in(const json_reader& json) {
+    const auto members = json.members();
     if (members.size() != 1) {
-        from.refuse(
+        json.refuse(
             "expected one key, \"command\", \"fault\", \"wait_ns\", \"await\" or \"check\", "
             "found " +
             (members.empty() ? "none" : std::to_string(members.size()) + " keys"));
@@ -164,7 +164,7 @@ step step_in(const json_reader& from) {
     if (key == "wait_ns") return wait_step{std::chrono::nanoseconds(value.count())};
     if (key == "check") return check_step{word_in(value)};
     if (key != "await") {
-        from.refuse(
+        json.refuse(
             "expected one key, \"command\", \"fault\", \"wait_ns\", \"await\" or \"check\", "
             "found " +
             shown(key));
@@ -173,64 +173,64 @@ step step_in(const json_reader& from) {
     return await_step{};
 }
 
-deviation deviation_in(const json_reader& from) {
-    from.expect_keys({"action", "arguments", "site"});
-    const std::string site = word_in(from["site"]);
-    if (const auto sound = detail::check_label(site); !sound) {
-        from["site"].refuse(sound.error().message);
+deviation deviation_in(const json_reader& json) {
+    json.expect_keys({"action", "arguments", "site"});
+    const std::string site = word_in(json["site"]);
+    if (const auto status = detail::check_label(site); !status) {
+        json["site"].refuse(status.error().message);
     }
-    return {word_in(from["action"]), site_label(site), words_in(from["arguments"])};
+    return {word_in(json["action"]), site_label(site), words_in(json["arguments"])};
 }
 
 }  // namespace
 
-std::string to_json(const application_reference& given) {
-    std::map<std::string, std::string> sorted;  // by what is written, not by what is meant
-    for (const auto& [key, value] : given.parameters) sorted[json_word(key)] = json_word(value);
+std::string to_json(const application_reference& input) {
+    std::map<std::string, std::string> sorted;  // by encoded key
+    for (const auto& [key, value] : input.parameters) sorted[json_word(key)] = json_word(value);
     json_object parameters;
     for (const auto& [key, value] : sorted) parameters.text(key, value);
     return json_object{}
-        .text("name", json_word(given.name))
+        .text("name", json_word(input.name))
         .raw("parameters", parameters.done())
         .done();
 }
 
-std::string to_json(const schedule& given) {
+std::string to_json(const schedule& input) {
     std::vector<std::string> steps;
-    for (const auto& each : given.steps) {
+    for (const auto& each : input.steps) {
         steps.push_back(std::visit([](const auto& kind) { return json_of(kind); }, each));
     }
     std::vector<std::string> deviations;
-    for (const auto& each : given.deviations) deviations.push_back(json_of(each));
+    for (const auto& each : input.deviations) deviations.push_back(json_of(each));
     return json_object{}
-        .raw("application", to_json(given.application))
+        .raw("application", to_json(input.application))
         .raw("deviations", json_array(deviations))
         .number("partita_schedule", schedule_version)
         .raw("steps", json_array(steps))
         .done();
 }
 
-schedule schedule_in(const json_reader& from) {
-    check_version(from["partita_schedule"]);
-    from.expect_keys({"application", "deviations", "partita_schedule", "steps"});
-    schedule made;
-    made.application = application_in(from["application"]);
-    for (const json_reader& each : from["steps"].items()) made.steps.push_back(step_in(each));
-    for (const json_reader& each : from["deviations"].items()) {
-        made.deviations.push_back(deviation_in(each));
+schedule schedule_in(const json_reader& json) {
+    check_version(json["partita_schedule"]);
+    json.expect_keys({"application", "deviations", "partita_schedule", "steps"});
+    schedule output;
+    output.application = application_in(json["application"]);
+    for (const json_reader& each : json["steps"].items()) output.steps.push_back(step_in(each));
+    for (const json_reader& each : json["deviations"].items()) {
+        output.deviations.push_back(deviation_in(each));
     }
-    return made;
+    return output;
 }
 
 result<schedule> parse_schedule_json(std::string_view text, std::string_view source,
                                      const parse_bounds& bounds) {
-    const json_bounds allowed{
+    const json_bounds limits{
         .noun = "a schedule",
         .bytes_max = bounds.bytes_max,
-        .depth_max = 6,  // one more than it has: then the type is wrong
+        .depth_max = 6,  // one spare level, reported as a type error
         .elements_max = bounds.words_max,
         .elements_max_under = {{"steps", bounds.steps_max}, {"deviations", bounds.deviations_max}}};
-    return read_json(text, source, allowed, schedule_in);
+    return read_json(text, source, limits, schedule_in);
 }
 
 }  // namespace partita

@@ -28,8 +28,8 @@ class line_lexer {
 
     result<std::vector<word>> words() {
         for (std::size_t count = 1; more(); ++count) {
-            const bool read = count > words_max_ ? refuse_word() : read_word(count);
-            if (!read) {
+            const bool ok = count > words_max_ ? refuse_word() : read_word(count);
+            if (!ok) {
                 return tl::unexpected(*error_);
             }
         }
@@ -37,19 +37,19 @@ class line_lexer {
     }
 
    private:
-    [[nodiscard]] bool at_end() const { return at_ == line_.size(); }
-    [[nodiscard]] bool next_is(char letter) const { return !at_end() && line_[at_] == letter; }
-    [[nodiscard]] bool next_is_digit(std::size_t ahead) const {
-        return at_ + ahead < line_.size() && is_digit(line_[at_ + ahead]);
+    [[nodiscard]] bool at_end() const { return offset_ == line_.size(); }
+    [[nodiscard]] bool next_is(char byte) const { return !at_end() && line_[offset_] == byte; }
+    [[nodiscard]] bool next_is_digit(std::size_t distance) const {
+        return offset_ + distance < line_.size() && is_digit(line_[offset_ + distance]);
     }
 
-    bool refuse(std::size_t at, const std::string& message) {
-        error_ = fail_at(place_, at + 1, message).value();
+    bool refuse(std::size_t offset, const std::string& message) {
+        error_ = fail_at(place_, offset + 1, message).value();
         return false;
     }
 
     bool refuse_word() {
-        return refuse(at_, "more than " + std::to_string(words_max_) + " words in one line");
+        return refuse(offset_, "more than " + std::to_string(words_max_) + " words in one line");
     }
 
     bool push(word_kind kind, std::string text, std::size_t begin) {
@@ -59,10 +59,10 @@ class line_lexer {
 
     /// Skips blanks; false at the end of the line or at a comment.
     bool more() {
-        while (!at_end() && is_blank(line_[at_])) {
-            ++at_;
+        while (!at_end() && is_blank(line_[offset_])) {
+            ++offset_;
         }
-        return !at_end() && (line_[at_] != '#' || next_is_digit(1));
+        return !at_end() && (line_[offset_] != '#' || next_is_digit(1));
     }
 
     bool read_word(std::size_t count) {
@@ -71,7 +71,7 @@ class line_lexer {
         if (parameter) {
             return read_parameter();
         }
-        switch (line_[at_]) {
+        switch (line_[offset_]) {
             case '{':
             case '}':
                 return read_brace();
@@ -86,28 +86,28 @@ class line_lexer {
 
     bool read_plain() { return (next_is('"') ? read_quoted() : read_bare(false)) && ends_here(); }
 
-    /// A quoted word ends at a blank or a brace, not where the next thing happens to begin.
+    /// A quoted word must be followed by a blank, a brace or the end of the line.
     bool ends_here() {
-        if (at_end() || is_blank(line_[at_]) || next_is('{') || next_is('}')) {
+        if (at_end() || is_blank(line_[offset_]) || next_is('{') || next_is('}')) {
             return true;
         }
-        return refuse(
-            at_, "expected a blank after the closing quote, found " + shown(line_.substr(at_, 1)));
+        return refuse(offset_, "expected a blank after the closing quote, found " +
+                                   shown(line_.substr(offset_, 1)));
     }
 
     bool read_brace() {
         const bool opens = next_is('{');
-        ++at_;
+        ++offset_;
         return push(opens ? word_kind::open_brace : word_kind::close_brace, opens ? "{" : "}",
-                    at_ - 1);
+                    offset_ - 1);
     }
 
     bool read_ordinal() {
-        const auto begin = at_++;
-        while (!at_end() && !is_blank(line_[at_]) && !next_is('{') && !next_is('}')) {
-            ++at_;
+        const auto begin = offset_++;
+        while (!at_end() && !is_blank(line_[offset_]) && !next_is('{') && !next_is('}')) {
+            ++offset_;
         }
-        auto text = std::string(line_.substr(begin, at_ - begin));
+        auto text = std::string(line_.substr(begin, offset_ - begin));
         if (auto number = parse_ordinal(text); !number) {
             return refuse(begin, number.error().message);
         }
@@ -115,9 +115,9 @@ class line_lexer {
     }
 
     bool read_node() {
-        const auto begin = at_++;
-        if (at_end() || is_blank(line_[at_])) {
-            return refuse(at_, "expected a node name directly after @");
+        const auto begin = offset_++;
+        if (at_end() || is_blank(line_[offset_])) {
+            return refuse(offset_, "expected a node name directly after @");
         }
         if (!read_plain()) {
             return false;
@@ -128,60 +128,61 @@ class line_lexer {
     }
 
     bool read_parameter() {
-        const auto begin = at_;
+        const auto begin = offset_;
         if (!(next_is('"') ? read_quoted() : read_bare(true))) {
             return false;
         }
-        if (begin == at_) {
-            return refuse(
-                at_, "expected a parameter such as nodes=3, found " + shown(line_.substr(at_, 1)));
+        if (begin == offset_) {
+            return refuse(offset_, "expected a parameter such as nodes=3, found " +
+                                       shown(line_.substr(offset_, 1)));
         }
         if (!next_is('=')) {
-            return refuse(at_,
+            return refuse(offset_,
                           "expected = directly after the parameter " + shown(words_.back().text));
         }
-        push(word_kind::equals, "=", at_++);
-        if (at_end() || is_blank(line_[at_])) {
-            return refuse(at_, "expected a value directly after =, at least \"\"");
+        push(word_kind::equals, "=", offset_++);
+        if (at_end() || is_blank(line_[offset_])) {
+            return refuse(offset_, "expected a value directly after =, at least \"\"");
         }
         return read_plain();
     }
 
     bool read_bare(bool stops_at_equals) {
-        const auto begin = at_;
-        while (!at_end() && !is_blank(line_[at_]) && !next_is('{') && !next_is('}') &&
+        const auto begin = offset_;
+        while (!at_end() && !is_blank(line_[offset_]) && !next_is('{') && !next_is('}') &&
                !(stops_at_equals && next_is('='))) {
-            const auto size = first_letter(line_.substr(at_)).size;
+            const auto size = first_letter(line_.substr(offset_)).size;
             if (!bare_allows(size)) {
                 return false;
             }
-            at_ += size;
+            offset_ += size;
         }
-        return push(word_kind::bare, std::string(line_.substr(begin, at_ - begin)), begin);
+        return push(word_kind::bare, std::string(line_.substr(begin, offset_ - begin)), begin);
     }
 
     bool bare_allows(std::size_t size) {
-        const auto letter = line_.substr(at_, 1);
+        const auto byte = line_.substr(offset_, 1);
         if (size == 0) {
-            return refuse(at_,
-                          "expected UTF-8; other bytes stand only in quotes, as \\xHH, found " +
-                              shown(letter));
-        }
-        if (is_control(letter[0])) {
             return refuse(
-                at_, "control characters stand only in quotes, as \\xHH, found " + shown(letter));
+                offset_,
+                "expected UTF-8; other bytes stand only in quotes, as \\xHH, found " + shown(byte));
         }
-        if (letter == "\"") {
-            return refuse(at_, "a quote stands only at the start and the end of a word");
+        if (is_control(byte[0])) {
+            return refuse(
+                offset_, "control characters stand only in quotes, as \\xHH, found " + shown(byte));
         }
-        if (letter == "#") {
-            return refuse(at_, "expected a blank before # (a word with # in it stands in quotes)");
+        if (byte == "\"") {
+            return refuse(offset_, "a quote stands only at the start and the end of a word");
+        }
+        if (byte == "#") {
+            return refuse(offset_,
+                          "expected a blank before # (a word with # in it stands in quotes)");
         }
         return true;
     }
 
     bool read_quoted() {
-        const auto begin = at_++;
+        const auto begin = offset_++;
         std::string text;
         while (!next_is('"')) {
             if (at_end()) {
@@ -191,40 +192,40 @@ class line_lexer {
                 return false;
             }
         }
-        ++at_;
+        ++offset_;
         return push(word_kind::quoted, std::move(text), begin);
     }
 
     bool read_quoted_letter(std::string& text) {
-        const char letter = line_[at_];
-        if (is_control(letter) && letter != '\t') {
+        const char byte = line_[offset_];
+        if (is_control(byte) && byte != '\t') {
             return refuse(
-                at_, "control characters stand in quotes as \\xHH, found " + shown({&letter, 1}));
+                offset_, "control characters stand in quotes as \\xHH, found " + shown({&byte, 1}));
         }
-        text.push_back(letter);
-        ++at_;
+        text.push_back(byte);
+        ++offset_;
         return true;
     }
 
     bool read_escape(std::string& text) {
-        const auto rest = line_.substr(at_);
+        const auto rest = line_.substr(offset_);
         const auto size = take_escape(rest, text);
-        at_ += size;
+        offset_ += size;
         if (size > 0) {
             return true;
         }
         if (rest.starts_with("\\x")) {
-            return refuse(at_, "expected two hexadecimal digits after \\x, found " +
-                                   shown(rest.substr(2, 2)));
+            return refuse(offset_, "expected two hexadecimal digits after \\x, found " +
+                                       shown(rest.substr(2, 2)));
         }
-        return refuse(at_,
+        return refuse(offset_,
                       "expected one of \\\" \\\\ \\n \\t \\xHH, found " + shown(rest.substr(0, 2)));
     }
 
     std::string_view line_;
     line_place place_;
     std::size_t words_max_;
-    std::size_t at_ = 0;
+    std::size_t offset_ = 0;
     std::vector<word> words_;
     std::optional<error> error_;
 };
@@ -238,20 +239,19 @@ result<std::vector<word>> words_of(std::string_view line, const line_place& plac
 
 namespace {
 
-/// Whether a letter needs no quotes, whichever others there are.
-bool is_plain(char letter) {
-    return letter > ' ' && letter < 0x7f && letter != '"' && letter != '#' && letter != '{' &&
-           letter != '}';
+/// Whether the byte never needs quoting.
+bool is_plain(char byte) {
+    return byte > ' ' && byte < 0x7f && byte != '"' && byte != '#' && byte != '{' && byte != '}';
 }
 
 }  // namespace
 
 std::string written(std::string_view word) {
     if (!word.empty() && std::all_of(word.begin(), word.end(), is_plain)) return std::string(word);
-    const bool stands_bare = !word.empty() && is_utf8(word) &&
-                             std::none_of(word.begin(), word.end(), is_control) &&
-                             word.find_first_of(" \"#{}") == std::string_view::npos;
-    return stands_bare ? std::string(word) : in_quotes(word);
+    const bool is_bare = !word.empty() && is_utf8(word) &&
+                         std::none_of(word.begin(), word.end(), is_control) &&
+                         word.find_first_of(" \"#{}") == std::string_view::npos;
+    return is_bare ? std::string(word) : in_quotes(word);
 }
 
 }  // namespace partita::detail

@@ -39,8 +39,7 @@ struct word {
 [[nodiscard]] result<std::vector<word>> words_of(std::string_view line, const line_place&,
                                                  std::size_t words_max);
 
-/// The word bare when it may stand so where nothing else speaks against it (not empty, printable,
-/// UTF-8, without blanks, quotes, `#` and braces), else in quotes.
+/// Quotes the word unless it is non-empty, printable UTF-8 without blanks, quotes, `#` or braces.
 [[nodiscard]] std::string written(std::string_view word);
 
 }  // namespace partita::detail

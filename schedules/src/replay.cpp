@@ -16,8 +16,7 @@
 namespace partita {
 namespace {
 
-/// Of more missing deviations than this the first ones are edited first; the others wait their
-/// turn.
+/// The maximum number of missing deviations to branch on per step; the rest come later.
 constexpr std::size_t branches_max = 8;
 
 std::string ordinal_in_words(std::uint64_t number) {
@@ -36,26 +35,26 @@ std::vector<std::string> words_of(std::string_view text) {
     return words;
 }
 
-/// The label of the message that the arguments of a deviation name, as in `until n1 -> n2 ack #1`;
-/// no site's label when they name none.
-std::string named_message(const deviation& given) {
-    const std::vector<std::string>& words = given.arguments;
+/// Returns the message label in a deviation's arguments, as in `until n1 -> n2 ack #1`. If there is
+/// none, the result matches no site.
+std::string named_message(const deviation& line) {
+    const std::vector<std::string>& words = line.arguments;
     return words.empty() ? "" : joined(std::vector(words.begin() + 1, words.end()), " ");
 }
 
-/// A stored schedule and what has been done to its deviations so far: kept, moved to another
-/// ordinal of their site, or left out. The schedule must outlive it.
+/// A stored schedule with edits: each deviation is kept, moved to another ordinal, or removed. The
+/// schedule must outlive it.
 class repair {
    public:
-    explicit repair(const schedule& stored)
-        : stored_(&stored), edited_(stored.deviations.begin(), stored.deviations.end()) {}
+    explicit repair(const schedule& original)
+        : stored_(&original), edited_(original.deviations.begin(), original.deviations.end()) {}
 
     /// The schedule as edited.
     [[nodiscard]] schedule applied() const {
-        schedule made{stored_->application, stored_->steps, {}};
+        schedule copy{stored_->application, stored_->steps, {}};
         for (const auto& each : edited_)
-            if (each) made.deviations.push_back(*each);
-        return made;
+            if (each) copy.deviations.push_back(*each);
+        return copy;
     }
 
     /// The deviations, as indexes into the stored ones, whose site the trial of applied() did not
@@ -71,8 +70,8 @@ class repair {
         return missing;
     }
 
-    /// One more edit, of a missing deviation: moved to the nearest ordinal among `sites` that
-    /// carries no other deviation (of two equally near the smaller), if there is one; left out.
+    /// Returns up to two edits of a missing deviation: moving it to the nearest free ordinal in
+    /// `sites` (the smaller in a tie), and removing it.
     [[nodiscard]] std::vector<repair> edited(std::size_t index, const label_list& sites) const {
         std::vector<repair> repairs;
         if (auto place = nearest(index, sites)) {
@@ -84,32 +83,33 @@ class repair {
         return repairs;
     }
 
-    /// One more edit, where a word of a missing deviation's site is met nowhere any more, and sites
-    /// that differ in that word only are: what bore it may have another name now. All deviations
-    /// take it over.
+    /// If a word of the missing site no longer occurs, and other sites differ only in that word, it
+    /// may have been renamed. Returns one repair per candidate name, applied to all deviations.
     [[nodiscard]] std::vector<repair> renamed(std::size_t index, const label_list& sites) const {
-        const auto wanted = words_of(detail::parts_of(edited_[index]->site.text()).stem);
-        std::set<std::string> met;
-        for (const std::string_view label : sites) met.merge(set_of(words_of(label)));
-        const auto lost = std::find_if(wanted.begin(), wanted.end(),
-                                       [&](const auto& word) { return !met.contains(word); });
-        // A name alone tells no place.
-        if (lost == wanted.end() || wanted.size() < 2 || detail::names_node(*lost)) return {};
+        const auto target = words_of(detail::parts_of(edited_[index]->site.text()).stem);
+        std::set<std::string> site_words;
+        for (const std::string_view label : sites) site_words.merge(set_of(words_of(label)));
+        const auto old_name = std::find_if(target.begin(), target.end(), [&](const auto& word) {
+            return !site_words.contains(word);
+        });
+        // A single word does not identify a site.
+        if (old_name == target.end() || target.size() < 2 || detail::names_node(*old_name))
+            return {};
         std::set<std::string> names;
         for (const std::string_view label : sites) {
-            auto found = words_of(detail::parts_of(label).stem);
-            const auto at = static_cast<std::size_t>(lost - wanted.begin());
-            if (found.size() != wanted.size() || detail::names_node(found[at])) continue;
-            const std::string name = std::exchange(found[at], *lost);
-            if (found == wanted) names.insert(name);
+            auto words = words_of(detail::parts_of(label).stem);
+            const auto position = static_cast<std::size_t>(old_name - target.begin());
+            if (words.size() != target.size() || detail::names_node(words[position])) continue;
+            const std::string name = std::exchange(words[position], *old_name);
+            if (words == target) names.insert(name);
         }
         std::vector<repair> repairs;
-        for (const std::string& name : names) repairs.push_back(with_name(*lost, name));
+        for (const std::string& name : names) repairs.push_back(with_name(*old_name, name));
         return repairs;
     }
 
-    /// The schedules next to this one. A message that was added or removed moves the ordinals of
-    /// those that follow: a single ordinal of the deviations by one, or all of them.
+    /// Adding or removing a message shifts later ordinals. Returns the schedules with one ordinal,
+    /// or all of them, shifted by one.
     [[nodiscard]] std::vector<repair> neighbours(const label_list& sites) const {
         std::vector<std::vector<ordinal_place>> groups;
         std::vector<ordinal_place> all;
@@ -122,17 +122,17 @@ class repair {
             }
         }
         groups.push_back(std::move(all));
-        std::vector<repair> found;
+        std::vector<repair> repairs;
         for (const bool up : {true, false}) {
             for (const auto& group : groups) {
-                if (auto next = moved(group, up)) found.push_back(std::move(*next));
+                if (auto next = moved(group, up)) repairs.push_back(std::move(*next));
             }
         }
-        return found;
+        return repairs;
     }
     [[nodiscard]] bool is_neighbour() const { return is_neighbour_; }
 
-    /// How many deviations are not as stored; another name is one edit, however many bear it.
+    /// Counts the edited deviations. All renamed ones together count as one edit.
     [[nodiscard]] std::size_t edit_count() const {
         std::size_t count = 0;
         bool has_names = false;
@@ -143,7 +143,7 @@ class repair {
         }
         return count + (has_names ? 1 : 0);
     }
-    /// A sentence for each of them.
+    /// Returns a description of each edit.
     [[nodiscard]] std::vector<std::string> edits() const {
         std::vector<std::string> sentences;
         for (std::size_t index = 0; index < edited_.size(); ++index) {
@@ -188,16 +188,16 @@ class repair {
     [[nodiscard]] static std::set<std::string> set_of(std::vector<std::string> words) {
         return {std::make_move_iterator(words.begin()), std::make_move_iterator(words.end())};
     }
-    [[nodiscard]] repair with_name(const std::string& before, const std::string& now) const {
-        repair made = *this;
-        for (auto& each : made.edited_) {
+    [[nodiscard]] repair with_name(const std::string& old_name, const std::string& new_name) const {
+        repair copy = *this;
+        for (auto& each : copy.edited_) {
             if (!each) continue;
             std::string label;
             for (const std::string& word : words_of(each->site.text()))
-                label += (word == before ? now : word) + " ";
+                label += (word == old_name ? new_name : word) + " ";
             each->site = site_label(label);
         }
-        return made;
+        return copy;
     }
     [[nodiscard]] bool carries(std::string_view label) const {
         return std::any_of(edited_.begin(), edited_.end(),
@@ -205,36 +205,36 @@ class repair {
     }
     [[nodiscard]] std::optional<site_label> nearest(std::size_t index,
                                                     const label_list& sites) const {
-        const auto wanted = detail::parts_of(edited_[index]->site.text());
+        const auto target = detail::parts_of(edited_[index]->site.text());
         std::optional<std::string_view> best;
-        std::pair<std::uint64_t, std::uint64_t> least{UINT64_MAX, 0};  // distance, ordinal
+        std::pair<std::uint64_t, std::uint64_t> best_rank{UINT64_MAX, 0};  // distance, ordinal
         for (const std::string_view label : sites) {
-            const auto found = detail::parts_of(label);
-            if (found.stem != wanted.stem || found.ordinal == 0 || carries(label)) continue;
+            const auto parts = detail::parts_of(label);
+            if (parts.stem != target.stem || parts.ordinal == 0 || carries(label)) continue;
             const std::pair rank{
-                std::max(found.ordinal, wanted.ordinal) - std::min(found.ordinal, wanted.ordinal),
-                found.ordinal};
-            if (best && rank >= least) continue;
+                std::max(parts.ordinal, target.ordinal) - std::min(parts.ordinal, target.ordinal),
+                parts.ordinal};
+            if (best && rank >= best_rank) continue;
             best = label;
-            least = rank;
+            best_rank = rank;
         }
         return best ? std::optional(site_label(*best)) : std::nullopt;
     }
     [[nodiscard]] std::string edit_of(std::size_t index) const {
-        const deviation& stored = stored_->deviations[index];
-        if (!edited_[index]) return "left out " + to_text(stored) + " (site not met)";
+        const deviation& original = stored_->deviations[index];
+        if (!edited_[index]) return "left out " + to_text(original) + " (site not met)";
         if (is_renamed(index)) {
-            return "took " + to_text(stored) + " to be about " + edited_[index]->site.text() +
+            return "took " + to_text(original) + " to be about " + edited_[index]->site.text() +
                    " (another name)";
         }
-        const bool same_arguments = edited_[index]->arguments == stored.arguments;
+        const bool same_arguments = edited_[index]->arguments == original.arguments;
         const std::string ordinal =
             "#" + std::to_string(detail::parts_of(edited_[index]->site.text()).ordinal);
-        return "moved " + to_text(stored) + " to " +
+        return "moved " + to_text(original) + " to " +
                (same_arguments ? ordinal : to_text(*edited_[index])) +
                (is_neighbour_
                     ? " (no failure as stored)"
-                    : " (no " + ordinal_in_words(detail::parts_of(stored.site.text()).ordinal) +
+                    : " (no " + ordinal_in_words(detail::parts_of(original.site.text()).ordinal) +
                           " one any more)");
     }
 
@@ -243,25 +243,25 @@ class repair {
     bool is_neighbour_ = false;
 };
 
-/// The search for a repair: best first, by edits made plus deviations that were still missing, the
-/// deeper one of two equals first, then the one found first. So the first repair costs one trial a
-/// missing deviation; the rest of the search looks for one with fewer edits.
+/// Best-first search for a repair, ordered by edits plus missing deviations, then deepest first,
+/// then by discovery. The first repair thus costs one trial per missing deviation; the rest of the
+/// search looks for one with fewer edits.
 class repair_search {
    public:
-    repair_search(const schedule& stored, const std::optional<violation>& expected, runner& trials,
-                  const replay_options& options)
-        : stored_(stored), expected_(expected), runner_(trials), options_(options) {}
+    repair_search(const schedule& original, const std::optional<violation>& expected,
+                  runner& trials, const replay_options& options)
+        : stored_(original), expected_(expected), runner_(trials), options_(options) {}
 
     replay_outcome run() {
-        const repair nothing(stored_);
+        const repair root(stored_);
         const trial_report first = try_out(stored_);
-        missing_ = nothing.missing(first);
+        missing_ = root.missing(first);
         const bool is_changed = options_.trace_hash != 0 && options_.trace_hash != first.trace_hash;
         if (expected_ && is_changed) neighbours_left_ = options_.neighbours_max;
         // A repair must not hide a violation that the schedule shows as it is written.
         if (!expected_ && first.verdict == verdict::violated) expected_ = first.violation;
-        seen_.insert(to_text(stored_));
-        if (!missing_.empty() || first.verdict == verdict::holds) expand(nothing, first, 0);
+        candidates_.insert(to_text(stored_));
+        if (!missing_.empty() || first.verdict == verdict::holds) expand(root, first, 0);
         search();
         if (best_)
             return {replay_fit::repaired, best_->applied(), best_->edits(), best_report_, trials_};
@@ -277,32 +277,32 @@ class repair_search {
         return runner_.run_one({&candidate, {}, wanted::sites});
     }
 
-    /// Puts the repairs with one edit more into the frontier. Each is rated as if its edit mended
-    /// what it was made for and nothing else; its own trial will tell. Where no site is missing,
-    /// the next ones are the neighbours, rated by their distance.
-    void expand(const repair& before, const trial_report& report, std::size_t distance) {
-        const auto missing = before.missing(report);
+    /// Adds the repairs with one more edit to the frontier, assuming that each edit fixes exactly
+    /// one deviation. If no site is missing, adds the neighbours, ranked by distance.
+    void expand(const repair& parent, const trial_report& report, std::size_t distance) {
+        const auto missing = parent.missing(report);
         if (missing.empty() && neighbours_left_ > 0) {
-            for (repair& next : before.neighbours(report.sites))
-                add(std::move(next), {distance + 1, SIZE_MAX, ++found_});
+            for (repair& next : parent.neighbours(report.sites))
+                add(std::move(next), {distance + 1, SIZE_MAX, ++sequence_});
         }
-        if (before.is_neighbour()) return;
+        if (parent.is_neighbour()) return;
         for (std::size_t branch = 0; branch < std::min(missing.size(), branches_max); ++branch) {
-            // Only a failure that comes out again can tell that a name is the right one.
-            std::vector<repair> edited;
-            if (expected_) edited = before.renamed(missing[branch], report.sites);
-            for (repair& each : before.edited(missing[branch], report.sites))
-                edited.push_back(std::move(each));
-            for (repair& next : edited) {
+            // Only a reproduced failure can confirm a rename.
+            std::vector<repair> children;
+            if (expected_) children = parent.renamed(missing[branch], report.sites);
+            for (repair& each : parent.edited(missing[branch], report.sites))
+                children.push_back(std::move(each));
+            for (repair& next : children) {
                 const std::size_t edits = next.edit_count();
                 const std::size_t deeper_first = stored_.deviations.size() - edits;
-                add(std::move(next), {edits + missing.size() - 1, deeper_first, ++found_});
+                add(std::move(next), {edits + missing.size() - 1, deeper_first, ++sequence_});
             }
         }
     }
 
     void add(repair next, const priority& rank) {
-        if (seen_.insert(to_text(next.applied())).second) frontier_.emplace(rank, std::move(next));
+        if (candidates_.insert(to_text(next.applied())).second)
+            frontier_.emplace(rank, std::move(next));
     }
 
     void search() {
@@ -326,8 +326,7 @@ class repair_search {
         }
     }
 
-    /// Without a failure to reproduce, a repair that leaves nothing of the deviations proves
-    /// nothing.
+    /// Without a failure to reproduce, a repair must keep at least one deviation.
     [[nodiscard]] bool mends(const repair& candidate, const trial_report& report) const {
         if (!expected_) return !candidate.applied().deviations.empty();
         return report.violation && same_failure(*report.violation, *expected_);
@@ -351,10 +350,10 @@ class repair_search {
     replay_options options_;
     std::vector<std::size_t> missing_;
     std::map<priority, repair> frontier_;
-    std::set<std::string> seen_;  ///< texts: no schedule is tried twice
+    std::set<std::string> candidates_;  ///< texts: no schedule is tried twice
     std::optional<repair> best_;
     trial_report best_report_;
-    std::size_t found_ = 0;
+    std::size_t sequence_ = 0;
     std::size_t neighbours_left_ = 0;
     std::size_t neighbours_ = 0;  ///< that met all their sites without the failure
     std::size_t trials_ = 0;
@@ -374,9 +373,9 @@ std::string_view to_text(replay_fit fit) {
     return "stale";
 }
 
-replay_outcome replay(const schedule& stored, const std::optional<violation>& expected,
+replay_outcome replay(const schedule& original, const std::optional<violation>& expected,
                       runner& trials, const replay_options& options) {
-    return repair_search(stored, expected, trials, options).run();
+    return repair_search(original, expected, trials, options).run();
 }
 
 }  // namespace partita

@@ -6,19 +6,19 @@
 
 namespace partita {
 
-schedule with_named_events(schedule given, const trial_report& report) {
-    for (const deviation& named : report.named_holds) {
-        const auto same = std::ranges::find_if(given.deviations, [&](const deviation& each) {
-            return each.action == named.action && each.site == named.site &&
+schedule with_named_events(schedule input, const trial_report& report) {
+    for (const deviation& hold : report.named_holds) {
+        const auto match = std::ranges::find_if(input.deviations, [&](const deviation& each) {
+            return each.action == hold.action && each.site == hold.site &&
                    !each.arguments.empty() && each.arguments.front() == "past";
         });
-        if (same != given.deviations.end()) *same = named;
+        if (match != input.deviations.end()) *match = hold;
     }
-    return given;
+    return input;
 }
 
-std::string_view to_text(verdict given) {
-    switch (given) {
+std::string_view to_text(verdict value) {
+    switch (value) {
         case verdict::holds:
             return "holds";
         case verdict::violated:
@@ -33,16 +33,16 @@ bool same_failure(const violation& left, const violation& right) {
     return left.property == right.property && left.kind == right.kind;
 }
 
-trial_report runner::run_one(const trial_request& asked) {
+trial_report runner::run_one(const trial_request& request) {
     std::optional<trial_report> report;
-    run({&asked, 1}, [&](std::size_t, const trial_report& found) { report = found; });
+    run({&request, 1}, [&](std::size_t, const trial_report& outcome) { report = outcome; });
     if (!report) throw std::logic_error("this runner runs no more trials");
     return std::move(*report);
 }
 
-void function_runner::run(std::span<const trial_request> requests, const sink& done) {
+void function_runner::run(std::span<const trial_request> requests, const sink& callback) {
     for (std::size_t index = 0; index < requests.size(); ++index) {
-        done(index, trial_(requests[index]));
+        callback(index, trial_(requests[index]));
     }
 }
 

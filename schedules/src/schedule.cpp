@@ -33,21 +33,21 @@ const std::string& command::choice(std::size_t index,
     return arguments[index];
 }
 
-schedule canonical(schedule given) {
-    auto& deviations = given.deviations;
+schedule canonical(schedule input) {
+    auto& deviations = input.deviations;
     std::sort(deviations.begin(), deviations.end(),
               [](const deviation& left, const deviation& right) {
                   return std::tie(left.site, left.action, left.arguments) <
                          std::tie(right.site, right.action, right.arguments);
               });
     deviations.erase(std::unique(deviations.begin(), deviations.end()), deviations.end());
-    return given;
+    return input;
 }
 
-std::size_t fault_count(const schedule& given) {
+std::size_t fault_count(const schedule& input) {
     const auto is_fault = [](const step& each) { return std::holds_alternative<fault_step>(each); };
-    const auto steps = std::count_if(given.steps.begin(), given.steps.end(), is_fault);
-    return given.deviations.size() + static_cast<std::size_t>(steps);
+    const auto steps = std::count_if(input.steps.begin(), input.steps.end(), is_fault);
+    return input.deviations.size() + static_cast<std::size_t>(steps);
 }
 
 }  // namespace partita

@@ -10,14 +10,14 @@ namespace partita::detail {
 
 // ---- batches -----------------------------------------------------------------------------------
 
-trial_batch::trial_batch(runner& trials, const schedule& base, wanted what)
+trial_batch::trial_batch(runner& trials, const schedule& base, wanted contents)
     : trials_(trials),
       sets_(std::max<std::size_t>(1, trials.batch_size())),
-      requests_(sets_.size(), trial_request{&base, {}, what}) {}
+      requests_(sets_.size(), trial_request{&base, {}, contents}) {}
 
-void trial_batch::run(const runner::sink& done) {
+void trial_batch::run(const runner::sink& callback) {
     for (std::size_t index = 0; index < size_; ++index) requests_[index].decisions = sets_[index];
-    trials_.run({requests_.data(), size_}, done);
+    trials_.run({requests_.data(), size_}, callback);
     size_ = 0;
 }
 
@@ -65,16 +65,16 @@ void branching_search::push(std::vector<level>& levels, std::size_t deviations,
 
 void branching_search::resume_postponed() {
     levels_.resize(std::max(levels_.size(), postponed_.size()));
-    for (std::size_t at = 0; at < postponed_.size(); ++at) {
-        spill_queue& branches = postponed_[at].branches;
-        while (branches.size() != 0) levels_[at].branches.push(branches.pop());
-        levels_[at].sets += postponed_[at].sets;
+    for (std::size_t index = 0; index < postponed_.size(); ++index) {
+        spill_queue& branches = postponed_[index].branches;
+        while (branches.size() != 0) levels_[index].branches.push(branches.pop());
+        levels_[index].sets += postponed_[index].sets;
     }
     postponed_.clear();
 }
 
-void branching_search::run(const trial_report& undisturbed) {
-    rule_(*this, {}, undisturbed);
+void branching_search::run(const trial_report& baseline) {
+    rule_(*this, {}, baseline);
     for (;;) {
         const auto next = std::ranges::find_if(levels_, &level::sets);
         const auto deviations = static_cast<std::uint32_t>(next - levels_.begin());
@@ -89,7 +89,7 @@ void branching_search::run(const trial_report& undisturbed) {
     }
 }
 
-/// A longer wait is no deviation of its own, so the level can grow while it runs.
+/// A longer wait is not a separate deviation, so the level can grow while it runs.
 void branching_search::run_level(std::size_t deviations) {
     while (levels_[deviations].branches.size() != 0) {
         if (!parents_.empty() && (pending_.empty() || pending_.back().parent != &parents_.back()))
@@ -138,11 +138,11 @@ void branching_search::run_batch() {
 }
 
 void require_met(const decision_set& set, const trial_report& report) {
-    // Behind the deviations of the schedule itself.
-    const auto told = static_cast<std::ptrdiff_t>(std::min(report.met.size(), set.size()));
-    const auto met = std::count(report.met.end() - told, report.met.end(), true);
-    if (static_cast<std::size_t>(met) < set.size()) {
-        throw std::logic_error("a trial met " + std::to_string(met) + " of the " +
+    // In `report.met`, the decisions follow the deviations of the base schedule.
+    const auto count = static_cast<std::ptrdiff_t>(std::min(report.met.size(), set.size()));
+    const auto met_count = std::count(report.met.end() - count, report.met.end(), true);
+    if (static_cast<std::size_t>(met_count) < set.size()) {
+        throw std::logic_error("a trial met " + std::to_string(met_count) + " of the " +
                                counted(set.size(), "decision") +
                                " that were offered to it: it is not a function of its schedule");
     }
@@ -157,11 +157,11 @@ void branching_search::take(const pending& trial, const decision_set& set,
     }
     if (trial.is_sample) return;
     recorder_.record(set, report);
-    const auto passed = std::span(trial.parent->offers).first(trial.offer + 1);
+    const auto prefix = std::span(trial.parent->offers).first(trial.offer + 1);
     decisions_ = trial.parent->decisions;
-    decisions_.push_back(passed.back());
+    decisions_.push_back(prefix.back());
     deviations_ = deviations_of(set);
-    rule_(*this, {decisions_, passed, trial.parent->memory}, report);
+    rule_(*this, {decisions_, prefix, trial.parent->memory}, report);
 }
 
 }  // namespace partita::detail

@@ -12,31 +12,31 @@
 /// Breadth-first search over decision sets, in batches.
 namespace partita::detail {
 
-/// Throws std::logic_error when the trial did not meet a decision offered to it: it is then no
-/// function of its schedule.
+/// Throws std::logic_error if the trial missed an offered decision, which means that it is
+/// nondeterministic.
 void require_met(const decision_set&, const trial_report&);
 
 /// The decision sets handed to the runner at once. The sets are reused from batch to batch: after
 /// the first few none of them allocates.
 class trial_batch {
    public:
-    /// All are wanted alike. The schedule must outlive the batch.
-    trial_batch(runner&, const schedule& base, wanted what);
+    /// Every request asks for `contents`. The schedule must outlive the batch.
+    trial_batch(runner&, const schedule& base, wanted contents);
 
-    /// The next set of the batch, holding whatever it held before. Requires: not full.
+    /// Returns the next set, which still has its old contents. Requires: not full.
     [[nodiscard]] decision_set& add() { return sets_[size_++]; }
-    /// Forgets the set that was added last.
+    /// Removes the last set.
     void drop() { --size_; }
 
     [[nodiscard]] std::size_t size() const { return size_; }
-    /// Whether the batch has what the runner wants, or all that may still be run.
+    /// Whether the batch has reached the runner's batch size or `trials_left`.
     [[nodiscard]] bool full(std::uint64_t trials_left) const {
         return size_ >= sets_.size() || size_ >= trials_left;
     }
     [[nodiscard]] const decision_set& operator[](std::size_t index) const { return sets_[index]; }
 
     /// Runs all and empties the batch.
-    void run(const runner::sink& done);
+    void run(const runner::sink& callback);
 
    private:
     runner& trials_;
@@ -52,7 +52,7 @@ struct branch {
     std::vector<std::uint32_t> memory;  ///< for the branch_rule
 };
 
-/// Where in the tree a trial is.
+/// The position of a trial in the search tree.
 struct tree_position {
     std::span<const decision_number> decisions;
     std::span<const decision_number> offers_passed;  ///< of its branch, up to the one taken
@@ -64,17 +64,17 @@ class branching_search;
 using branch_rule =
     std::function<void(branching_search&, const tree_position&, const trial_report&)>;
 
-/// Goes through the executions of an application, those with the fewest deviations first. A trial
-/// equals its parent's up to the decision that was added, so no execution comes up twice.
+/// Enumerates the executions of an application, fewest deviations first. A trial equals its parent
+/// up to the added decision, so no execution occurs twice.
 class branching_search {
    public:
     branching_search(runner&, const schedule& base, recorder&, branch_rule,
                      std::uint32_t decisions_max, search_part = {});
 
-    /// Leaves out what these alike nodes make equal.
+    /// Enables symmetry reduction.
     void reduce_by(symmetry_filter filter) { symmetry_.emplace(std::move(filter)); }
     /// Runs all sets but the empty one, whose report is given.
-    void run(const trial_report& undisturbed);
+    void run(const trial_report& baseline);
 
     /// Extends the current trial by each of these. `is_postponed`: only after resume_postponed().
     void add(std::span<const decision> offers, std::span<const std::uint32_t> memory,
@@ -104,14 +104,14 @@ class branching_search {
     branch_rule rule_;
     std::uint32_t decisions_max_;
     search_part part_;
-    std::uint64_t dealt_ = 0;                  ///< sets of part_decisions decisions, to all parts
+    std::uint64_t dealt_ = 0;                  ///< sets distributed among the parts so far
     std::optional<symmetry_filter> symmetry_;  ///< none: all nodes differ
     trial_batch batch_;
     std::vector<level> levels_;  ///< by deviations, as is the next
     std::vector<level> postponed_;
     std::deque<branch> parents_;    ///< of the batch
     std::vector<pending> pending_;  ///< by place in the batch
-    // Of the current trial.
+    // State of the current trial.
     std::vector<decision_number> decisions_;
     std::size_t deviations_ = 0;
     std::vector<decision_number> offers_;

@@ -63,34 +63,34 @@ class every_offer {
     std::vector<const possible_wait*> revisits_;
 };
 
-/// Whether a proper subset of these fails that has schedules of its own in some part of the search:
-/// smaller ones are known to all.
-bool contains_failing(runner& trials, const schedule& base, const decision_set& whole) {
-    constexpr std::size_t tried_max = 16;  // decisions; beyond, 2^17 trials a set and more
-    if (whole.size() <= detail::part_decisions || whole.size() > tried_max) return false;
+/// Whether a proper subset with at least part_decisions decisions fails. Every part already knows
+/// the smaller ones.
+bool contains_failing(runner& trials, const schedule& base, const decision_set& set) {
+    constexpr std::size_t tried_max = 16;  // decisions; more would need 2^17 trials per set
+    if (set.size() <= detail::part_decisions || set.size() > tried_max) return false;
     std::vector<decision_set> subsets;
-    for (std::uint32_t chosen = 1; chosen + 1 < 1U << whole.size(); ++chosen) {
-        if (static_cast<std::size_t>(std::popcount(chosen)) < detail::part_decisions) continue;
+    for (std::uint32_t mask = 1; mask + 1 < 1U << set.size(); ++mask) {
+        if (static_cast<std::size_t>(std::popcount(mask)) < detail::part_decisions) continue;
         decision_set& subset = subsets.emplace_back();
-        for (std::size_t at = 0; at < whole.size(); ++at) {
-            if ((chosen >> at & 1) != 0) subset.push_back(whole[at]);
+        for (std::size_t index = 0; index < set.size(); ++index) {
+            if ((mask >> index & 1) != 0) subset.push_back(set[index]);
         }
     }
     std::vector<trial_request> requests;
     for (const decision_set& each : subsets) requests.push_back({&base, each, wanted::verdict});
     bool fails = false;
-    trials.run(requests, [&](std::size_t, const trial_report& seen) {
-        fails = fails || seen.verdict == verdict::violated;
+    trials.run(requests, [&](std::size_t, const trial_report& report) {
+        fails = fails || report.verdict == verdict::violated;
     });
     return fails;
 }
 
-/// Of two failing sets, one in the other, the smaller may be in another part of the search.
-void keep_minimal(runner& trials, const schedule& base, certificate& found) {
-    std::erase_if(found.minimal_failing, [&](const failing_trial& each) {
+/// Removes failing sets that contain a failing set from another part of the search.
+void keep_minimal(runner& trials, const schedule& base, certificate& summary) {
+    std::erase_if(summary.minimal_failing, [&](const failing_trial& each) {
         if (!contains_failing(trials, base, each.decisions)) return false;
-        --found.minimal;
-        --found.minimal_by_decisions[deviations_of(each.decisions)];
+        --summary.minimal;
+        --summary.minimal_by_decisions[deviations_of(each.decisions)];
         return true;
     });
 }
@@ -98,27 +98,28 @@ void keep_minimal(runner& trials, const schedule& base, certificate& found) {
 }  // namespace
 
 certificate exhaust_dynamic(runner& trials, const schedule& base, const exhaust_options& options,
-                            const progress_function& tell, const failing_function& failing) {
-    detail::recorder record(options, tell, failing);
-    if (const auto undisturbed = run_undisturbed(trials, base, record)) {
+                            const progress_function& on_progress,
+                            const failing_function& on_failure) {
+    detail::recorder record(options, on_progress, on_failure);
+    if (const auto baseline = run_undisturbed(trials, base, record)) {
         const bool sees_all = options.decisions_max == UINT32_MAX && options.part.count == 1;
-        const every_offer rule(record.decisions(), sees_all ? undisturbed->contested : UINT64_MAX);
+        const every_offer rule(record.decisions(), sees_all ? baseline->contested : UINT64_MAX);
         detail::branching_search search(trials, base, record, rule, options.decisions_max,
                                         options.part);
         if (options.alike.size() > 1) {
-            detail::symmetry_filter alike(trials, options.alike);
+            detail::symmetry_filter filter(trials, options.alike);
             record.attempt(
-                [&] { record.sums.asymmetry = alike.difference(trials, base, *undisturbed); });
+                [&] { record.sums.asymmetry = filter.difference(trials, base, *baseline); });
             if (!record.sums.asymmetry.empty()) return record.finish();
-            search.reduce_by(std::move(alike));
+            search.reduce_by(std::move(filter));
         }
-        search.run(*undisturbed);
+        search.run(*baseline);
         if (options.part.count > 1)
             record.attempt([&] { keep_minimal(trials, base, record.sums); });
     }
-    certificate found = record.finish();
-    found.schedules = found.trials;
-    return found;
+    certificate summary = record.finish();
+    summary.schedules = summary.trials;
+    return summary;
 }
 
 }  // namespace partita

@@ -12,32 +12,32 @@
 namespace partita::detail {
 namespace {
 
-/// As minimal_sets keeps its children.
-std::uint64_t edge_of(std::uint32_t above, decision_number number) {
-    return (std::uint64_t{above} << 32) | number;
+/// The key of an edge in minimal_sets::children_.
+std::uint64_t edge_of(std::uint32_t parent, decision_number number) {
+    return (std::uint64_t{parent} << 32) | number;
 }
 
 }  // namespace
 
 // ---- tables ------------------------------------------------------------------------------------
 
-decision_number decision_interner::number_of(const decision& wanted) {
-    // A digest of two digests: as good an identity as they are.
-    const auto [number, fresh] =
-        numbers_.insert(mix_bits(wanted.site.value ^ mix_bits(wanted.action.value)));
-    if (fresh) {
+decision_number decision_interner::number_of(const decision& choice) {
+    // The combined digest is as collision-resistant as its inputs.
+    const auto [number, is_new] =
+        numbers_.insert(mix_bits(choice.site.value ^ mix_bits(choice.action.value)));
+    if (is_new) {
         number = static_cast<decision_number>(decisions_.size());
-        decisions_.push_back(wanted);
+        decisions_.push_back(choice);
     }
     return number;
 }
 
 bool minimal_sets::add(std::span<const decision_number> numbers) {
     if (has_subset_of(numbers, 0)) return false;
-    node at = 0;
+    node current = 0;
     for (const decision_number number : numbers) {
-        const auto [child, fresh] = children_.insert(edge_of(at, number));
-        if (fresh) {
+        const auto [child, is_new] = children_.insert(edge_of(current, number));
+        if (is_new) {
             if (ends_set_.size() >= UINT32_MAX) {
                 throw std::length_error(
                     "more minimal failing sets than an index of 2^32 nodes holds");
@@ -45,16 +45,16 @@ bool minimal_sets::add(std::span<const decision_number> numbers) {
             child = static_cast<node>(ends_set_.size());
             ends_set_.push_back(false);
         }
-        at = child;
+        current = child;
     }
-    ends_set_[at] = true;
+    ends_set_[current] = true;
     return true;
 }
 
-bool minimal_sets::has_subset_of(std::span<const decision_number> numbers, node from) const {
-    if (ends_set_[from]) return true;
+bool minimal_sets::has_subset_of(std::span<const decision_number> numbers, node root) const {
+    if (ends_set_[root]) return true;
     for (std::size_t index = 0; index < numbers.size(); ++index) {
-        const node* const child = children_.find(edge_of(from, numbers[index]));
+        const node* const child = children_.find(edge_of(root, numbers[index]));
         if (child != nullptr && has_subset_of(numbers.subspan(index + 1), *child)) return true;
     }
     return false;
@@ -63,18 +63,21 @@ bool minimal_sets::has_subset_of(std::span<const decision_number> numbers, node 
 // ---- the certificate ---------------------------------------------------------------------------
 
 failing_trial kept_trial(const decision_set& decisions, const trial_report& report) {
-    failing_trial kept{decisions, {}};
-    kept.report.verdict = report.verdict;
-    kept.report.violation = report.violation;
-    kept.report.trace_hash = report.trace_hash;
-    kept.report.met = report.met;
-    kept.report.occurred = report.occurred;
-    return kept;
+    failing_trial trial{decisions, {}};
+    trial.report.verdict = report.verdict;
+    trial.report.violation = report.violation;
+    trial.report.trace_hash = report.trace_hash;
+    trial.report.met = report.met;
+    trial.report.occurred = report.occurred;
+    return trial;
 }
 
-recorder::recorder(const exhaust_options& options, const progress_function& tell,
-                   const failing_function& failing)
-    : options_(options), tell_(tell), failing_(failing), stopped_(options.trials_max == 0) {}
+recorder::recorder(const exhaust_options& options, const progress_function& on_progress,
+                   const failing_function& on_failure)
+    : options_(options),
+      on_progress_(on_progress),
+      failing_(on_failure),
+      stopped_(options.trials_max == 0) {}
 
 void recorder::count(const decision_set& decisions, const trial_report& report) {
     if (report.vain) {
@@ -135,14 +138,14 @@ void recorder::keep_if_minimal(const decision_set& decisions, const trial_report
 
 bool recorder::is_minimal(const decision_set& decisions) {
     numbers_.clear();
-    for (const decision& taken : decisions) {
-        if (taken.action != wait_longer) numbers_.push_back(decisions_.number_of(taken));
+    for (const decision& choice : decisions) {
+        if (choice.action != wait_longer) numbers_.push_back(decisions_.number_of(choice));
     }
     std::sort(numbers_.begin(), numbers_.end());
     return minimal_.add(numbers_);
 }
 
-/// All others of the set were the last of a smaller one.
+/// The other decisions of the set were recorded with its prefixes.
 void recorder::note_tried(const decision& last) {
     const decision_number number = decisions_.number_of(last);
     if (number >= is_tried_.size()) is_tried_.resize(number + 1);
@@ -152,13 +155,13 @@ void recorder::note_tried(const decision& last) {
 }
 
 void recorder::tell_progress() const {
-    if (!tell_ || sums.by_decisions.empty()) return;
+    if (!on_progress_ || sums.by_decisions.empty()) return;
     const std::uint64_t total = std::min(trials_expected_, options_.trials_max);
     const auto decisions = static_cast<std::uint32_t>(sums.by_decisions.size() - 1);
     const bool is_next = decisions > sums.deviations_completed;
-    tell_({sums.trials, total == UINT64_MAX ? std::nullopt : std::optional(total), sums.failed,
-           decisions, sums.deviations_completed, sums.deviations_next,
-           is_next ? sums.by_decisions.back() : 0});
+    on_progress_({sums.trials, total == UINT64_MAX ? std::nullopt : std::optional(total),
+                  sums.failed, decisions, sums.deviations_completed, sums.deviations_next,
+                  is_next ? sums.by_decisions.back() : 0});
 }
 
 void recorder::complete(std::uint32_t deviations, std::uint64_t next) {
@@ -180,8 +183,8 @@ std::uint64_t recorder::estimate(std::uint64_t offers) const {
 void recorder::attempt(const std::function<void()>& part) {
     try {
         part();
-    } catch (const interrupted& by) {
-        interrupted_by_ = by.reason;
+    } catch (const interrupted& signal) {
+        interrupted_by_ = signal.reason;
         stopped_ = cut_by_stop_ = true;
     }
 }
@@ -217,12 +220,12 @@ std::optional<trial_report> run_undisturbed(runner& trials, const schedule& base
         record.cut_by_stop();
         return std::nullopt;
     }
-    std::optional<trial_report> undisturbed;
+    std::optional<trial_report> baseline;
     record.attempt([&] {
-        undisturbed = trials.run_one({&base, {}, wanted::offers});
-        record.record({}, *undisturbed);
+        baseline = trials.run_one({&base, {}, wanted::offers});
+        record.record({}, *baseline);
     });
-    return undisturbed;
+    return baseline;
 }
 
 }  // namespace partita::detail

@@ -12,17 +12,17 @@
 
 #include "spill_queue.hpp"
 
-/// What a search has done so far: the certificate, and the tables behind its numbers.
+/// The state of a search: its certificate and supporting tables.
 namespace partita::detail {
 
 /// A decision as a small number, in order of first appearance.
 using decision_number = std::uint32_t;
 
-/// Numbers decisions, so that frontiers and indexes hold 4 bytes a decision instead of 16.
+/// Numbers decisions, so that frontiers and indexes need 4 bytes per decision instead of 16.
 class decision_interner {
    public:
     /// The number of a decision; a new one when it was not seen before.
-    [[nodiscard]] decision_number number_of(const decision& wanted);
+    [[nodiscard]] decision_number number_of(const decision& choice);
     /// Requires: `number` was handed out.
     [[nodiscard]] const decision& operator[](decision_number number) const {
         return decisions_[number];
@@ -33,41 +33,41 @@ class decision_interner {
     digest_table<decision_number> numbers_;
 };
 
-/// The minimal ones of the failing sets: none contains another. A set-trie (Savnik, Index Data
-/// Structure for Fast Subset and Superset Queries, CD-ARES 2013), so that a question costs what the
-/// set and the trie have in common, not the number of minimal sets.
+/// The minimal failing sets, in a set-trie (Savnik, Index Data Structure for Fast Subset and
+/// Superset Queries, CD-ARES 2013). The cost of a query depends on its overlap with the trie, not
+/// on the number of sets.
 ///
 /// Invariant: no set in it is a subset of another, given that sets come by increasing size.
 class minimal_sets {
    public:
-    /// Adds the set and says true, or says false because it contains one that is in already.
+    /// Adds the set and returns true, unless it contains a stored set.
     /// Requires: `numbers` ascend strictly; no earlier call had a larger set. Throws
     /// std::length_error at 2^32 nodes.
     bool add(std::span<const decision_number> numbers);
 
    private:
     using node = std::uint32_t;  ///< 0: the root, which is no child
-    [[nodiscard]] bool has_subset_of(std::span<const decision_number> numbers, node from) const;
+    [[nodiscard]] bool has_subset_of(std::span<const decision_number> numbers, node root) const;
 
-    digest_table<node> children_;  ///< by the node above and the number, half of the digest each
+    digest_table<node> children_;  ///< keyed by parent << 32 | decision number
     std::vector<bool> ends_set_ = std::vector<bool>(1);  ///< by node
 };
 
-/// Keeps a search's certificate up to date, trial by trial, and says when a bound ends the search.
-/// Whoever searches then says whether that cut anything off.
+/// Updates a certificate after each trial and detects when a bound stops the search. The caller
+/// reports whether any work remained.
 class recorder {
    public:
     /// The options and functions must outlive the recorder.
     recorder(const exhaust_options&, const progress_function&, const failing_function&);
 
-    /// Counts one trial, and keeps it when it is a minimal failing one. One that another part of
-    /// the search counts is only remembered, for what contains it. Requires: not stopped(), and no
-    /// earlier trial had more decisions.
+    /// Counts a trial and keeps it if it is a minimal failure. A trial that another part counts is
+    /// only used for minimality checks. Requires: not stopped(), and no earlier trial had more
+    /// decisions.
     void record(const decision_set&, const trial_report&);
-    /// The parts of that: trials may be counted in any order of their sizes.
+    /// The steps of record(). count() accepts trials in any order of size.
     void count(const decision_set&, const trial_report&);
     void keep_if_minimal(const decision_set&, const trial_report&);
-    /// Last, when all is kept: the progress function may throw `interrupted`.
+    /// Call last: the progress function may throw `interrupted`.
     void tell_progress() const;
 
     /// No more trials may be run.
@@ -78,21 +78,20 @@ class recorder {
     /// The search stopped before it had tried everything.
     void cut_by_stop() { cut_by_stop_ = true; }
     [[nodiscard]] bool is_cut_by_stop() const { return cut_by_stop_; }
-    /// This many sets of more than decisions_max deviations were left out, and what grows from
-    /// them.
+    /// Records that decisions_max excluded this many sets, with their extensions.
     void cut_by_decisions(std::uint64_t sets) {
         cut_by_decisions_ = true;
         left_out_ += sets;
     }
 
-    /// Every set of up to so many deviations was tried; there are `next` sets with one more, and
-    /// those that only these show.
+    /// Records that all sets with up to `deviations` were tried. The next level starts with `next`
+    /// sets and may grow.
     void complete(std::uint32_t deviations, std::uint64_t next);
 
-    /// There will be so many trials, unless a bound cuts them short; UINT64_MAX: nobody knows.
+    /// Sets the expected number of trials, ignoring bounds; UINT64_MAX if unknown.
     void expect(std::uint64_t trials) { trials_expected_ = trials; }
 
-    /// Does a part of a search. When its runner is interrupted, the search is stopped.
+    /// Runs `part`, and stops the search if it throws `interrupted`.
     void attempt(const std::function<void()>& part);
 
     /// What was recorded, with completeness and bound filled in. Leaves the recorder empty.
@@ -109,7 +108,7 @@ class recorder {
     [[nodiscard]] std::string stop_in_words() const;
 
     const exhaust_options& options_;
-    const progress_function& tell_;
+    const progress_function& on_progress_;
     const failing_function& failing_;
     spill_queue traces_;
     decision_interner decisions_;
@@ -126,13 +125,13 @@ class recorder {
     bool cut_by_decisions_ = false;
 };
 
-/// The decisions from which on each part of a search has schedules of its own; see search_part.
+/// The number of decisions at which a search splits into parts; see search_part.
 inline constexpr std::size_t part_decisions = 2;
 
-/// A failing trial without what is of no use once the search has gone on, and most of a report.
+/// Copies a failing trial without the large fields that only branching needs.
 [[nodiscard]] failing_trial kept_trial(const decision_set&, const trial_report&);
 
-/// Runs the schedule as it is, with its offers; nothing when the bounds forbid even that.
+/// Runs `base` and collects its offers. Returns nullopt if the search has stopped.
 [[nodiscard]] std::optional<trial_report> run_undisturbed(runner&, const schedule& base, recorder&);
 
 }  // namespace partita::detail

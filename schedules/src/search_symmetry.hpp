@@ -11,12 +11,12 @@
 
 namespace partita::detail {
 
-/// Leaves out sets of decisions that equal one already seen once alike nodes change names: of
-/// "the commit to n2 is lost" and "the commit to n3 is lost" one is enough.
+/// Skips decision sets that equal an earlier one under a permutation of symmetric nodes. For
+/// example, it tries only one of "drop the commit to n2" and "drop the commit to n3".
 class symmetry_filter {
    public:
-    /// The runner must outlive this. Of more names than `names_max` only the first count.
-    symmetry_filter(const runner&, const std::vector<std::string>& alike);
+    /// The runner must outlive this. Only the first `names_max` nodes are used.
+    symmetry_filter(const runner&, const std::vector<std::string>& nodes);
 
     /// Waits count events in the undisturbed order, which depends on names: they cannot be renamed.
     [[nodiscard]] static bool applies_to(std::span<const decision> set) {
@@ -24,16 +24,15 @@ class symmetry_filter {
     }
     /// False: the set equals an earlier one.
     [[nodiscard]] bool is_new(std::span<const decision> set);
-    /// Sets that equal a new one, to be tried all the same and compared with it: many of the first,
-    /// then ever fewer.
+    /// Returns permutations of a new set to run as a symmetry check, at a decreasing rate.
     [[nodiscard]] std::vector<decision_set> samples_of(std::span<const decision> set);
-    /// False: the trial ended otherwise than that of an equal set.
+    /// Returns false if the outcome differs from that of an equivalent set.
     [[nodiscard]] bool agrees(std::span<const decision> set, const trial_report&);
 
-    /// Compares trials with those of renamed decisions, for each decision that the undisturbed
-    /// trial offers. A text says which two differ: the nodes are not alike.
+    /// Compares the trial of each offer of `baseline` with that of its renamed form. Returns a
+    /// description of the first asymmetry, or an empty string.
     [[nodiscard]] std::string difference(runner&, const schedule& base,
-                                         const trial_report& undisturbed) const;
+                                         const trial_report& baseline) const;
 
    private:
     static constexpr std::size_t names_max = 6;  // 720 permutations
@@ -48,7 +47,7 @@ class symmetry_filter {
     std::uint64_t new_ = 0;
 };
 
-/// Says that the nodes are not alike, as the trial of that schedule showed.
+/// Formats the asymmetry that the schedule revealed.
 [[nodiscard]] std::string difference_at(const schedule&);
 
 }  // namespace partita::detail

@@ -38,9 +38,9 @@ std::vector<sent_message> messages_in(const label_list& sites,
         }
         if (words.size() < 5 || words[1] != "->") continue;
         const std::string type(words[words.size() - 2]);
-        const bool beats =
+        const bool is_background =
             std::find(background.begin(), background.end(), type) != background.end();
-        messages.push_back({type, std::string(words[0]), {site_id_of(label), omit}, beats});
+        messages.push_back({type, std::string(words[0]), {site_id_of(label), omit}, is_background});
     }
     return messages;
 }
@@ -80,17 +80,17 @@ Set in_first_only(const Set& first, const Set& second) {
     return rest;
 }
 
-/// A trace that waits to be worked on.
+/// An entry of the worklist.
 struct waiting_trace {
     std::vector<sent_message> messages;
-    decision_set omissions;           ///< that it came from, in its order
-    std::set<shown_type> new_types;   ///< that the trace it came from did not show
-    std::set<decision> new_messages;  ///< that the trace it came from did not have
+    decision_set omissions;           ///< that produced it, in order
+    std::set<shown_type> new_types;   ///< absent from the parent trace
+    std::set<decision> new_messages;  ///< absent from the parent trace
 };
 
 // ---- what to omit ------------------------------------------------------------------------------
 
-/// The omission sets of one trace, in the order in which they are considered, as a flag a message.
+/// Enumerates the omission sets of one trace, as one flag per message.
 class candidate_walk {
    public:
     /// `first`: every set of foreground messages; otherwise the omissions that the trace came from,
@@ -98,25 +98,25 @@ class candidate_walk {
     candidate_walk(const waiting_trace& trace, bool first)
         : first_(first), omitted_(trace.messages.size()) {
         const std::set<decision> base(trace.omissions.begin(), trace.omissions.end());
-        for (std::size_t place = 0; place < trace.messages.size(); ++place) {
-            const sent_message& each = trace.messages[place];
+        for (std::size_t index = 0; index < trace.messages.size(); ++index) {
+            const sent_message& each = trace.messages[index];
             type_of_.push_back(numbers_.try_emplace(each.type, numbers_.size()).first->second);
             remaining_.resize(numbers_.size());
             ++remaining_[type_of_.back()];
             if (each.background) continue;
-            if (first || trace.new_messages.contains(each.omission)) foreground_.push_back(place);
-            if (base.contains(each.omission)) set(place, true);
+            if (first || trace.new_messages.contains(each.omission)) foreground_.push_back(index);
+            if (base.contains(each.omission)) set(index, true);
         }
     }
 
-    /// Whether there is a set at which the walk stands.
+    /// False after the last set.
     [[nodiscard]] bool at_set() const { return at_set_; }
     void advance() {
         if (first_) return count_up();
         at_set_ = std::exchange(has_second_, false);
-        for (const std::size_t place : foreground_) set(place, true);
+        for (const std::size_t index : foreground_) set(index, true);
     }
-    /// By message: omitted for its own sake.
+    /// By message: whether it is omitted directly.
     [[nodiscard]] const std::vector<bool>& omitted() const { return omitted_; }
     /// By type number: how many messages of the type remain.
     [[nodiscard]] const std::vector<std::uint32_t>& remaining() const { return remaining_; }
@@ -125,15 +125,15 @@ class candidate_walk {
     }
 
    private:
-    void set(std::size_t place, bool omitted) {
-        if (omitted_[place] == omitted) return;
-        omitted_[place] = omitted;
-        remaining_[type_of_[place]] += omitted ? UINT32_MAX : 1;  // modulo 2^32: one less, one more
+    void set(std::size_t index, bool omitted) {
+        if (omitted_[index] == omitted) return;
+        omitted_[index] = omitted;
+        remaining_[type_of_[index]] += omitted ? UINT32_MAX : 1;  // modulo 2^32: one less, one more
     }
     void count_up() {
-        for (std::size_t place = foreground_.size(); place-- > 0;) {
-            const bool carries = omitted_[foreground_[place]];
-            set(foreground_[place], !carries);
+        for (std::size_t index = foreground_.size(); index-- > 0;) {
+            const bool carries = omitted_[foreground_[index]];
+            set(foreground_[index], !carries);
             if (!carries) return;
         }
         at_set_ = false;
@@ -149,40 +149,40 @@ class candidate_walk {
     std::vector<std::uint32_t> remaining_;
 };
 
-/// Where a sender omits messages, by place in a trace.
+/// The range of trace positions in which a sender omits messages.
 struct faulty_stretch {
     std::size_t first = SIZE_MAX;
     std::size_t last = 0;
     bool recovers = false;  ///< it sends a foreground message after `last`
 };
 
-/// The messages to omit when those flagged are: they, and the background messages of each sender
-/// between its first and its last one, or to the end when it sends no foreground message after it.
+/// Returns the flagged messages plus each sender's background messages between its first and last
+/// omission, or to the end if it sends no later foreground message.
 decision_set with_background(const std::vector<sent_message>& messages,
                              const std::vector<bool>& omitted) {
     std::map<std::string, faulty_stretch> stretches;
-    for (std::size_t place = 0; place < messages.size(); ++place) {
-        if (omitted[place]) {
-            faulty_stretch& stretch = stretches[messages[place].source];
-            stretch = {std::min(stretch.first, place), place, false};
-        } else if (!messages[place].background && stretches.contains(messages[place].source)) {
-            stretches[messages[place].source].recovers = true;
+    for (std::size_t index = 0; index < messages.size(); ++index) {
+        if (omitted[index]) {
+            faulty_stretch& stretch = stretches[messages[index].source];
+            stretch = {std::min(stretch.first, index), index, false};
+        } else if (!messages[index].background && stretches.contains(messages[index].source)) {
+            stretches[messages[index].source].recovers = true;
         }
     }
     decision_set omissions;
-    for (std::size_t place = 0; place < messages.size(); ++place) {
-        const auto found = stretches.find(messages[place].source);
-        const bool lost_with_it = messages[place].background && found != stretches.end() &&
-                                  found->second.first <= place &&
-                                  (place <= found->second.last || !found->second.recovers);
-        if (omitted[place] || lost_with_it) omissions.push_back(messages[place].omission);
+    for (std::size_t index = 0; index < messages.size(); ++index) {
+        const auto match = stretches.find(messages[index].source);
+        const bool in_stretch = messages[index].background && match != stretches.end() &&
+                                match->second.first <= index &&
+                                (index <= match->second.last || !match->second.recovers);
+        if (omitted[index] || in_stretch) omissions.push_back(messages[index].omission);
     }
     return omissions;
 }
 
 // ---- what need not be run ----------------------------------------------------------------------
 
-/// What a protocol's description says about the types of one trace, with types as numbers.
+/// A protocol's rules for the types of one trace, with types as numbers.
 class protocol_rules {
    public:
     protocol_rules(const worklist_protocol& protocol, bool original_causality,
@@ -203,14 +203,14 @@ class protocol_rules {
     /// Which annotations hold when this many messages of each type remain.
     using schedule_class = std::vector<bool>;
     [[nodiscard]] schedule_class class_of(const std::vector<std::uint32_t>& remaining) const {
-        schedule_class found;
+        schedule_class flags;
         for (const std::vector<condition>& conditions : annotations_) {
-            found.push_back(
+            flags.push_back(
                 std::all_of(conditions.begin(), conditions.end(), [&](const condition& each) {
                     return (each.type == absent_ ? 0 : remaining[each.type]) >= each.count;
                 }));
         }
-        return found;
+        return flags;
     }
 
     /// Whether every type that remains has a cause that remains, or needs none.
@@ -234,21 +234,21 @@ class protocol_rules {
         std::vector<std::size_t> causes;
     };
     [[nodiscard]] std::size_t number_of(const std::string& type) const {
-        const auto found = numbers_.find(type);
-        return found == numbers_.end() ? absent_ : found->second;
+        const auto match = numbers_.find(type);
+        return match == numbers_.end() ? absent_ : match->second;
     }
     void add(const type_causality& entry, bool binding) {
         const std::size_t cause = number_of(entry.received);
         for (const std::string& type : entry.sent) {
             const std::size_t number = number_of(type);
             if (number == absent_) continue;
-            dependency& needed = dependencies_[number];
-            needed.binding = needed.binding || binding;
-            if (cause != absent_) needed.causes.push_back(cause);
+            dependency& rule = dependencies_[number];
+            rule.binding = rule.binding || binding;
+            if (cause != absent_) rule.causes.push_back(cause);
         }
     }
 
-    /// A type that the trace does not have: none of it ever remains.
+    /// A type that is not in the trace. Its count is always 0.
     static constexpr std::size_t absent_ = SIZE_MAX;
     const std::map<std::string, std::size_t>& numbers_;
     std::vector<std::vector<condition>> annotations_;
@@ -260,14 +260,14 @@ class protocol_rules {
 class worklist_search {
    public:
     worklist_search(runner& trials, const schedule& base, const worklist_protocol& protocol,
-                    const worklist_options& options, const progress_function& tell,
-                    const failing_function& failing)
+                    const worklist_options& options, const progress_function& on_progress,
+                    const failing_function& on_failure)
         : trials_(trials),
           base_(base),
           protocol_(protocol),
           options_(options),
           bounds_{.trials_max = options.trials_max, .stop_at_first = options.stop_at_first},
-          recorder_(bounds_, tell, failing) {}
+          recorder_(bounds_, on_progress, on_failure) {}
 
     certificate run() {
         if (!is_stopped()) {
@@ -291,13 +291,13 @@ class worklist_search {
    private:
     /// False: a bound cut it short.
     bool work_on(const waiting_trace& trace, bool first) {
-        std::set<protocol_rules::schedule_class> explored;
+        std::set<protocol_rules::schedule_class> classes;
         candidate_walk walk(trace, first);
         const protocol_rules rules(protocol_, options_.original_causality, walk.type_numbers());
         for (; walk.at_set(); walk.advance()) {
             if (is_stopped()) return false;
             ++recorder_.sums.schedules;
-            if (is_wanted(rules, walk.remaining(), explored)) {
+            if (is_wanted(rules, walk.remaining(), classes)) {
                 try_set(trace, with_background(trace.messages, walk.omitted()));
             } else {
                 ++recorder_.sums.pruned;
@@ -309,10 +309,10 @@ class worklist_search {
     /// Whether the set is possible and the first of its class, which is explored from now on.
     [[nodiscard]] bool is_wanted(const protocol_rules& rules,
                                  const std::vector<std::uint32_t>& remaining,
-                                 std::set<protocol_rules::schedule_class>& explored) const {
+                                 std::set<protocol_rules::schedule_class>& classes) const {
         if (!rules.is_possible(remaining)) return false;
-        auto belongs = rules.class_of(remaining);
-        return !options_.pruning || belongs.empty() || explored.insert(std::move(belongs)).second;
+        auto flags = rules.class_of(remaining);
+        return !options_.pruning || flags.empty() || classes.insert(std::move(flags)).second;
     }
 
     void try_set(const waiting_trace& trace, const decision_set& omissions) {
@@ -326,23 +326,24 @@ class worklist_search {
         recorder_.tell_progress();
     }
 
-    /// A trial that shows new types is worked on, unless one that waits shows the same.
-    void add_work(const waiting_trace& before, const decision_set& omissions,
+    /// Queues a trial that has new types, unless a queued trace has the same ones.
+    void add_work(const waiting_trace& parent, const decision_set& omissions,
                   std::vector<sent_message> messages) {
         auto types = in_first_only(types_shown(messages, omissions),
-                                   types_shown(before.messages, before.omissions));
+                                   types_shown(parent.messages, parent.omissions));
         const bool waits = std::any_of(waiting_.begin(), waiting_.end(),
                                        [&](const auto& each) { return each.new_types == types; });
         if (types.empty() || waits) return;
-        auto fresh = in_first_only(omissions_of(messages), omissions_of(before.messages));
-        waiting_.push_back({std::move(messages), omissions, std::move(types), std::move(fresh)});
+        auto new_messages = in_first_only(omissions_of(messages), omissions_of(parent.messages));
+        waiting_.push_back(
+            {std::move(messages), omissions, std::move(types), std::move(new_messages)});
     }
 
     [[nodiscard]] bool is_stopped() const {
         return recorder_.stopped() || recorder_.sums.schedules >= options_.sets_max;
     }
 
-    /// Trials come in no order of size, so that minimality can only be told at the end.
+    /// Trials are not ordered by size, so minimality is only known at the end.
     certificate finish() {
         std::stable_sort(failed_.begin(), failed_.end(), [](const auto& left, const auto& right) {
             return left.decisions.size() < right.decisions.size();
@@ -351,11 +352,12 @@ class worklist_search {
             recorder_.keep_if_minimal(each.decisions, each.report);
         }
         const bool by_trials = recorder_.stopped();
-        certificate found = recorder_.finish();
-        if (!found.complete && !by_trials) {
-            found.bound = "stopped after considering " + counted(found.schedules, "omission set");
+        certificate summary = recorder_.finish();
+        if (!summary.complete && !by_trials) {
+            summary.bound =
+                "stopped after considering " + counted(summary.schedules, "omission set");
         }
-        return found;
+        return summary;
     }
 
     runner& trials_;
@@ -373,8 +375,9 @@ class worklist_search {
 
 certificate exhaust_worklist(runner& trials, const schedule& base,
                              const worklist_protocol& protocol, const worklist_options& options,
-                             const progress_function& tell, const failing_function& failing) {
-    return worklist_search(trials, base, protocol, options, tell, failing).run();
+                             const progress_function& on_progress,
+                             const failing_function& on_failure) {
+    return worklist_search(trials, base, protocol, options, on_progress, on_failure).run();
 }
 
 }  // namespace partita

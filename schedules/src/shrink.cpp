@@ -16,7 +16,7 @@ namespace {
 
 // ---- what a shrink removes ---------------------------------------------------------------------
 
-/// A part of a schedule, told by index: steps first, then deviations.
+/// The index of a part of a schedule: steps first, then deviations.
 using element = std::size_t;
 using elements = std::vector<element>;
 
@@ -25,45 +25,46 @@ enum class element_kind {
     workload,  ///< commands and waits
 };
 
-std::size_t element_count(const schedule& given) {
-    return given.steps.size() + given.deviations.size();
+std::size_t element_count(const schedule& input) {
+    return input.steps.size() + input.deviations.size();
 }
 
-elements elements_of(const schedule& given, element_kind kind) {
-    elements found;
-    for (element index = 0; index < element_count(given); ++index) {
+elements elements_of(const schedule& input, element_kind kind) {
+    elements indexes;
+    for (element index = 0; index < element_count(input); ++index) {
         const bool is_fault =
-            index >= given.steps.size() || std::holds_alternative<fault_step>(given.steps[index]);
-        if (is_fault == (kind == element_kind::fault)) found.push_back(index);
+            index >= input.steps.size() || std::holds_alternative<fault_step>(input.steps[index]);
+        if (is_fault == (kind == element_kind::fault)) indexes.push_back(index);
     }
-    return found;
+    return indexes;
 }
 
 /// The schedule without some of its elements. Requires: `removed` is sorted.
-schedule without(const schedule& given, const elements& removed) {
-    schedule rest{given.application, {}, {}};
-    for (element index = 0; index < element_count(given); ++index) {
+schedule without(const schedule& input, const elements& removed) {
+    schedule rest{input.application, {}, {}};
+    for (element index = 0; index < element_count(input); ++index) {
         if (std::binary_search(removed.begin(), removed.end(), index)) continue;
-        if (index < given.steps.size()) {
-            rest.steps.push_back(given.steps[index]);
+        if (index < input.steps.size()) {
+            rest.steps.push_back(input.steps[index]);
         } else {
-            rest.deviations.push_back(given.deviations[index - given.steps.size()]);
+            rest.deviations.push_back(input.deviations[index - input.steps.size()]);
         }
     }
     return rest;
 }
 
-/// The part of a list that is the given one of so many nearly equal parts.
+/// Splits `list` into `parts` nearly equal parts and returns one.
 elements part_of(const elements& list, std::size_t part, std::size_t parts) {
-    const auto at = [&](std::size_t bound) {
+    const auto boundary = [&](std::size_t bound) {
         return list.begin() + static_cast<std::ptrdiff_t>(list.size() * bound / parts);
     };
-    return {at(part), at(part + 1)};
+    return {boundary(part), boundary(part + 1)};
 }
 
-elements difference(const elements& all, const elements& some) {
+elements difference(const elements& all, const elements& subset) {
     elements rest;
-    std::set_difference(all.begin(), all.end(), some.begin(), some.end(), std::back_inserter(rest));
+    std::set_difference(all.begin(), all.end(), subset.begin(), subset.end(),
+                        std::back_inserter(rest));
     return rest;
 }
 
@@ -76,22 +77,22 @@ struct word_place {
     std::size_t argument = 0;
 };
 
-/// The arguments of an element, as constant as the schedule; null for other steps.
+/// Returns an element's arguments, const if the schedule is, or null if it has none.
 template <typename Schedule>
-auto arguments_of(Schedule& given, element where) -> decltype(&given.deviations[0].arguments) {
-    if (where >= given.steps.size()) return &given.deviations[where - given.steps.size()].arguments;
-    auto& each = given.steps[where];
-    if (auto* const found = std::get_if<command>(&each)) return &found->arguments;
-    auto* const found = std::get_if<fault_step>(&each);
-    return found != nullptr ? &found->arguments : nullptr;
+auto arguments_of(Schedule& input, element index) -> decltype(&input.deviations[0].arguments) {
+    if (index >= input.steps.size()) return &input.deviations[index - input.steps.size()].arguments;
+    auto& each = input.steps[index];
+    if (auto* const call = std::get_if<command>(&each)) return &call->arguments;
+    auto* const fault = std::get_if<fault_step>(&each);
+    return fault != nullptr ? &fault->arguments : nullptr;
 }
 
-std::vector<word_place> word_places(const schedule& given) {
+std::vector<word_place> word_places(const schedule& input) {
     std::vector<word_place> places;
-    for (element index = 0; index < element_count(given); ++index) {
-        const auto* const arguments = arguments_of(given, index);
+    for (element index = 0; index < element_count(input); ++index) {
+        const auto* const arguments = arguments_of(input, index);
         const bool is_wait =
-            index < given.steps.size() && std::holds_alternative<wait_step>(given.steps[index]);
+            index < input.steps.size() && std::holds_alternative<wait_step>(input.steps[index]);
         const std::size_t count = arguments != nullptr ? arguments->size() : is_wait ? 1 : 0;
         for (std::size_t argument = 0; argument < count; ++argument) {
             places.push_back({index, argument});
@@ -100,20 +101,20 @@ std::vector<word_place> word_places(const schedule& given) {
     return places;
 }
 
-std::string word_at(const schedule& given, word_place place) {
-    const auto* const arguments = arguments_of(given, place.where);
+std::string word_at(const schedule& input, word_place place) {
+    const auto* const arguments = arguments_of(input, place.where);
     return arguments != nullptr ? (*arguments)[place.argument]
-                                : to_text(std::get<wait_step>(given.steps[place.where]).duration);
+                                : to_text(std::get<wait_step>(input.steps[place.where]).duration);
 }
 
 /// The schedule with that word replaced. Requires, for a wait: `word` is a duration.
-schedule with_word(schedule given, word_place place, const std::string& word) {
-    if (auto* const arguments = arguments_of(given, place.where)) {
+schedule with_word(schedule input, word_place place, const std::string& word) {
+    if (auto* const arguments = arguments_of(input, place.where)) {
         (*arguments)[place.argument] = word;
     } else {
-        std::get<wait_step>(given.steps[place.where]).duration = parse_duration(word).value();
+        std::get<wait_step>(input.steps[place.where]).duration = parse_duration(word).value();
     }
-    return given;
+    return input;
 }
 
 /// A number in a word that a shrink may make smaller: an integer (`7`, `-3`) or a duration
@@ -129,44 +130,44 @@ std::optional<quantity> quantity_of(std::string_view word) {
         const auto time = parse_duration(word);
         return time ? quantity_of(partita::to_text(*time)) : std::nullopt;
     }
-    quantity found;
-    found.negative = word.starts_with('-');
-    const auto digits = word.substr(found.negative ? 1 : 0);
+    quantity value;
+    value.negative = word.starts_with('-');
+    const auto digits = word.substr(value.negative ? 1 : 0);
     const auto* const end = digits.data() + digits.size();
-    const auto [stop, code] = std::from_chars(digits.data(), end, found.count);
+    const auto [stop, code] = std::from_chars(digits.data(), end, value.count);
     const bool leading_zero = digits.starts_with('0') && stop != digits.data() + 1;
     if (code != std::errc{} || leading_zero) return std::nullopt;
     if (stop != end) {
-        found.unit = unit_named({stop, static_cast<std::size_t>(end - stop)}, duration_units);
-        if (!found.unit || found.negative) return std::nullopt;
+        value.unit = unit_named({stop, static_cast<std::size_t>(end - stop)}, duration_units);
+        if (!value.unit || value.negative) return std::nullopt;
     }
-    return found;
+    return value;
 }
 
-std::string text_of(const quantity& given) {
-    const bool has_sign = given.negative && given.count != 0;
-    auto text = (has_sign ? "-" : "") + std::to_string(given.count);
-    return given.unit ? text.append(duration_units[*given.unit].name) : text;
+std::string text_of(const quantity& value) {
+    const bool has_sign = value.negative && value.count != 0;
+    auto text = (has_sign ? "-" : "") + std::to_string(value.count);
+    return value.unit ? text.append(duration_units[*value.unit].name) : text;
 }
 
-/// The two single steps towards zero; nothing at zero. Halving rounds towards zero and keeps the
-/// unit, but one of a unit becomes half of it in the next finer one: 3s, 1s, 500ms. Both make the
-/// number strictly nearer to zero, so no sequence of them is endless.
-std::optional<quantity> halved(const quantity& given) {
-    if (given.count == 0) return std::nullopt;
-    auto half = given;
-    if (given.count == 1 && given.unit.value_or(0) > 0) {
-        half.unit = *given.unit - 1;
-        half.count = duration_units[*given.unit].size / duration_units[*half.unit].size / 2;
+/// The two single steps towards zero; both return nullopt at zero. Halving truncates and keeps the
+/// unit, except that 1 moves to the next finer unit: 3s, 1s, 500ms. Both strictly reduce the
+/// magnitude, so shrinking terminates.
+std::optional<quantity> halved(const quantity& value) {
+    if (value.count == 0) return std::nullopt;
+    auto half = value;
+    if (value.count == 1 && value.unit.value_or(0) > 0) {
+        half.unit = *value.unit - 1;
+        half.count = duration_units[*value.unit].size / duration_units[*half.unit].size / 2;
     } else {
         half.count /= 2;
     }
     return half;
 }
 
-std::optional<quantity> one_less(const quantity& given) {
-    if (given.count == 0) return std::nullopt;
-    auto less = given;
+std::optional<quantity> one_less(const quantity& value) {
+    if (value.count == 0) return std::nullopt;
+    auto less = value;
     --less.count;
     return less;
 }
@@ -179,8 +180,7 @@ std::optional<quantity> one_less(const quantity& given) {
 /// and a schedule becomes the smallest only by being tried. So the shrink walks through distinct
 /// schedules whose element count never grows. Removing lowers that count; shortening keeps it and
 /// moves one number nearer to zero; weakening is well-founded by the contract of
-/// reduction_function, and a function that breaks the contract finds its earlier schedules tried
-/// and trials_max in its way.
+/// reduction_function. If a function violates it, tried_ and trials_max still ensure termination.
 class shrinker {
    public:
     shrinker(const schedule& failing, runner& trials, const shrink_options& options)
@@ -234,9 +234,9 @@ class shrinker {
         return fails;
     }
 
-    [[nodiscard]] bool fails_alike(const trial_report& seen) const {
-        return seen.verdict != verdict::holds && seen.violation &&
-               same_failure(*seen.violation, failure_);
+    [[nodiscard]] bool fails_alike(const trial_report& report) const {
+        return report.verdict != verdict::holds && report.violation &&
+               same_failure(*report.violation, failure_);
     }
 
     void reduce() {
@@ -251,7 +251,7 @@ class shrinker {
         shorten();
     }
 
-    /// Deviations that did nothing; without them others may do nothing, in turn.
+    /// Removes deviations whose site was not met. Repeats, as this can make others unmet.
     void drop_unmet() {
         elements unmet;
         do {
@@ -269,24 +269,24 @@ class shrinker {
         const auto base = smallest_;
         const auto all = elements_of(base, kind);
         if (all.empty() || attempt(without(base, all))) return;
-        auto kept = all;
-        const auto keep = [&](elements some) {
-            const bool fails = attempt(without(base, difference(all, some)));
-            if (fails) kept = std::move(some);
+        auto rest = all;
+        const auto keep = [&](elements subset) {
+            const bool fails = attempt(without(base, difference(all, subset)));
+            if (fails) rest = std::move(subset);
             return fails;
         };
-        for (std::size_t parts = 2; kept.size() > 1 && !refused_;) {
+        for (std::size_t parts = 2; rest.size() > 1 && !refused_;) {
             if (keep_any(parts,
-                         [&](std::size_t part) { return keep(part_of(kept, part, parts)); })) {
+                         [&](std::size_t part) { return keep(part_of(rest, part, parts)); })) {
                 parts = 2;
             } else if (keep_any(parts, [&](std::size_t part) {
-                           return keep(difference(kept, part_of(kept, part, parts)));
+                           return keep(difference(rest, part_of(rest, part, parts)));
                        })) {
                 parts = std::max<std::size_t>(parts - 1, 2);
-            } else if (parts >= kept.size()) {
+            } else if (parts >= rest.size()) {
                 return;
             } else {
-                parts = std::min(parts * 2, kept.size());
+                parts = std::min(parts * 2, rest.size());
             }
         }
     }
@@ -322,30 +322,30 @@ class shrinker {
         }
     }
 
-    /// To a smaller number. One that is known to fail was left for a rounder and greater one; it is
-    /// taken back without a trial, for the greater one is no minimum.
+    /// Tries a smaller number. If it is known to fail and was later rounded up, restores it without
+    /// a trial, because the larger number is not minimal.
     bool attempt_at(word_place place, const std::optional<quantity>& smaller) {
         if (!smaller || says_less(place, *smaller)) return false;
         schedule candidate = with_word(smallest_, place, text_of(*smaller));
-        const auto known = failing_.find(to_text(candidate));
-        if (known == failing_.end()) return attempt(std::move(candidate));
+        const auto match = failing_.find(to_text(candidate));
+        if (match == failing_.end()) return attempt(std::move(candidate));
         smallest_ = std::move(candidate);
-        report_ = known->second;
+        report_ = match->second;
         return true;
     }
 
-    /// Whether a reader could no longer tell that command's number from nothing, or from that of
-    /// another such command.
+    /// Whether the number would be ambiguous to a reader: 0, or the same as in another command of
+    /// that name.
     [[nodiscard]] bool says_less(word_place place, const quantity& number) const {
-        const auto* const asked = place.where < smallest_.steps.size()
-                                      ? std::get_if<command>(&smallest_.steps[place.where])
-                                      : nullptr;
-        if (asked == nullptr || number.unit) return false;
+        const auto* const call = place.where < smallest_.steps.size()
+                                     ? std::get_if<command>(&smallest_.steps[place.where])
+                                     : nullptr;
+        if (call == nullptr || number.unit) return false;
         const std::string word = text_of(number);
         return number.count == 0 ||
                std::any_of(smallest_.steps.begin(), smallest_.steps.end(), [&](const step& each) {
                    const auto* const other = std::get_if<command>(&each);
-                   return other != nullptr && other->name == asked->name &&
+                   return other != nullptr && other->name == call->name &&
                           other->arguments.size() > place.argument &&
                           other->arguments[place.argument] == word;
                });
@@ -356,43 +356,43 @@ class shrinker {
     }
 
     void shorten_to_least(word_place place) {
-        auto least = quantity_at(place);
-        if (!least || least->count == 0) return;
-        const std::uint64_t whole = std::exchange(least->count, 0);
-        while (least->count < whole && says_less(place, *least)) ++least->count;
-        if (least->count < whole) attempt_at(place, least);
+        auto minimum = quantity_at(place);
+        if (!minimum || minimum->count == 0) return;
+        const std::uint64_t current = std::exchange(minimum->count, 0);
+        while (minimum->count < current && says_less(place, *minimum)) ++minimum->count;
+        if (minimum->count < current) attempt_at(place, minimum);
     }
 
-    /// A few round durations: how long is enough is often no question of more or less.
+    /// Tries a few round durations, because failure is often not monotone in the duration.
     void shorten_to_round(word_place place) {
-        const auto whole = parse_duration(word_at(smallest_, place));
-        if (!whole) return;
+        const auto current = parse_duration(word_at(smallest_, place));
+        if (!current) return;
         std::int64_t power = 1;
-        while (power <= whole->count() / 10) power *= 10;
+        while (power <= current->count() / 10) power *= 10;
         const auto try_round = [&](std::int64_t round) {
-            return round > 0 && round != whole->count() &&
+            return round > 0 && round != current->count() &&
                    attempt(with_word(smallest_, place, to_text(std::chrono::nanoseconds(round))));
         };
         for (const std::int64_t unit : {power / 10, power}) {
             for (const int times : {1, 2, 3, 5}) {
-                if (unit * times < whole->count() && try_round(unit * times)) return;
+                if (unit * times < current->count() && try_round(unit * times)) return;
             }
         }
-        if (whole->count() % power != 0) (void)try_round((whole->count() / power + 1) * power);
+        if (current->count() % power != 0) (void)try_round((current->count() / power + 1) * power);
     }
 
     bool shorten_once(word_place place) {
-        const auto whole = quantity_at(place);
-        if (!whole || whole->count == 0) return false;
-        const auto half = halved(*whole);
+        const auto current = quantity_at(place);
+        if (!current || current->count == 0) return false;
+        const auto half = halved(*current);
         if (attempt_at(place, half)) return true;
-        if (!attempt_at(place, one_less(*whole))) return false;
+        if (!attempt_at(place, one_less(*current))) return false;
         bisect(place, half->count);
         return true;
     }
 
-    /// Looks between a count that does not fail and the present one for the least that fails, as if
-    /// the failure were monotone; the single steps that follow check whatever comes out.
+    /// Binary search for the smallest failing count above `passing`, assuming monotonicity. The
+    /// single steps that follow verify the result.
     void bisect(word_place place, std::uint64_t passing) {
         auto middle = *quantity_at(place);
         auto failing = middle.count;
@@ -410,45 +410,45 @@ class shrinker {
                shorten_one();
     }
 
-    /// The first of many that fails, in batches whose size does not depend on the runner. Once for
-    /// each number of elements: before durations are shortened, while there is time for more.
+    /// Adopts the first failing candidate; the batch size is independent of the runner. Runs once
+    /// per element count, before shorter durations narrow the window for the failure.
     bool take_last_resort() {
         constexpr std::size_t batch = 64;
         if (!options_.last_resort || refused_ || element_count(smallest_) >= resorted_at_)
             return false;
         resorted_at_ = element_count(smallest_);
         const std::vector<schedule> all = options_.last_resort(smallest_);
-        for (std::size_t from = 0; from < all.size(); from += batch) {
-            const auto some = std::span(all).subspan(from, std::min(batch, all.size() - from));
-            if (trials_ + some.size() > options_.trials_max) return false;
-            trials_ += some.size();
+        for (std::size_t start = 0; start < all.size(); start += batch) {
+            const auto subset = std::span(all).subspan(start, std::min(batch, all.size() - start));
+            if (trials_ + subset.size() > options_.trials_max) return false;
+            trials_ += subset.size();
             std::vector<trial_request> requests;
-            for (const schedule& each : some) requests.push_back({&each, {}, wanted::sites});
-            const schedule* found = nullptr;
-            runner_.run(requests, [&](std::size_t at, const trial_report& seen) {
-                if (found != nullptr || !fails_alike(seen)) return;
-                found = &some[at];
-                report_ = seen;
+            for (const schedule& each : subset) requests.push_back({&each, {}, wanted::sites});
+            const schedule* match = nullptr;
+            runner_.run(requests, [&](std::size_t index, const trial_report& report) {
+                if (match != nullptr || !fails_alike(report)) return;
+                match = &subset[index];
+                report_ = report;
             });
-            if (found == nullptr) continue;
-            smallest_ = *found;
+            if (match == nullptr) continue;
+            smallest_ = *match;
             return true;
         }
         return false;
     }
 
-    /// A command in the background that need not be there.
+    /// Tries to move one background command to the foreground.
     bool bring_one_forward() {
         for (std::size_t index = 0; index < smallest_.steps.size() && !refused_; ++index) {
             auto candidate = smallest_;
-            auto* const found = std::get_if<command>(&candidate.steps[index]);
-            if (found == nullptr || !std::exchange(found->background, false)) continue;
+            auto* const call = std::get_if<command>(&candidate.steps[index]);
+            if (call == nullptr || !std::exchange(call->background, false)) continue;
             if (attempt(std::move(candidate))) return true;
         }
         return false;
     }
 
-    /// Two waits, one behind the other, are one.
+    /// Tries to merge two adjacent waits.
     bool join_waits() {
         for (std::size_t index = 1; index < smallest_.steps.size() && !refused_; ++index) {
             const auto* const first = std::get_if<wait_step>(&smallest_.steps[index - 1]);
@@ -470,9 +470,9 @@ class shrinker {
 
     bool shorten_one() {
         for (const auto place : word_places(smallest_)) {
-            const auto whole = quantity_at(place);
-            if (whole &&
-                (attempt_at(place, halved(*whole)) || attempt_at(place, one_less(*whole)))) {
+            const auto current = quantity_at(place);
+            if (current &&
+                (attempt_at(place, halved(*current)) || attempt_at(place, one_less(*current)))) {
                 return true;
             }
         }
@@ -485,7 +485,7 @@ class shrinker {
     trial_report report_;
     violation failure_;
     std::set<std::string> tried_;
-    std::map<std::string, trial_report> failing_;  // of these
+    std::map<std::string, trial_report> failing_;  // subset of tried_
     std::size_t trials_ = 0;
     std::size_t resorted_at_ = SIZE_MAX;  // elements
     bool refused_ = false;

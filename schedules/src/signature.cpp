@@ -19,10 +19,10 @@ namespace {
 /// The words of one fault, without ordinals and durations; nodes still under their own names.
 using bare_fault = std::vector<std::string>;
 
-/// How many orders of like faults are compared before ties are settled by the given order.
+/// The number of orders of similar faults to compare before breaking ties by input order.
 constexpr std::size_t orders_max = 1'000;
 
-/// More faults than this are lettered in the given order: no shrunk schedule has as many.
+/// Above this count, faults are lettered in input order. No shrunk schedule is that large.
 constexpr std::size_t ordered_faults_max = 64;
 
 void append_words(bare_fault& fault, const std::vector<std::string>& words) {
@@ -51,12 +51,12 @@ bool has_groups(const bare_fault& fault) {
     return std::find(fault.begin(), fault.end(), "{") != fault.end();
 }
 
-/// The letters given out so far.
+/// Assigns letters to nodes.
 class lettering {
    public:
     [[nodiscard]] std::string line_of(const bare_fault& fault) const {
-        auto after = *this;
-        return after.add(fault);
+        auto copy = *this;
+        return copy.add(fault);
     }
 
     /// The line of a fault; its new nodes get the next letters.
@@ -69,24 +69,24 @@ class lettering {
     }
 
    private:
-    /// Nodes in braces stand there in any order, and so do the groups of a partition.
+    /// Sorts the nodes within braces and the groups of a partition, whose order is irrelevant.
     [[nodiscard]] bare_fault arranged(const bare_fault& fault) const {
         if (!has_groups(fault)) return fault;
         const auto first = std::find(fault.begin(), fault.end(), "{");
         std::vector<std::vector<std::string>> groups;
-        bare_fault after;  // what follows them
+        bare_fault suffix;  // what follows them
         for (auto word = first; word != fault.end(); ++word) {
             if (*word == "{") {
                 groups.emplace_back();
             } else if (names_node(*word)) {
                 groups.back().push_back(*word);
             } else if (*word != "}") {
-                after.push_back(*word);
+                suffix.push_back(*word);
             }
         }
         const auto place_of = [&](const std::string& node) {
-            const auto known = letters_.find(node);
-            return std::pair(known == letters_.end() ? "~" : known->second, node);
+            const auto match = letters_.find(node);
+            return std::pair(match == letters_.end() ? "~" : match->second, node);
         };
         const auto comes_first = [&](const std::string& one, const std::string& other) {
             return place_of(one) < place_of(other);
@@ -99,14 +99,14 @@ class lettering {
                                                     other.end(), comes_first);
             });
         }
-        bare_fault made(fault.begin(), first);
+        bare_fault words(fault.begin(), first);
         for (const auto& each : groups) {
-            made.emplace_back("{");
-            made.insert(made.end(), each.begin(), each.end());
-            made.emplace_back("}");
+            words.emplace_back("{");
+            words.insert(words.end(), each.begin(), each.end());
+            words.emplace_back("}");
         }
-        made.insert(made.end(), after.begin(), after.end());
-        return made;
+        words.insert(words.end(), suffix.begin(), suffix.end());
+        return words;
     }
 
     std::string lettered_word(const std::string& word) {
@@ -119,8 +119,7 @@ class lettering {
     std::map<std::string, std::string> letters_;
 };
 
-/// Takes the faults in every order in which each next line is the least, and keeps the least
-/// outcome.
+/// Tries every order of faults that minimises each next line, and keeps the smallest result.
 class ordering {
    public:
     std::vector<std::string> run(std::vector<bare_fault> faults) {
@@ -131,32 +130,32 @@ class ordering {
    private:
     using lines = std::vector<std::string>;
 
-    void extend(const lettering& letters, lines taken, std::vector<bare_fault> rest) {
+    void extend(const lettering& letters, lines prefix, std::vector<bare_fault> rest) {
         if (rest.empty()) {
-            finish(std::move(taken));
+            finish(std::move(prefix));
             return;
         }
-        // Which node of a group is which shows in the other faults: groups come last.
+        // Groups come last, because only the other faults distinguish their nodes.
         const bool only_groups = std::all_of(rest.begin(), rest.end(), has_groups);
         const auto next = lines_of(letters, rest);
-        std::optional<std::string> least;
+        std::optional<std::string> minimum;
         for (std::size_t index = 0; index < rest.size(); ++index) {
             if (has_groups(rest[index]) != only_groups) continue;
-            if (!least || next[index] < *least) least = next[index];
+            if (!minimum || next[index] < *minimum) minimum = next[index];
         }
         for (std::size_t index = 0; index < rest.size() && orders_ < orders_max; ++index) {
             const auto end = rest.begin() + static_cast<std::ptrdiff_t>(index);
             const bool is_repetition = std::find(rest.begin(), end, rest[index]) != end;
-            if (next[index] == *least && !is_repetition) {
-                take(letters, taken, rest, index);
+            if (next[index] == *minimum && !is_repetition) {
+                take(letters, prefix, rest, index);
             }
         }
     }
 
-    void take(lettering letters, lines taken, std::vector<bare_fault> rest, std::size_t index) {
-        taken.push_back(letters.add(rest[index]));
+    void take(lettering letters, lines prefix, std::vector<bare_fault> rest, std::size_t index) {
+        prefix.push_back(letters.add(rest[index]));
         rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(index));
-        extend(letters, std::move(taken), std::move(rest));
+        extend(letters, std::move(prefix), std::move(rest));
     }
 
     static lines lines_of(const lettering& letters, const std::vector<bare_fault>& faults) {
@@ -167,11 +166,11 @@ class ordering {
         return all;
     }
 
-    void finish(lines taken) {
+    void finish(lines prefix) {
         ++orders_;
-        std::sort(taken.begin(), taken.end());
-        if (!best_ || taken < *best_) {
-            best_ = std::move(taken);
+        std::sort(prefix.begin(), prefix.end());
+        if (!best_ || prefix < *best_) {
+            best_ = std::move(prefix);
         }
     }
 
@@ -180,29 +179,27 @@ class ordering {
 };
 
 /// The deviations and fault steps of a schedule, in canonical order.
-std::vector<bare_fault> bare_faults(const schedule& given) {
+std::vector<bare_fault> bare_faults(const schedule& input) {
     std::vector<bare_fault> faults;
-    for (const auto& each : canonical(given).deviations) {
+    for (const auto& each : canonical(input).deviations) {
         bare_fault fault{each.action};
         append_words(fault, words_of_label(each.site.text()));
         append_words(fault, each.arguments);
         faults.push_back(std::move(fault));
     }
-    for (const auto& each : given.steps) {
-        if (const auto* const found = std::get_if<fault_step>(&each)) {
-            bare_fault fault{"fault", found->name};
-            append_words(fault, found->arguments);
+    for (const auto& each : input.steps) {
+        if (const auto* const entry = std::get_if<fault_step>(&each)) {
+            bare_fault fault{"fault", entry->name};
+            append_words(fault, entry->arguments);
             faults.push_back(std::move(fault));
         }
     }
     return faults;
 }
 
-/// The faults as sorted lines in which letters stand for nodes: a, b, ... in order of first
-/// appearance, where the faults are taken in the order that makes every next line the least
-/// possible. So schedules that differ only in the names of their nodes have equal lines. Where
-/// several faults give an equal next line, all are tried, up to a fixed number of orders; past it,
-/// the first.
+/// Returns the faults as sorted lines with nodes replaced by a, b, ... in order of first
+/// appearance. Faults are ordered to minimise each next line, so schedules that differ only in node
+/// names give equal lines. All ties are tried, up to orders_max orders.
 std::vector<std::string> lettered(const std::vector<bare_fault>& faults) {
     if (faults.size() <= ordered_faults_max) {
         return ordering().run(faults);
@@ -220,22 +217,22 @@ std::vector<std::string> lettered(const std::vector<bare_fault>& faults) {
 }  // namespace
 }  // namespace detail
 
-std::string skeleton(const schedule& given) {
-    return joined(detail::lettered(detail::bare_faults(given)), "; ");
+std::string skeleton(const schedule& input) {
+    return joined(detail::lettered(detail::bare_faults(input)), "; ");
 }
 
-std::string signature_of(const schedule& given, const violation& failure) {
-    std::string tested = given.application.name;
-    for (const auto& [name, value] : given.application.parameters) {
-        // How many nodes, how slow a network and which randomness show a bug, and do not make it.
+std::string signature_of(const schedule& input, const violation& failure) {
+    std::string subject = input.application.name;
+    for (const auto& [name, value] : input.application.parameters) {
+        // Node count, latency and seed can expose a bug but do not cause it.
         if (name != "nodes" && name != "latency" && name != "seed")
-            tested.append(" ").append(name).append("=").append(value);
+            subject.append(" ").append(name).append("=").append(value);
     }
     return to_hex(site_hasher{}
-                      .word(tested)
+                      .word(subject)
                       .word(failure.property)
                       .word(failure.kind)
-                      .word(skeleton(given))
+                      .word(skeleton(input))
                       .id()
                       .value);
 }

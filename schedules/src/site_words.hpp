@@ -10,7 +10,7 @@
 namespace partita::detail {
 
 /// Blanks separate words: spaces and tabs, in labels as in the text form.
-[[nodiscard]] constexpr bool is_blank(char letter) { return letter == ' ' || letter == '\t'; }
+[[nodiscard]] constexpr bool is_blank(char byte) { return byte == ' ' || byte == '\t'; }
 
 /// Takes the next word off the front of `rest`; empty when there is none.
 [[nodiscard]] std::string_view take_word(std::string_view& rest);
@@ -21,17 +21,17 @@ namespace partita::detail {
 /// The number of an ordinal word: `#` and 1 to 2^64 - 1, without leading zeros.
 [[nodiscard]] std::optional<std::uint64_t> ordinal_of(std::string_view word);
 
-/// As ordinal_of, but says what is wrong with a word that is none.
+/// Like ordinal_of(), but returns an error for an invalid word.
 [[nodiscard]] result<std::uint64_t> parse_ordinal(std::string_view word);
 
-/// A label in two parts: what happens, and the how-manieth time.
+/// A label split into its event and its ordinal.
 struct label_parts {
     std::string_view stem;      ///< without the blank before the ordinal
     std::uint64_t ordinal = 0;  ///< 0 when the last word is no ordinal
 };
 [[nodiscard]] label_parts parts_of(std::string_view label);
 
-/// What keeps a text from being a canonical site label; no error when nothing does.
+/// Returns an error unless `text` is a canonical site label.
 [[nodiscard]] result<void> check_label(std::string_view text);
 
 }  // namespace partita::detail

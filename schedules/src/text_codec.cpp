@@ -13,8 +13,8 @@ namespace partita {
 namespace detail {
 namespace {
 
-/// Stand between two nodes in a site, and behind one. A command that has no node and one of them
-/// bare would be taken for a deviation without its ordinal, so there they are written in quotes.
+/// Keywords of site labels. A command without a node must quote them, or it would parse as a
+/// deviation with a missing ordinal.
 constexpr std::string_view arrow = "->";
 constexpr std::string_view at_event = "at";
 
@@ -24,7 +24,7 @@ constexpr std::string_view background_mark = "&";
 
 // ---- writing -----------------------------------------------------------------------------------
 
-/// Whether a bare word at the start of a line is read as something else than a name.
+/// Whether a bare word at the start of a line is a keyword or a node.
 bool is_reserved(std::string_view first_word) {
     return first_word == "partita" || first_word == "app" || first_word == "wait" ||
            first_word == "await" || first_word == "check" || first_word == "fault" ||
@@ -44,7 +44,7 @@ bool braces_pair(const std::vector<std::string>& words) {
     return depth == 0;
 }
 
-/// What an argument list may hold bare besides plain words.
+/// The special words that an argument list may leave unquoted.
 struct bare_words {
     bool arrows = true;
     bool ordinals = false;
@@ -62,42 +62,42 @@ void append_arguments(std::string& line, const std::vector<std::string>& words, 
     }
 }
 
-/// A name at the start of a line: in quotes when, bare, it would be something else there.
+/// Formats the first word of a line, quoting it if it is reserved.
 std::string written_first(std::string_view name) {
-    const bool taken = is_reserved(name) || name.starts_with('@');
-    return taken ? in_quotes(name) : written(name);
+    const bool needs_quotes = is_reserved(name) || name.starts_with('@');
+    return needs_quotes ? in_quotes(name) : written(name);
 }
 
-std::string line_of(const command& given) {
+std::string line_of(const command& input) {
     std::string line;
-    if (given.node.empty()) {
-        line = written_first(given.name);
+    if (input.node.empty()) {
+        line = written_first(input.name);
     } else {
-        const auto node = written(given.node);
-        line = (names_node(given.node) ? node : '@' + node) + ' ' + written(given.name);
+        const auto node = written(input.node);
+        line = (names_node(input.node) ? node : '@' + node) + ' ' + written(input.name);
     }
-    append_arguments(line, given.arguments, {.arrows = !given.node.empty()});
-    if (given.background) line.append(" ").append(background_mark);
+    append_arguments(line, input.arguments, {.arrows = !input.node.empty()});
+    if (input.background) line.append(" ").append(background_mark);
     return line;
 }
 
-std::string line_of(const fault_step& given) {
-    auto line = "fault " + written(given.name);
-    append_arguments(line, given.arguments, {});
+std::string line_of(const fault_step& input) {
+    auto line = "fault " + written(input.name);
+    append_arguments(line, input.arguments, {});
     return line;
 }
 
-std::string line_of(const wait_step& given) { return "wait " + partita::to_text(given.duration); }
+std::string line_of(const wait_step& input) { return "wait " + partita::to_text(input.duration); }
 std::string line_of(const await_step&) { return "await"; }
-std::string line_of(const check_step& given) { return "check " + written(given.property); }
+std::string line_of(const check_step& input) { return "check " + written(input.property); }
 
-/// A value may hold `=`, for only the first one divides; a key may not.
-std::string line_of(const application_reference& given) {
+/// Only the first `=` is a separator, so a bare value may contain `=` but a key may not.
+std::string line_of(const application_reference& input) {
     const auto written_before_equals = [](const std::string& word) {
         return word.find('=') == std::string::npos ? written(word) : in_quotes(word);
     };
-    auto line = "app " + written_before_equals(given.name);
-    for (const auto& [key, value] : given.parameters) {
+    auto line = "app " + written_before_equals(input.name);
+    for (const auto& [key, value] : input.parameters) {
         line += ' ' + written_before_equals(key) + '=' + written(value);
     }
     return line;
@@ -105,8 +105,8 @@ std::string line_of(const application_reference& given) {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-bool is_bare(const word& given, std::string_view text) {
-    return given.kind == word_kind::bare && given.text == text;
+bool is_bare(const word& token, std::string_view text) {
+    return token.kind == word_kind::bare && token.text == text;
 }
 
 /// Reads a text line by line. Every read_ function takes the words of one line, adds to the
@@ -157,16 +157,16 @@ class text_parser {
     }
 
     bool read_line(std::string_view line) {
-        const auto found = words_of(line, place_, bounds_.words_max);
-        if (!found) {
-            error_ = found.error();
+        const auto tokens = words_of(line, place_, bounds_.words_max);
+        if (!tokens) {
+            error_ = tokens.error();
             return false;
         }
         end_column_ = line.size() + 1;
-        if (found->empty()) {
+        if (tokens->empty()) {
             return true;
         }
-        if (!check_braces(*found) || !read_directive(*found)) {
+        if (!check_braces(*tokens) || !read_directive(*tokens)) {
             return false;
         }
         step_lines_.resize(schedule_.steps.size(), place_.line);
@@ -174,9 +174,9 @@ class text_parser {
         return true;
     }
 
-    bool check_braces(const words& given) {
+    bool check_braces(const words& tokens) {
         std::vector<std::size_t> open;
-        for (const auto& each : given) {
+        for (const auto& each : tokens) {
             if (each.kind == word_kind::open_brace) {
                 open.push_back(each.column);
             } else if (each.kind == word_kind::close_brace) {
@@ -192,41 +192,41 @@ class text_parser {
                       "a { that no } closes on this line (as a plain word it stands in quotes)");
     }
 
-    bool read_directive(const words& given) {
-        const auto& first = given[0];
+    bool read_directive(const words& tokens) {
+        const auto& first = tokens[0];
         if (is_bare(first, "partita")) {
-            return read_version(given);
+            return read_version(tokens);
         }
-        version_may_stand_ = false;
+        version_allowed_ = false;
         if (is_bare(first, "app")) {
-            return read_app(given);
+            return read_app(tokens);
         }
         if (!app_line_) {
             return refuse(first.column,
                           "expected `app NAME` before all other lines, found " + shown(first.text));
         }
-        return read_step_or_deviation(given);
+        return read_step_or_deviation(tokens);
     }
 
-    bool read_step_or_deviation(const words& given) {
-        const bool is_wait = is_bare(given[0], "wait");
-        const bool is_fault = is_bare(given[0], "fault");
-        for (std::size_t index = 0; index < given.size(); ++index) {
-            if (given[index].kind != word_kind::ordinal) {
+    bool read_step_or_deviation(const words& tokens) {
+        const bool is_wait = is_bare(tokens[0], "wait");
+        const bool is_fault = is_bare(tokens[0], "fault");
+        for (std::size_t index = 0; index < tokens.size(); ++index) {
+            if (tokens[index].kind != word_kind::ordinal) {
                 continue;
             }
-            return is_wait || is_fault ? refuse_ordinal(given[index])
-                                       : read_deviation(given, index);
+            return is_wait || is_fault ? refuse_ordinal(tokens[index])
+                                       : read_deviation(tokens, index);
         }
         if (schedule_.steps.size() == bounds_.steps_max) {
-            return refuse(given[0].column,
+            return refuse(tokens[0].column,
                           "more than " + std::to_string(bounds_.steps_max) + " steps");
         }
-        return is_wait                      ? read_wait(given)
-               : is_fault                   ? read_fault(given)
-               : is_bare(given[0], "await") ? read_await(given)
-               : is_bare(given[0], "check") ? read_check(given)
-                                            : read_command(given);
+        return is_wait                       ? read_wait(tokens)
+               : is_fault                    ? read_fault(tokens)
+               : is_bare(tokens[0], "await") ? read_await(tokens)
+               : is_bare(tokens[0], "check") ? read_check(tokens)
+                                             : read_command(tokens);
     }
 
     bool refuse_ordinal(const word& ordinal) {
@@ -234,26 +234,27 @@ class text_parser {
                                           "\" in quotes, or a blank after # for a comment");
     }
 
-    bool read_version(const words& given) {
-        if (!version_may_stand_) {
-            return refuse(given[0].column, "expected the version line before all others, and once");
+    bool read_version(const words& tokens) {
+        if (!version_allowed_) {
+            return refuse(tokens[0].column,
+                          "expected the version line before all others, and once");
         }
-        version_may_stand_ = false;
-        if (given.size() != 3 || given[1].text != "schedule") {
-            return refuse(given[0].column,
+        version_allowed_ = false;
+        if (tokens.size() != 3 || tokens[1].text != "schedule") {
+            return refuse(tokens[0].column,
                           "expected `partita schedule " + std::to_string(schedule_version) + '`');
         }
-        return check_version(given[2]);
+        return check_version(tokens[2]);
     }
 
-    bool check_version(const word& given) {
-        const auto& text = given.text;
+    bool check_version(const word& token) {
+        const auto& text = token.text;
         if (text.find_first_not_of("0123456789") != std::string::npos ||
             text.find_first_not_of('0') == std::string::npos) {
-            return refuse(given.column, "expected a version number from 1, found " + shown(text));
+            return refuse(token.column, "expected a version number from 1, found " + shown(text));
         }
         if (!parse_number<int>(text, 1, schedule_version)) {
-            return refuse(given.column,
+            return refuse(token.column,
                           "version " + text.substr(0, 20) + " is newer than " +
                               std::to_string(schedule_version) +
                               ", the newest that this build reads",
@@ -262,31 +263,31 @@ class text_parser {
         return true;
     }
 
-    bool read_app(const words& given) {
+    bool read_app(const words& tokens) {
         if (app_line_) {
-            return refuse(given[0].column,
+            return refuse(tokens[0].column,
                           "a second `app` line; the first is line " + std::to_string(*app_line_));
         }
-        if (given.size() < 2) {
+        if (tokens.size() < 2) {
             return refuse(end_column_, "expected the name of an application after `app`");
         }
-        if (given[1].kind == word_kind::bare && given[1].text.find('=') != std::string::npos) {
-            return refuse(
-                given[1].column,
-                "expected the name of an application before the parameter " + shown(given[1].text));
+        if (tokens[1].kind == word_kind::bare && tokens[1].text.find('=') != std::string::npos) {
+            return refuse(tokens[1].column,
+                          "expected the name of an application before the parameter " +
+                              shown(tokens[1].text));
         }
-        if (!check_name(given[1], "the name of an application")) {
+        if (!check_name(tokens[1], "the name of an application")) {
             return false;
         }
         app_line_ = place_.line;
-        schedule_.application.name = given[1].text;
-        return read_parameters(given);
+        schedule_.application.name = tokens[1].text;
+        return read_parameters(tokens);
     }
 
-    bool read_parameters(const words& given) {
-        for (std::size_t index = 2; index < given.size(); index += 3) {
-            const auto& key = given[index];
-            const auto& value = given[index + 2];  // behind the `=`
+    bool read_parameters(const words& tokens) {
+        for (std::size_t index = 2; index < tokens.size(); index += 3) {
+            const auto& key = tokens[index];
+            const auto& value = tokens[index + 2];  // after the `=`
             if (!schedule_.application.parameters.emplace(key.text, value.text).second) {
                 return refuse(key.column, "the parameter " + shown(key.text) + " is given twice");
             }
@@ -294,82 +295,82 @@ class text_parser {
         return true;
     }
 
-    /// A name is a bare or a quoted word; an ordinal or a brace in its place is a slip.
-    bool check_name(const word& given, const std::string& what) {
-        return given.kind == word_kind::bare || given.kind == word_kind::quoted ||
-               refuse(given.column, "expected " + what + ", found " + shown(given.text));
+    /// A name must be a bare or quoted word, not an ordinal or a brace.
+    bool check_name(const word& token, const std::string& expectation) {
+        return token.kind == word_kind::bare || token.kind == word_kind::quoted ||
+               refuse(token.column, "expected " + expectation + ", found " + shown(token.text));
     }
 
-    bool read_wait(const words& given) {
-        if (given.size() != 2) {
-            const auto column = given.size() < 2 ? end_column_ : given[2].column;
+    bool read_wait(const words& tokens) {
+        if (tokens.size() != 2) {
+            const auto column = tokens.size() < 2 ? end_column_ : tokens[2].column;
             return refuse(column, "expected `wait` and one duration such as 1500ms");
         }
-        const auto duration = parse_duration(given[1].text);
+        const auto duration = parse_duration(tokens[1].text);
         if (!duration) {
-            return refuse(given[1].column, duration.error().message);
+            return refuse(tokens[1].column, duration.error().message);
         }
         schedule_.steps.emplace_back(wait_step{*duration});
         return true;
     }
 
-    bool read_await(const words& given) {
-        if (given.size() != 1) {
-            return refuse(given[1].column, "expected nothing after `await`");
+    bool read_await(const words& tokens) {
+        if (tokens.size() != 1) {
+            return refuse(tokens[1].column, "expected nothing after `await`");
         }
         schedule_.steps.emplace_back(await_step{});
         return true;
     }
 
-    bool read_check(const words& given) {
-        if (given.size() != 2) {
-            const auto column = given.size() < 2 ? end_column_ : given[2].column;
+    bool read_check(const words& tokens) {
+        if (tokens.size() != 2) {
+            const auto column = tokens.size() < 2 ? end_column_ : tokens[2].column;
             return refuse(column, "expected `check` and the name of one property");
         }
-        if (!check_name(given[1], "the name of a property")) {
+        if (!check_name(tokens[1], "the name of a property")) {
             return false;
         }
-        schedule_.steps.emplace_back(check_step{given[1].text});
+        schedule_.steps.emplace_back(check_step{tokens[1].text});
         return true;
     }
 
-    bool read_fault(const words& given) {
-        if (given.size() < 2) {
+    bool read_fault(const words& tokens) {
+        if (tokens.size() < 2) {
             return refuse(end_column_, "expected the name of a fault after `fault`");
         }
-        if (!check_name(given[1], "the name of a fault")) {
+        if (!check_name(tokens[1], "the name of a fault")) {
             return false;
         }
-        schedule_.steps.emplace_back(fault_step{given[1].text, texts(given, 2, given.size())});
+        schedule_.steps.emplace_back(fault_step{tokens[1].text, texts(tokens, 2, tokens.size())});
         return true;
     }
 
-    bool read_command(const words& given) {
-        const auto& first = given[0];
+    bool read_command(const words& tokens) {
+        const auto& first = tokens[0];
         const bool has_node = first.kind == word_kind::node ||
                               (first.kind == word_kind::bare && names_node(first.text));
-        if (has_node && given.size() < 2) {
+        if (has_node && tokens.size() < 2) {
             return refuse(end_column_, "expected a command after the node " + shown(first.text));
         }
-        if (!check_name(given[has_node ? 1 : 0], "a command") ||
-            (!has_node && !check_arrows(given))) {
+        if (!check_name(tokens[has_node ? 1 : 0], "a command") ||
+            (!has_node && !check_arrows(tokens))) {
             return false;
         }
         const auto node = has_node ? first.text : std::string{};
         const std::size_t name = has_node ? 1 : 0;
-        const bool background = given.size() > name + 1 && is_bare(given.back(), background_mark);
-        const std::size_t end = given.size() - (background ? 1 : 0);
+        const bool background = tokens.size() > name + 1 && is_bare(tokens.back(), background_mark);
+        const std::size_t end = tokens.size() - (background ? 1 : 0);
         schedule_.steps.emplace_back(
-            command{node, given[name].text, texts(given, name + 1, end), background});
+            command{node, tokens[name].text, texts(tokens, name + 1, end), background});
         return true;
     }
 
-    /// An arrow in a line without a node, or `crash n1 at`, is a deviation that lost its ordinal,
-    /// hardly ever a command.
-    bool check_arrows(const words& given) {
+    /// An arrow in a line without a node, or `crash n1 at`, almost always means a deviation with a
+    /// missing ordinal.
+    bool check_arrows(const words& tokens) {
         const bool at_node =
-            given.size() > 2 && names_node(given[1].text) && is_bare(given[2], at_event);
-        for (const auto& each : given) {
+            tokens.size() > 2 && names_node(tokens[1].text) && is_bare(tokens[2], at_event);
+        for (const auto& each : tokens) {
             if (is_bare(each, arrow) || (at_node && is_bare(each, at_event))) {
                 return refuse(end_column_,
                               "expected an ordinal such as #1 after the site (in a command " +
@@ -379,51 +380,51 @@ class text_parser {
         return true;
     }
 
-    bool read_deviation(const words& given, std::size_t ordinal) {
+    bool read_deviation(const words& tokens, std::size_t ordinal) {
         if (schedule_.deviations.size() == bounds_.deviations_max) {
-            return refuse(given[0].column,
+            return refuse(tokens[0].column,
                           "more than " + std::to_string(bounds_.deviations_max) + " deviations");
         }
-        if (!check_action(given[0])) {
+        if (!check_action(tokens[0])) {
             return false;
         }
         std::string site;
         for (std::size_t index = 1; index <= ordinal; ++index) {
-            if (!append_site_word(site, given[index])) {
+            if (!append_site_word(site, tokens[index])) {
                 return false;
             }
         }
         schedule_.deviations.push_back(
-            {given[0].text, site_label(site), texts(given, ordinal + 1, given.size())});
+            {tokens[0].text, site_label(site), texts(tokens, ordinal + 1, tokens.size())});
         return true;
     }
 
-    bool check_action(const word& given) {
-        const bool is_node = given.kind == word_kind::node ||
-                             (given.kind == word_kind::bare && names_node(given.text));
-        if (is_node || given.kind == word_kind::ordinal) {
-            return refuse(given.column, "expected an action such as omit before the site, found " +
-                                            shown(given.text) +
+    bool check_action(const word& token) {
+        const bool is_node = token.kind == word_kind::node ||
+                             (token.kind == word_kind::bare && names_node(token.text));
+        if (is_node || token.kind == word_kind::ordinal) {
+            return refuse(token.column, "expected an action such as omit before the site, found " +
+                                            shown(token.text) +
                                             " (in a command #1 stands in quotes)");
         }
-        return check_name(given, "an action such as omit");
+        return check_name(token, "an action such as omit");
     }
 
-    bool append_site_word(std::string& site, const word& given) {
-        if (given.text.empty() || given.text.find_first_of(" \t") != std::string::npos) {
-            return refuse(given.column,
+    bool append_site_word(std::string& site, const word& token) {
+        if (token.text.empty() || token.text.find_first_of(" \t") != std::string::npos) {
+            return refuse(token.column,
                           "expected a word of a site, without blanks and not empty, found " +
-                              shown(given.text));
+                              shown(token.text));
         }
-        site.append(site.empty() ? "" : " ").append(given.text);
+        site.append(site.empty() ? "" : " ").append(token.text);
         return true;
     }
 
-    static std::vector<std::string> texts(const words& given, std::size_t begin, std::size_t end) {
+    static std::vector<std::string> texts(const words& tokens, std::size_t begin, std::size_t end) {
         std::vector<std::string> list;
         list.reserve(end - begin);
         for (auto index = begin; index < end; ++index) {
-            list.push_back(given[index].text);
+            list.push_back(tokens[index].text);
         }
         return list;
     }
@@ -432,7 +433,7 @@ class text_parser {
     line_place place_;
     parse_bounds bounds_;
     std::size_t end_column_ = 1;
-    bool version_may_stand_ = true;
+    bool version_allowed_ = true;
     std::optional<std::size_t> app_line_;
     schedule schedule_;
     std::vector<std::size_t> step_lines_;
@@ -443,31 +444,31 @@ class text_parser {
 }  // namespace
 }  // namespace detail
 
-std::string to_text(const step& given) {
-    return std::visit([](const auto& each) { return detail::line_of(each); }, given);
+std::string to_text(const step& input) {
+    return std::visit([](const auto& each) { return detail::line_of(each); }, input);
 }
 
-std::string to_text(const command& given) { return detail::line_of(given); }
+std::string to_text(const command& input) { return detail::line_of(input); }
 
-std::string to_text(const deviation& given) {
-    auto line = detail::written_first(given.action);
-    std::string_view rest = given.site.text();
+std::string to_text(const deviation& input) {
+    auto line = detail::written_first(input.action);
+    std::string_view rest = input.site.text();
     for (auto word = detail::take_word(rest); !word.empty(); word = detail::take_word(rest)) {
         const bool is_ordinal = rest.empty() && detail::ordinal_of(word);
         line += ' ';
         line += is_ordinal ? std::string(word) : detail::written(word);
     }
-    detail::append_arguments(line, given.arguments, {.ordinals = true});
+    detail::append_arguments(line, input.arguments, {.ordinals = true});
     return line;
 }
 
-std::string to_text(const schedule& given) {
+std::string to_text(const schedule& input) {
     auto text = "partita schedule " + std::to_string(schedule_version) + '\n' +
-                detail::line_of(given.application) + '\n';
-    for (const auto& each : given.steps) {
+                detail::line_of(input.application) + '\n';
+    for (const auto& each : input.steps) {
         text.append(to_text(each)).append(1, '\n');
     }
-    for (const auto& each : given.deviations) {
+    for (const auto& each : input.deviations) {
         text.append(to_text(each)).append(1, '\n');
     }
     return text;
@@ -475,8 +476,8 @@ std::string to_text(const schedule& given) {
 
 result<schedule> parse_schedule(std::string_view text, std::string_view source,
                                 const parse_bounds& bounds) {
-    return locate_schedule(text, source, bounds).map([](located_schedule&& read) {
-        return std::move(read.schedule);
+    return locate_schedule(text, source, bounds).map([](located_schedule&& output) {
+        return std::move(output.schedule);
     });
 }
 

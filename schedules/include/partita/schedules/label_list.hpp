@@ -10,8 +10,8 @@
 
 namespace partita {
 
-/// Labels of sites in order, in one piece of memory: a search takes down hundreds a trial. Holds a
-/// line each, so no label has a line break.
+/// Site labels in order, stored in one buffer because a search records hundreds per trial. Labels
+/// must not contain line breaks.
 struct label_list {
     class iterator {
        public:
@@ -31,9 +31,9 @@ struct label_list {
             return *this;
         }
         iterator operator++(int) {
-            iterator before = *this;
+            iterator previous = *this;
             ++*this;
-            return before;
+            return previous;
         }
         bool operator==(const iterator& other) const { return rest_.size() == other.rest_.size(); }
 

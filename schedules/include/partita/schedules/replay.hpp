@@ -10,18 +10,18 @@
 
 namespace partita {
 
-/// How well a stored schedule still fits the program. exact: every deviation met its site (whether
-/// the trial still fails is another question, which the report answers). repaired: some did not,
-/// or the failure has moved to neighbouring ordinals; the edits listed give a schedule whose
-/// deviations all meet their sites and which fails in the same way.
-/// stale: no edit does, or the schedule names things the program no longer has.
+/// How well a stored schedule still fits the program.
+/// - exact: every deviation met its site. The report shows whether the trial still fails.
+/// - repaired: a site was missed or the failure moved to neighbouring ordinals. After the listed
+/// edits, all deviations meet their sites and the trial fails in the same way.
+/// - stale: no repair works, or the schedule uses names that the program no longer has.
 enum class replay_fit { exact, repaired, stale };
 [[nodiscard]] std::string_view to_text(replay_fit);
 
 struct replay_outcome {
     replay_fit fit = replay_fit::exact;
-    schedule replayed;  ///< as run in the end: the stored one, or the repaired one
-    /// What was changed, a line each; when stale, what could not be mended. Empty when exact.
+    schedule replayed;  ///< the stored schedule, or its repair
+    /// One line per change; if stale, what could not be repaired. Empty if exact.
     std::vector<std::string> edits;
     trial_report report;  ///< of `replayed`
     std::size_t trials = 0;
@@ -31,22 +31,21 @@ struct replay_outcome {
 
 struct replay_options {
     std::size_t trials_max = 1'000;
-    /// Of these at most this many for neighbouring schedules.
+    /// The part of `trials_max` available for neighbouring schedules.
     std::size_t neighbours_max = 100;
     /// Trace hash of the stored failure; 0 if unknown. Neighbours are tried only if it has changed.
     std::uint64_t trace_hash = 0;
 };
 
-/// Runs a stored schedule and checks every one of its sites. `expected` is the failure it was
-/// stored for, if any: a repair must reproduce it. Without one, a repair must leave at least one
-/// deviation. Repairs tried, in this order, for deviations whose site is missing: the same site
-/// with the nearest ordinal that exists and carries no other deviation; leaving the deviation out;
-/// with a failure to reproduce, sites that bear another name (of a message type, say) in place of
-/// one that no site bears any more, in all deviations.
-/// A schedule that meets all its sites without the failure may miss it by a message that was added
-/// or removed before: then the neighbouring schedules are tried, whose ordinals (of the sites, and
-/// of messages that arguments name) are a little higher or lower.
-/// Of several repairs the one with the fewest edits counts, then the one tried first.
+/// Runs a stored schedule and checks all its sites. A repair must reproduce `expected` if it is
+/// set, and otherwise keep at least one deviation. For a missing site, tries in order:
+/// 1. the nearest existing ordinal that has no other deviation;
+/// 2. removing the deviation;
+/// 3. with `expected`, replacing an obsolete name (such as a message type) in all deviations.
+///
+/// If all sites are met but the failure does not occur, an earlier message may have been added or
+/// removed. Then tries neighbouring schedules, with slightly different ordinals in sites and
+/// arguments. Prefers the repair with the fewest edits, then the one tried first.
 [[nodiscard]] replay_outcome replay(const schedule&, const std::optional<violation>& expected,
                                     runner&, const replay_options& = {});
 

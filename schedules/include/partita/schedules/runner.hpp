@@ -10,44 +10,44 @@
 
 namespace partita {
 
-/// Thrown by a runner that may run no more trials, and by a progress_function that ends its search.
-/// Searches and shrinks return what they have by then, with the reason.
+/// Thrown by a runner that must stop, or by a progress_function to end its search. Searches and
+/// shrinks then return a partial result with the reason.
 struct interrupted : std::exception {
     interrupted() = default;
-    explicit interrupted(const char* why) : reason(why) {}
+    explicit interrupted(const char* cause) : reason(cause) {}
     [[nodiscard]] const char* what() const noexcept override { return reason; }
     const char* reason = "interrupted";  ///< a literal
 };
 
-/// Runs trials of one application: all that searches, shrinks and replays know of what is below
-/// them. Implementations: in this process, and spread over worker processes.
+/// Runs trials of one application for searches, shrinks and replays. Implementations run them in
+/// this process or in worker processes.
 class runner {
    public:
     using sink = std::function<void(std::size_t index, const trial_report&)>;
 
     virtual ~runner() = default;
 
-    /// Runs every request as one trial and calls `done` once for each, in index order, on this
-    /// thread. The report is good until `done` returns.
-    virtual void run(std::span<const trial_request>, const sink& done) = 0;
+    /// Runs each request as one trial and calls `callback` once for each, in index order, on this
+    /// thread. The report is valid until `callback` returns.
+    virtual void run(std::span<const trial_request>, const sink& callback) = 0;
 
-    /// The schedule that a request stands for, with its decisions spelled out. Requires: a trial of
-    /// this runner that was asked for offers or sites met the site of each.
+    /// Returns the request's schedule with its decisions as deviations. Requires: each site was met
+    /// by a trial of this runner that requested offers or sites.
     [[nodiscard]] virtual schedule describe(const trial_request&) const = 0;
 
-    /// The same decision where nodes have other names. Requires what describe() does.
-    [[nodiscard]] virtual decision renamed(const decision& one, const name_map&) const {
-        return one;
+    /// Returns the decision with nodes renamed. Same requirement as describe().
+    [[nodiscard]] virtual decision renamed(const decision& choice, const name_map&) const {
+        return choice;
     }
 
     /// How many requests keep this runner busy: searches hand over batches of this size.
     [[nodiscard]] virtual std::size_t batch_size() const = 0;
 
-    /// One trial. Throws std::logic_error when the runner runs no more trials.
+    /// Runs one trial. Throws std::logic_error if the runner has stopped.
     [[nodiscard]] trial_report run_one(const trial_request&);
 };
 
-/// A runner made of a function: for tests, and for trials that are no simulations.
+/// A runner that calls a function: for tests and for trials that are not simulations.
 class function_runner final : public runner {
    public:
     using request_function = std::function<trial_report(const trial_request&)>;
@@ -55,14 +55,14 @@ class function_runner final : public runner {
         : trial_(std::move(trial)), batch_(batch) {}
     /// For requests without decisions.
     explicit function_runner(std::function<trial_report(const schedule&)> trial)
-        : function_runner([trial = std::move(trial)](const trial_request& asked) {
-              return trial(*asked.base);
+        : function_runner([trial = std::move(trial)](const trial_request& request) {
+              return trial(*request.base);
           }) {}
 
-    void run(std::span<const trial_request>, const sink& done) override;
-    /// Knows no words for decisions, and leaves them out.
-    [[nodiscard]] schedule describe(const trial_request& asked) const override {
-        return *asked.base;
+    void run(std::span<const trial_request>, const sink& callback) override;
+    /// Returns the base schedule and ignores the decisions.
+    [[nodiscard]] schedule describe(const trial_request& request) const override {
+        return *request.base;
     }
     [[nodiscard]] std::size_t batch_size() const override { return batch_; }
 

@@ -43,19 +43,19 @@ struct command {
     template <typename Number = std::int64_t>
     [[nodiscard]] Number number(
         std::size_t index,
-        std::type_identity_t<Number> least = std::numeric_limits<Number>::lowest(),
-        std::type_identity_t<Number> most = std::numeric_limits<Number>::max()) const {
-        if (const auto value = parse_number<Number>(word(index), least, most)) return *value;
+        std::type_identity_t<Number> minimum = std::numeric_limits<Number>::lowest(),
+        std::type_identity_t<Number> maximum = std::numeric_limits<Number>::max()) const {
+        if (const auto value = parse_number<Number>(word(index), minimum, maximum)) return *value;
         if constexpr (std::is_integral_v<Number>) {
-            refuse(index,
-                   "a whole number from " + std::to_string(least) + " to " + std::to_string(most));
+            refuse(index, "a whole number from " + std::to_string(minimum) + " to " +
+                              std::to_string(maximum));
         } else {
             refuse(index, "a number such as 12.5" +
-                              (least > std::numeric_limits<Number>::lowest()
-                                   ? ", at least " + std::to_string(least)
+                              (minimum > std::numeric_limits<Number>::lowest()
+                                   ? ", at least " + std::to_string(minimum)
                                    : "") +
-                              (most < std::numeric_limits<Number>::max()
-                                   ? ", at most " + std::to_string(most)
+                              (maximum < std::numeric_limits<Number>::max()
+                                   ? ", at most " + std::to_string(maximum)
                                    : ""));
         }
     }
@@ -69,7 +69,7 @@ struct command {
 };
 
 /// A fault begun or ended between two commands: `fault partition { n1 } { n2 n3 }`,
-/// `fault resolve_all`. Braces are arguments of their own; what the words mean is known to faults/.
+/// `fault resolve_all`. Each brace is a separate argument. faults/ interprets the words.
 struct fault_step {
     std::string name;
     std::vector<std::string> arguments;
@@ -87,8 +87,7 @@ struct await_step {
     bool operator==(const await_step&) const = default;
 };
 
-/// A property of the application that must hold here already, of what happened so far: `check
-/// linearizable`.
+/// Checks a property of the application against the run so far: `check linearizable`.
 struct check_step {
     std::string property;
     bool operator==(const check_step&) const = default;
@@ -97,7 +96,7 @@ struct check_step {
 using step = std::variant<command, fault_step, wait_step, await_step, check_step>;
 
 /// An answer other than the undisturbed one at one site: `omit n1 -> n2 commit #1`,
-/// `delay n1 -> n2 commit #1 by 3s`. The action and the words behind the ordinal belong to faults/.
+/// `delay n1 -> n2 commit #1 by 3s`. faults/ interprets the action and its arguments.
 struct deviation {
     std::string action;
     site_label site;
@@ -106,9 +105,9 @@ struct deviation {
     auto operator<=>(const deviation&) const = default;
 };
 
-/// All that a trial needs besides the application: the workload, and the few places where the world
-/// departs from the undisturbed run. Plain data; it knows nothing of networks. Two schedules that
-/// compare equal give the same trial, in every process and build.
+/// The input of a trial apart from the application: the workload and the deviations from the
+/// undisturbed run. Plain data, independent of the network. Equal schedules give the same trial in
+/// every process and build.
 struct schedule {
     application_reference application;
     std::vector<step> steps;
@@ -123,7 +122,7 @@ inline constexpr int schedule_version = 1;
 /// digested, so that the order in which a search met the sites does not matter.
 [[nodiscard]] schedule canonical(schedule);
 
-/// Deviations and fault steps: what a shrink removes.
+/// Returns the number of deviations and fault steps.
 [[nodiscard]] std::size_t fault_count(const schedule&);
 
 }  // namespace partita

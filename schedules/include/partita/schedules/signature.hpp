@@ -9,14 +9,14 @@ namespace partita {
 
 /// The causal skeleton of a schedule: its faults with nodes replaced by letters in order of first
 /// appearance, ordinals and durations left out, sorted; `crash a at start; omit b -> a commit`. It
-/// does not depend on the order of the deviations, nor of a partition's groups, nor on which node
-/// is called what. Two counterexamples of one application with one skeleton, property and kind are
-/// the same finding (after ClusterFuzz's crash state).
+/// does not depend on node names or on the order of deviations or partition groups. Counterexamples
+/// with the same application, skeleton, property and kind are one finding (like ClusterFuzz's crash
+/// state).
 [[nodiscard]] std::string skeleton(const schedule&);
 
-/// Sixteen hexadecimal digits over the application with its parameters (but for nodes, latency and
-/// seed), the property, the kind of failure and the skeleton. Meaningful after shrinking, which is
-/// what normalises.
+/// Returns 16 hexadecimal digits that hash the application, its parameters (except nodes, latency
+/// and seed), the property, the failure kind and the skeleton. Shrink the schedule first to
+/// normalise it.
 [[nodiscard]] std::string signature_of(const schedule&, const violation&);
 
 }  // namespace partita

@@ -16,7 +16,7 @@ struct site_id {
     auto operator<=>(const site_id&) const = default;
 };
 
-/// Builds a site_id word by word, so that whoever meets a site never has to print its label first.
+/// Builds a site_id word by word, without formatting the label.
 ///
 ///     site_hasher{}.word("n1").word("->").word("n2").word("commit").ordinal(1).id()
 ///     == site_id_of("n1 -> n2 commit #1")
@@ -49,10 +49,9 @@ class site_hasher {
 /// and tabs); every word `#n` counts as an ordinal, not only the last.
 [[nodiscard]] site_id site_id_of(std::string_view label);
 
-/// A place where the world could go otherwise, named so that the name survives edits of the
-/// program: words that say what happens there, then the ordinal of exactly that happening. A label
-/// is never a position in a global sequence (execution indexing, Meiklejohn et al., arXiv
-/// 2209.08740).
+/// The name of a site, stable across edits of the program: words that describe an event, then its
+/// ordinal among equal events. A label is never a position in a global sequence (execution
+/// indexing, Meiklejohn et al., arXiv 2209.08740).
 ///
 ///     n1 -> n2 commit #1                     the first commit that n1 sends to n2
 ///     n2 at receive n1 -> n2 commit #1       node n2, about to receive that message

@@ -15,8 +15,8 @@
 
 namespace partita {
 
-/// What a trial says about the application. `inconclusive`: a stated bound was hit (steps, mailbox,
-/// virtual time), so neither of the others may be claimed.
+/// The result of a trial. `inconclusive` means that it reached a bound (steps, mailbox, virtual
+/// time).
 enum class verdict : std::uint8_t { holds, violated, inconclusive };
 [[nodiscard]] std::string_view to_text(verdict);
 
@@ -30,10 +30,10 @@ struct violation {
     bool operator==(const violation&) const = default;
 };
 
-/// The same failure: what a shrink must keep. The explanation may differ.
+/// Whether property and kind are equal, as a shrink requires. The explanation may differ.
 [[nodiscard]] bool same_failure(const violation&, const violation&);
 
-/// What a trial is asked for besides its verdict.
+/// What a trial reports in addition to its verdict.
 enum class wanted : std::uint8_t {
     verdict,  ///< nothing: the quickest
     offers,   ///< what a search can branch on
@@ -49,11 +49,11 @@ struct trial_request {
     wanted what = wanted::verdict;
 };
 
-/// What a guided search learns from a trial, and what its last line tells.
+/// Statistics of a trial, for guided search and its summary.
 struct trial_tally {
-    /// Digests of what happened next to what, each once.
+    /// Distinct digests of adjacent events.
     std::vector<std::uint32_t> behaviours;
-    /// How often faults, or what followed from them, did what.
+    /// Direct and indirect effects of faults; indexes `effects`.
     enum effect : std::uint8_t {
         lost,
         late,
@@ -65,12 +65,11 @@ struct trial_tally {
         at_disks
     };
     std::array<std::uint32_t, 8> effects{};
-    /// Of each command of the application, in order: how often it ended ok, failed, or nobody
-    /// knows.
+    /// For each command of the application, in order: counts of ok, failed and unknown outcomes.
     std::vector<std::array<std::uint32_t, 3>> commands;
-    std::chrono::nanoseconds slowest{0};  ///< the longest time that a command took which ended ok
+    std::chrono::nanoseconds slowest{0};  ///< the longest latency of a successful command
     std::chrono::nanoseconds time{0};     ///< virtual time from the start to the end of the trial
-    std::uint32_t clients = 0;            ///< the most commands that were under way at once
+    std::uint32_t clients = 0;            ///< the maximum number of concurrent commands
     std::uint32_t events = 0;             ///< of the trial, also those that a trace leaves out
     // Kinds of events, each as the bit of that event_kind.
     std::uint32_t kinds = 0;          ///< that happened
@@ -84,10 +83,10 @@ struct possible_wait {
     site_id message;
     std::uint8_t node = 0;    ///< its bit in trial_report::contested
     bool races = false;       ///< in this trial; without a race nothing can overtake the message
-    bool is_earlier = false;  ///< than the last decision, which does not depend on the message
+    bool is_earlier = false;  ///< precedes the last decision, which is independent of it
 };
 
-/// What searches, shrinks and replays learn from a trial: nothing of networks.
+/// The report of a trial for searches, shrinks and replays. Independent of the network.
 struct trial_report {
     partita::verdict verdict = partita::verdict::holds;
     std::optional<partita::violation> violation;
@@ -97,11 +96,11 @@ struct trial_report {
     /// The decisions that could be taken after the last decision met (all, when there is none), in
     /// the order in which their sites are met, within the fault plan's kinds and bounds.
     std::vector<decision> offers;
-    bool lost = false;  ///< it ended its process: what it would have offered is not known
+    bool lost = false;  ///< the trial ended its process, so its offers are unknown
     /// The labels of all sites of messages and nodes, in the order met.
     label_list sites;
-    /// What happened of that which ought to happen sometimes: a bit for each that the application
-    /// declares, the first in bit 0.
+    /// Which of the application's `sometimes` conditions occurred: one bit each, the first in bit
+    /// 0.
     std::uint64_t occurred = 0;
     trial_tally tally{};
     std::chrono::nanoseconds virtual_time{0};  ///< from the start to the end of the trial
