@@ -10,9 +10,9 @@
 
 namespace partita::detail {
 
-/// Who asked to be connected with whom, and which connections there are, by place in the world. A
-/// connection is one for both its ends, whoever asked for it. Each place has a list of its own, so
-/// that what one node does costs as much as it has connections, and not as the world has.
+/// Requested and established connections, by node index. Both ends share one connection, regardless
+/// of which requested it. Each node has its own list, so the cost of an operation depends only on
+/// that node's connections.
 class connection_table {
    public:
     using place = std::uint32_t;
@@ -27,15 +27,15 @@ class connection_table {
         addresses_.erase({self, peer});
     }
     [[nodiscard]] bool wants(place self, place peer) const {
-        const half* const known = find(self, peer);
-        return known != nullptr && known->wants;
+        const half* const state = find(self, peer);
+        return state != nullptr && state->wants;
     }
-    /// What the peer was dialled by; empty when it was not.
+    /// Returns the address used to dial the peer, or an empty string.
     [[nodiscard]] std::string address(place self, place peer) const {
-        const auto found = addresses_.find({self, peer});
-        return found == addresses_.end() ? std::string() : found->second;
+        const auto match = addresses_.find({self, peer});
+        return match == addresses_.end() ? std::string() : match->second;
     }
-    /// Who asked for a connection with that one, in order.
+    /// Returns the nodes that requested a connection to `peer`, in order.
     [[nodiscard]] std::vector<place> wanting(place peer) const {
         std::vector<place> all;
         if (peer >= ends_.size()) return all;
@@ -46,23 +46,22 @@ class connection_table {
     }
 
     /// A number for the attempt, or 0 when there is a connection or an attempt already.
-    [[nodiscard]] std::uint64_t begin(place one, place other) {
-        half& mine = end(one, other);
-        if (mine.attempt != 0) return 0;
-        mine.attempt = end(other, one).attempt = ++attempts_;
+    [[nodiscard]] std::uint64_t begin(place self, place peer) {
+        half& state = end(self, peer);
+        if (state.attempt != 0) return 0;
+        state.attempt = end(peer, self).attempt = ++attempts_;
         return attempts_;
     }
-    /// Those that are up.
     [[nodiscard]] std::vector<pair> all_up() const {
         std::vector<pair> all;
-        for (place one = 0; one < ends_.size(); ++one) {
-            for (const auto& [other, each] : ends_[one]) {
-                if (each.up && one < other) all.emplace_back(one, other);
+        for (place self = 0; self < ends_.size(); ++self) {
+            for (const auto& [peer, each] : ends_[self]) {
+                if (each.up && self < peer) all.emplace_back(self, peer);
             }
         }
         return all;
     }
-    /// Who asked for a connection with whom, and has none.
+    /// Returns the (requester, peer) pairs that are not connected.
     [[nodiscard]] std::vector<pair> missing() const {
         std::vector<pair> all;
         for (place peer = 0; missing_ != 0 && peer < ends_.size(); ++peer) {
@@ -73,100 +72,100 @@ class connection_table {
         return all;
     }
     [[nodiscard]] bool is_any_missing() const { return missing_ != 0; }
-    /// False when the attempt was given up meanwhile.
-    [[nodiscard]] bool complete(place one, place other, std::uint64_t attempt) {
-        const half* const known = find(one, other);
-        if (known == nullptr || known->attempt != attempt) return false;
-        set_up(one, other, true);
+    /// Returns false if the attempt was abandoned.
+    [[nodiscard]] bool complete(place self, place peer, std::uint64_t attempt) {
+        const half* const state = find(self, peer);
+        if (state == nullptr || state->attempt != attempt) return false;
+        set_up(self, peer, true);
         return true;
     }
-    [[nodiscard]] bool up(place one, place other) const {
-        const half* const known = find(one, other);
-        return known != nullptr && known->up;
+    [[nodiscard]] bool up(place self, place peer) const {
+        const half* const state = find(self, peer);
+        return state != nullptr && state->up;
     }
-    /// Ends the connection, or the attempt; whether it was up.
-    bool close(place one, place other) {
-        const half* const known = find(one, other);
-        if (known == nullptr) return false;
-        const bool was_up = known->up;
-        set_up(one, other, false);
-        end(one, other).attempt = end(other, one).attempt = 0;
-        tidy(one, other);
+    /// Ends the connection or attempt. Returns whether it was up.
+    bool close(place self, place peer) {
+        const half* const state = find(self, peer);
+        if (state == nullptr) return false;
+        const bool was_up = state->up;
+        set_up(self, peer, false);
+        end(self, peer).attempt = end(peer, self).attempt = 0;
+        tidy(self, peer);
         return was_up;
     }
-    /// Ends all of one that crashed, and forgets what it asked for; to whom it was connected.
-    std::vector<place> forget(place gone) {
-        std::vector<place> known;
+    /// Drops a crashed node's connections and requests. Returns its former peers.
+    std::vector<place> forget(place self) {
+        std::vector<place> peers;
         std::vector<place> others;
-        if (gone >= ends_.size()) return others;
-        for (const auto& [other, each] : ends_[gone]) known.push_back(other);
-        for (const place other : known) {
-            if (close(gone, other)) others.push_back(other);
-            if (wants(gone, other)) unwant(gone, other);
+        if (self >= ends_.size()) return others;
+        for (const auto& [peer, each] : ends_[self]) peers.push_back(peer);
+        for (const place peer : peers) {
+            if (close(self, peer)) others.push_back(peer);
+            if (wants(self, peer)) unwant(self, peer);
         }
         return others;
     }
 
    private:
-    /// What one place has with another.
+    /// One end of a connection.
     struct half {
         std::uint64_t attempt = 0;  // that made the connection, or is about to
         bool up = false;
         bool wants = false;
-        bool wanted = false;  // the other one wants it
+        bool wanted = false;  // requested by the peer
     };
 
-    /// By the other place, in order: in one piece, since a mesh of a thousand has a million.
+    /// Sorted by peer. Contiguous, because a mesh of 1,000 nodes has a million entries.
     using half_list = std::vector<std::pair<place, half>>;
     template <typename List>
-    [[nodiscard]] static auto place_in(List& list, place other) {
-        return std::lower_bound(list.begin(), list.end(), other,
-                                [](const auto& each, place wanted) { return each.first < wanted; });
+    [[nodiscard]] static auto place_in(List& list, place peer) {
+        return std::lower_bound(list.begin(), list.end(), peer,
+                                [](const auto& each, place key) { return each.first < key; });
     }
 
-    [[nodiscard]] const half* find(place one, place other) const {
-        if (one >= ends_.size()) return nullptr;
-        const auto found = place_in(ends_[one], other);
-        return found == ends_[one].end() || found->first != other ? nullptr : &found->second;
+    [[nodiscard]] const half* find(place self, place peer) const {
+        if (self >= ends_.size()) return nullptr;
+        const auto match = place_in(ends_[self], peer);
+        return match == ends_[self].end() || match->first != peer ? nullptr : &match->second;
     }
-    void erase(place one, place other) {
-        const auto found = place_in(ends_[one], other);
-        if (found != ends_[one].end() && found->first == other) ends_[one].erase(found);
+    void erase(place self, place peer) {
+        const auto match = place_in(ends_[self], peer);
+        if (match != ends_[self].end() && match->first == peer) ends_[self].erase(match);
     }
-    half& end(place one, place other) {
-        const place last = std::max(one, other);
+    half& end(place self, place peer) {
+        const place last = std::max(self, peer);
         if (last >= ends_.size()) ends_.resize(std::size_t{last} + 1);
-        const auto found = place_in(ends_[one], other);
-        if (found != ends_[one].end() && found->first == other) return found->second;
-        return ends_[one].insert(found, {other, {}})->second;
+        const auto match = place_in(ends_[self], peer);
+        if (match != ends_[self].end() && match->first == peer) return match->second;
+        return ends_[self].insert(match, {peer, {}})->second;
     }
     [[nodiscard]] static std::size_t missing_at(const half& each) {
         return each.up ? 0 : std::size_t{each.wants} + std::size_t{each.wanted};
     }
-    void set_wanted(place self, place peer, bool wanted) {
-        half& mine = end(self, peer);
-        missing_ -= missing_at(mine);
-        mine.wants = end(peer, self).wanted = wanted;
-        missing_ += missing_at(mine);
+    void set_wanted(place self, place peer, bool is_wanted) {
+        half& state = end(self, peer);
+        missing_ -= missing_at(state);
+        state.wants = end(peer, self).wanted = is_wanted;
+        missing_ += missing_at(state);
         tidy(self, peer);
     }
-    void set_up(place one, place other, bool up) {
-        half& mine = end(one, other);
-        missing_ -= missing_at(mine);
-        mine.up = end(other, one).up = up;
-        missing_ += missing_at(mine);
+    void set_up(place self, place peer, bool up) {
+        half& state = end(self, peer);
+        missing_ -= missing_at(state);
+        state.up = end(peer, self).up = up;
+        missing_ += missing_at(state);
     }
-    void tidy(place one, place other) {
-        const half& left = *find(one, other);
-        if (left.attempt != 0 || left.wants || left.wanted) return;
-        erase(one, other);
-        erase(other, one);
+    void tidy(place self, place peer) {
+        const half& state = *find(self, peer);
+        if (state.attempt != 0 || state.wants || state.wanted) return;
+        erase(self, peer);
+        erase(peer, self);
     }
 
     std::vector<half_list> ends_;
-    std::map<pair, std::string> addresses_;  // (who asked, peer)
+    std::map<pair, std::string> addresses_;  // by (requester, peer)
     std::uint64_t attempts_ = 0;
-    std::size_t missing_ = 0;  // how many ask for a connection, and have none
+    std::size_t missing_ = 0;  // requests without a connection
 };
 
 }  // namespace partita::detail

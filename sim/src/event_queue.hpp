@@ -10,8 +10,8 @@
 
 namespace partita::detail {
 
-/// `laned`: a delivery of a message that had to wait its turn. `catch_up`: a node that was paused
-/// takes the first of what it missed. `wake`: see world::wake().
+/// `laned`: a delivery through the lane_table. `catch_up`: a resumed node handles its oldest missed
+/// event. `wake`: see world::wake().
 enum class pending_kind : std::uint8_t {
     delivery,
     laned,
@@ -25,7 +25,7 @@ enum class pending_kind : std::uint8_t {
     wake
 };
 
-/// Something that will happen. 32 bytes: it is moved about a lot.
+/// A scheduled event. Limited to 32 bytes because it is moved often.
 struct pending {
     pending_kind kind = pending_kind::delivery;
     std::uint32_t host = 0;
@@ -35,16 +35,16 @@ struct pending {
     envelope_ptr message;  // delivery, laned, local, timer
 };
 
-/// What will happen, in order of time and then of arrival in the queue. Three lanes share one
-/// numbering: what happens now (a ring), what comes in order of time anyway, as messages do under
-/// constant latency (a ring), and the rest (a 4-ary heap). So the common cases cost no logarithm.
-/// Only the heap can give something up before its time, so timers always go there.
+/// Pending events, ordered by time and then by insertion. Three lanes share one sequence: a ring
+/// for events due now, a ring for events pushed in time order (messages under constant latency),
+/// and a 4-ary heap for the rest. The common cases are thus O(1). Only the heap supports
+/// cancellation, so timers always go there.
 class event_queue {
    public:
-    /// Adds; returns a ticket that stays valid until the event is taken or cancelled. Only those of
-    /// timers are good for cancel().
-    std::uint64_t push(time_point at, time_point now, pending&&);
-    /// Frees the timer of that ticket, if it still waits.
+    /// Adds an event. The ticket is valid until it is popped or cancelled. Only timer tickets may
+    /// be passed to cancel().
+    std::uint64_t push(time_point time, time_point now, pending&&);
+    /// Removes the timer if it is still pending.
     void cancel(std::uint64_t ticket);
     [[nodiscard]] bool empty() const { return live_ == 0; }
     [[nodiscard]] std::size_t size() const { return live_; }
@@ -62,9 +62,8 @@ class event_queue {
         }
     }
     /// Takes the next event out. Requires: not empty.
-    [[nodiscard]] pending pop(time_point& at);
-    /// A message that will probably be taken `count` events after the next one; null when there is
-    /// none so far ahead. A hint, for fetching memory early.
+    [[nodiscard]] pending pop(time_point& time);
+    /// A prefetch hint: the message likely to come `count` events after the next, or null.
     [[nodiscard]] const pending* ahead(std::size_t count) const { return ordered_.ahead(count); }
     [[nodiscard]] bool only_timers() const;
     /// The messages on their way to that host, in order.
@@ -84,17 +83,17 @@ class event_queue {
         moment when;
         pending what;
     };
-    /// First in, first out, in a power of two of places.
+    /// A FIFO ring buffer whose capacity is a power of two.
     class ring {
        public:
         [[nodiscard]] bool empty() const { return head_ == tail_; }
         [[nodiscard]] entry& front() { return entries_[head_ & mask()]; }
         [[nodiscard]] const entry& back() const { return entries_[(tail_ - 1) & mask()]; }
-        void push(const moment& when, pending&& what) {
+        void push(const moment& due, pending&& event) {
             if (tail_ - head_ == entries_.size()) grow();
-            entry& place = entries_[tail_++ & mask()];
-            place.when = when;
-            place.what = std::move(what);
+            entry& cell = entries_[tail_++ & mask()];
+            cell.when = due;
+            cell.what = std::move(event);
         }
         [[nodiscard]] const entry* entry_ahead(std::size_t count) const {
             return count < tail_ - head_ ? &entries_[(head_ + count) & mask()] : nullptr;
@@ -124,10 +123,10 @@ class event_queue {
     };
     enum class lane : std::uint8_t { now, ordered, heap };
 
-    [[nodiscard]] bool stale(const key& checked) const {
-        return slots_[checked.slot].generation != checked.generation;
+    [[nodiscard]] bool stale(const key& item) const {
+        return slots_[item.slot].generation != item.generation;
     }
-    /// Found once for each event: asking for its time and taking it both need it.
+    /// Cached, because next_time() and pop() both need it.
     [[nodiscard]] lane next_lane() {
         if (!next_) next_ = find_next_lane();
         return *next_;
@@ -146,7 +145,7 @@ class event_queue {
     std::vector<key> heap_;
     std::vector<slot> slots_;  // of what is in the heap
     std::vector<std::uint32_t> free_;
-    std::optional<lane> next_;  // none: something changed since it was found
+    std::optional<lane> next_;  // cache of next_lane()
     std::uint64_t sequence_ = 0;
     std::size_t live_ = 0;
     std::size_t cancelled_ = 0;  // still in the heap

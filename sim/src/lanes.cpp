@@ -16,7 +16,7 @@ line::moment line::at(std::int64_t nanoseconds) {
     return static_cast<moment>(nanoseconds) << fraction_bits;
 }
 
-/// Saturates at the end of time: then sums of a few such moments cannot overflow.
+/// Saturates at the maximum time, so that sums of a few moments cannot overflow.
 line::moment line::line_time(const link_model& model, std::uint64_t bytes) {
     if (model.bandwidth == link_model::unlimited) return 0;
     const moment time =
@@ -24,43 +24,43 @@ line::moment line::line_time(const link_model& model, std::uint64_t bytes) {
     return std::min(time, at(INT64_MAX));
 }
 
-/// Keeps the account short; make_room counts what is acknowledged as well, burst by burst.
-void line::acknowledge(const link_model& model, moment until) {
+/// Only keeps flying_ short: make_room() also accounts for acknowledged bursts.
+void line::acknowledge(const link_model& model, moment limit) {
     while (!flying_.empty()) {
         const burst& oldest = flying_.front();
-        if (oldest.acknowledged + line_time(model, oldest.bytes) > until) return;
+        if (oldest.acknowledged + line_time(model, oldest.bytes) > limit) return;
         flying_bytes_ -= oldest.bytes;
         flying_.pop();
     }
 }
 
-/// How many of the bytes may leave in one go, and not before when.
+/// Returns the size of the next burst, and advances `start` until the window allows it.
 std::uint64_t line::make_room(const link_model& model, std::uint64_t bytes, moment& start) {
     if (flying_bytes_ < model.window) return std::min(bytes, model.window - flying_bytes_);
     burst& oldest = flying_.front();
     start = std::max(start, oldest.acknowledged);
-    const std::uint64_t now = std::min(bytes, oldest.bytes);
-    oldest.bytes -= now;
-    oldest.acknowledged += line_time(model, now);
-    flying_bytes_ -= now;
+    const std::uint64_t count = std::min(bytes, oldest.bytes);
+    oldest.bytes -= count;
+    oldest.acknowledged += line_time(model, count);
+    flying_bytes_ -= count;
     if (oldest.bytes == 0) flying_.pop();
-    return now;
+    return count;
 }
 
 void line::leave(const link_model& model, std::uint64_t bytes, moment start, moment round_trip) {
     free_ = std::min(start + line_time(model, bytes), at(INT64_MAX));
     flying_bytes_ += bytes;
-    const moment acknowledged = std::min(start + round_trip, at(INT64_MAX));
+    const moment ack_time = std::min(start + round_trip, at(INT64_MAX));
     if (!flying_.empty()) {
         burst& last = flying_.back();
         const moment end = last.acknowledged + line_time(model, last.bytes);
-        // An acknowledgement stands for all bytes before it. Less than 1 ns apart is rounding.
-        if (acknowledged < end + at(1)) {
+        // Acknowledgements are cumulative. A gap below 1 ns is a rounding error.
+        if (ack_time < end + at(1)) {
             last.bytes += bytes;
             return;
         }
     }
-    flying_.push({bytes, acknowledged});
+    flying_.push({bytes, ack_time});
 }
 
 time_point line::carry(const link_model& model, std::uint64_t bytes, time_point earliest,
@@ -71,10 +71,10 @@ time_point line::carry(const link_model& model, std::uint64_t bytes, time_point 
     } else {
         acknowledge(model, start);
         while (bytes != 0) {
-            const std::uint64_t now = make_room(model, bytes, start);
-            leave(model, now, start, at(round_trip.count()));
+            const std::uint64_t count = make_room(model, bytes, start);
+            leave(model, count, start, at(round_trip.count()));
             start = free_;
-            bytes -= now;
+            bytes -= count;
         }
     }
     const moment whole = (free_ + at(1) - 1) >> fraction_bits;
@@ -106,21 +106,21 @@ queue_gate::answer lane::offer(const link_model& model, const channel_options& o
     return gate_.offer(options, fill(model, now), bytes, now);
 }
 
-time_point lane::enter(const link_model& model, const cargo& what, const journey& how,
+time_point lane::enter(const link_model& model, const cargo& item, const journey& timing,
                        time_point now) {
-    const time_point earliest = how.overtakable ? now : later(now, how.delay);
-    const time_point leaves = line_.carry(model, what.bytes, earliest, 2 * how.latency);
-    time_point arrives = later(leaves, how.latency);
-    if (how.overtakable) {
-        arrives = later(arrives, how.delay);
+    const time_point earliest = timing.overtakable ? now : later(now, timing.delay);
+    const time_point departure = line_.carry(model, item.bytes, earliest, 2 * timing.latency);
+    time_point arrival = later(departure, timing.latency);
+    if (timing.overtakable) {
+        arrival = later(arrival, timing.delay);
     } else {
-        arrives = end_ = std::max(end_, arrives);
+        arrival = end_ = std::max(end_, arrival);
     }
-    if (leaves > now) {
-        waiting_.push({what, leaves, arrives});
-        waiting_bytes_ += what.bytes;
+    if (departure > now) {
+        waiting_.push({item, departure, arrival});
+        waiting_bytes_ += item.bytes;
     }
-    return arrives;
+    return arrival;
 }
 
 std::optional<std::uint64_t> lane::withdraw() {
@@ -133,10 +133,10 @@ std::optional<std::uint64_t> lane::withdraw() {
     return last.number;
 }
 
-void lane::left_behind(time_point now, std::map<std::uint64_t, std::string_view>& to) {
+void lane::left_behind(time_point now, std::map<std::uint64_t, std::string_view>& losses) {
     depart(now);
     for (; !waiting_.empty(); waiting_.pop())
-        to.emplace(waiting_.front().what.number, "connection lost");
+        losses.emplace(waiting_.front().what.number, "connection lost");
 }
 
 // ---- all lanes ---------------------------------------------------------------------------------
@@ -147,44 +147,45 @@ bool lane_table::needed(const link_model& model, const channel_table& channels) 
                        [](const channel_options& each) { return each.monotonic; });
 }
 
-lane_table::key lane_table::key_of(const way& along, const channel& on,
+lane_table::key lane_table::key_of(const way& route, const channel& traffic,
                                    std::uint64_t partition_key) const {
-    return {along.from, along.to, on.hash, lane_of(partition_key, channels_->of(on).parallelism)};
+    return {route.from, route.to, traffic.hash,
+            lane_of(partition_key, channels_->of(traffic).parallelism)};
 }
 
-lane_table::passage lane_table::send(const envelope& message, const way& along, const journey& how,
-                                     time_point now) {
-    lane& taken = lanes_[key_of(along, message.channel, message.partition_key)];
-    taken.renew(along.incarnation);
+lane_table::passage lane_table::send(const envelope& message, const way& route,
+                                     const journey& timing, time_point now) {
+    lane& target = lanes_[key_of(route, message.channel, message.partition_key)];
+    target.renew(route.incarnation);
     const std::uint64_t bytes = message.payload.size() + link_model::frame_overhead_bytes;
     passage answer;
-    const auto offered = taken.offer(model_, channels_->of(message.channel), bytes, now);
-    if (offered == queue_gate::answer::is_full) {
+    const auto admission = target.offer(model_, channels_->of(message.channel), bytes, now);
+    if (admission == queue_gate::answer::is_full) {
         answer.refusal = queue_gate::full;
         return answer;
     }
     answer.number = ++messages_;
-    if (offered == queue_gate::answer::replaces) {
-        if (const auto obsolete = taken.withdraw())
+    if (admission == queue_gate::answer::replaces) {
+        if (const auto obsolete = target.withdraw())
             never_left_.emplace(*obsolete, queue_gate::obsolete);
     }
-    if (channels_->of(message.channel).monotonic) taken.remember();
-    answer.arrives = taken.enter(model_, {answer.number, bytes}, how, now);
+    if (channels_->of(message.channel).monotonic) target.remember();
+    answer.arrives = target.enter(model_, {answer.number, bytes}, timing, now);
     return answer;
 }
 
-bool lane_table::congested(const way& along, const channel& on, std::uint64_t partition_key,
+bool lane_table::congested(const way& route, const channel& traffic, std::uint64_t partition_key,
                            time_point now) {
-    const auto found = lanes_.find(key_of(along, on, partition_key));
-    if (found == lanes_.end()) return false;
-    found->second.renew(along.incarnation);
-    return found->second.fill(model_, now).congested();
+    const auto match = lanes_.find(key_of(route, traffic, partition_key));
+    if (match == lanes_.end()) return false;
+    match->second.renew(route.incarnation);
+    return match->second.fill(model_, now).congested();
 }
 
-void lane_table::forget(place from, time_point now) {
-    const auto first = lanes_.lower_bound({from, 0, 0, 0});
+void lane_table::forget(place sender, time_point now) {
+    const auto first = lanes_.lower_bound({sender, 0, 0, 0});
     auto last = first;
-    for (; last != lanes_.end() && last->first.from == from; ++last) {
+    for (; last != lanes_.end() && last->first.from == sender; ++last) {
         last->second.left_behind(now, never_left_);
     }
     lanes_.erase(first, last);

@@ -13,7 +13,7 @@
 
 namespace partita::detail {
 
-/// First in, first out; no memory until something is in it.
+/// A FIFO queue that does not allocate until the first push.
 template <typename T>
 class fifo {
    public:
@@ -35,19 +35,19 @@ class fifo {
     std::size_t head_ = 0;
 };
 
-/// When the bytes of one connection leave, in units of 2^-32 ns so that no rate is rounded away:
-/// one byte after the other at the line's rate, each not before the byte one window ahead of it is
-/// acknowledged. What a message needs is known when it is sent, so nothing has to happen meanwhile.
+/// Computes when the bytes of a connection are sent, in units of 2^-32 ns to avoid rounding errors.
+/// Bytes leave at the line rate, each after the byte one window earlier is acknowledged. All times
+/// are known at the send, so no intermediate events are needed.
 class line {
    public:
-    /// When the last of so many bytes has left, rounded up. The first does not leave before
-    /// `earliest`; all are acknowledged `round_trip` after they left.
+    /// Returns when the last byte leaves, rounded up. No byte leaves before `earliest`; each is
+    /// acknowledged `round_trip` after it leaves.
     time_point carry(const link_model&, std::uint64_t bytes, time_point earliest,
                      duration round_trip);
 
    private:
     __extension__ using moment = unsigned __int128;
-    /// Bytes that left in one go: the first is acknowledged then, the others at the line's rate.
+    /// Consecutive bytes. The first is acknowledged at the given time, the rest at line rate.
     struct burst {
         std::uint64_t bytes;
         moment acknowledged;
@@ -55,32 +55,32 @@ class line {
 
     [[nodiscard]] static moment at(std::int64_t nanoseconds);
     [[nodiscard]] static moment line_time(const link_model&, std::uint64_t bytes);
-    void acknowledge(const link_model&, moment until);
+    void acknowledge(const link_model&, moment limit);
     [[nodiscard]] std::uint64_t make_room(const link_model&, std::uint64_t bytes, moment& start);
     void leave(const link_model&, std::uint64_t bytes, moment start, moment round_trip);
 
-    moment free_ = 0;  // the last byte so far has left
+    moment free_ = 0;  // when the last queued byte leaves
     fifo<burst> flying_;
     std::uint64_t flying_bytes_ = 0;
 };
 
-/// How a message crosses the link, besides its size.
+/// The timing of a message on a link.
 struct journey {
     duration latency{};
-    duration delay{};  ///< that an interposition asked for
+    duration delay{};  ///< requested by an interposer
     bool overtakable = false;
 };
 
 /// One connection of a channel from one node to another.
 class lane {
    public:
-    /// What it carries is numbered, so that what never left can be told from the rest.
+    /// A message, numbered so that unsent ones can be identified.
     struct cargo {
         std::uint64_t number = 0;
         std::uint64_t bytes = 0;
     };
 
-    /// Forgets what went to an earlier life of the destination: that connection is gone.
+    /// Resets the lane if the destination has restarted, which closes the connection.
     void renew(std::uint64_t incarnation);
     [[nodiscard]] queue_fill fill(const link_model&, time_point now);
     /// See queue_gate.
@@ -88,12 +88,12 @@ class lane {
                                            std::uint64_t bytes, time_point now);
     /// To be called before a message enters that may be withdrawn.
     void remember() { before_last_ = {line_, end_}; }
-    /// Takes the last one out, unless it has begun to leave, as if it had never entered.
+    /// Undoes the last enter(), unless transmission of that message has begun.
     [[nodiscard]] std::optional<std::uint64_t> withdraw();
-    /// When it arrives. A delay holds what follows, unless that may overtake.
+    /// Returns the arrival time. A delay also holds later messages, unless they may overtake.
     [[nodiscard]] time_point enter(const link_model&, const cargo&, const journey&, time_point now);
-    /// The numbers of those that have not left.
-    void left_behind(time_point now, std::map<std::uint64_t, std::string_view>& to);
+    /// Adds the numbers of unsent messages to `losses`.
+    void left_behind(time_point now, std::map<std::uint64_t, std::string_view>& losses);
 
    private:
     struct waiting_cargo {
@@ -107,7 +107,7 @@ class lane {
     queue_gate gate_;
     fifo<waiting_cargo> waiting_;
     std::uint64_t waiting_bytes_ = 0;
-    time_point end_{};  // the last one arrives
+    time_point end_{};  // arrival time of the last message
     std::uint64_t incarnation_ = 0;
     struct earlier {
         line line_so_far;
@@ -123,7 +123,7 @@ class lane_table {
 
     lane_table(const link_model& model, std::shared_ptr<const channel_table> channels)
         : model_(model), channels_(std::move(channels)) {}
-    /// Whether there is anything for a table to do.
+    /// Whether the world needs a lane table.
     [[nodiscard]] static bool needed(const link_model&, const channel_table&);
 
     struct way {
@@ -134,14 +134,14 @@ class lane_table {
     struct passage {
         std::string_view refusal;  ///< why it is dropped; empty when it is not
         time_point arrives;
-        std::uint64_t number = 0;  ///< for lost()
+        std::uint64_t number = 0;  ///< for why_lost()
     };
     [[nodiscard]] passage send(const envelope&, const way&, const journey&, time_point now);
     [[nodiscard]] bool congested(const way&, const channel&, std::uint64_t partition_key,
                                  time_point now);
-    /// That node crashed: what still waited on it never leaves.
-    void forget(place from, time_point now);
-    /// Why that message never left; empty: it did.
+    /// Drops the unsent messages of a crashed node.
+    void forget(place sender, time_point now);
+    /// Returns why the message was never sent, or an empty string if it was.
     [[nodiscard]] std::string_view why_lost(std::uint64_t number) {
         const auto found = never_left_.extract(number);
         return found.empty() ? std::string_view() : found.mapped();
@@ -161,7 +161,7 @@ class lane_table {
     std::shared_ptr<const channel_table> channels_;
     std::map<key, lane> lanes_;
     std::uint64_t messages_ = 0;
-    std::map<std::uint64_t, std::string_view> never_left_;  // and why
+    std::map<std::uint64_t, std::string_view> never_left_;  // drop reasons, by number
 };
 
 }  // namespace partita::detail

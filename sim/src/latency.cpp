@@ -13,7 +13,7 @@ namespace {
 
 // Binary logarithms and powers in fixed point with 32 fractional bits, by repeated squaring (Knuth,
 // TAOCP 1, 1.2.2 exercise 28). The C library's functions may differ in the last bit between
-// systems, and one bit is another trace.
+// systems, which would change the trace.
 constexpr int fraction_bits = 32;
 __extension__ using wide = unsigned __int128;
 
@@ -129,25 +129,25 @@ std::optional<std::uint32_t> take_tenths(std::string_view& text) {
 std::optional<latency_model> model_in(std::string_view text) {
     std::optional<latency_model> model;
     if (take(text, "uniform:")) {
-        const auto least = take_duration(text);
-        if (!least || !take(text, "..")) return std::nullopt;
-        const auto most = take_duration(text);
-        if (!most || *most < *least) return std::nullopt;
-        model = uniform_latency{*least, *most};
+        const auto minimum = take_duration(text);
+        if (!minimum || !take(text, "..")) return std::nullopt;
+        const auto maximum = take_duration(text);
+        if (!maximum || *maximum < *minimum) return std::nullopt;
+        model = uniform_latency{*minimum, *maximum};
     } else if (take(text, "exponential:")) {
-        const auto least = take_duration(text);
-        if (!least || !take(text, "+")) return std::nullopt;
+        const auto minimum = take_duration(text);
+        if (!minimum || !take(text, "+")) return std::nullopt;
         const auto mean = take_duration(text);
         if (!mean) return std::nullopt;
-        model = exponential_latency{*least, *mean};
+        model = exponential_latency{*minimum, *mean};
     } else if (take(text, "pareto:")) {
-        const auto least = take_duration(text);
-        if (!least || !take(text, "*")) return std::nullopt;
+        const auto minimum = take_duration(text);
+        if (!minimum || !take(text, "*")) return std::nullopt;
         const auto shape = take_tenths(text);
         if (!shape || *shape < 11 || *shape > 1'000 || !take(text, "..")) return std::nullopt;
-        const auto most = take_duration(text);
-        if (!most || *most < *least) return std::nullopt;
-        model = pareto_latency{*least, *shape, *most};
+        const auto maximum = take_duration(text);
+        if (!maximum || *maximum < *minimum) return std::nullopt;
+        model = pareto_latency{*minimum, *shape, *maximum};
     } else if (const auto time = take_duration(text)) {
         model = constant_latency{*time};
     }

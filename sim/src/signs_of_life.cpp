@@ -1,4 +1,4 @@
-// Who hears whom, and what follows when one has not heard the other for too long.
+// Failure detection: reachability between nodes, and timeouts for silent peers.
 
 #include <algorithm>
 
@@ -22,13 +22,13 @@ bool world::hears(std::uint32_t listener, std::uint32_t speaker) const {
 }
 
 void world::links_changed() {
-    if (options_.fate) return;  // it was recorded who lost whom
+    if (options_.fate) return;  // the recording contains the disconnections
     for (const auto& [one, other] : connections_->all_up()) {
         listen(one, other);
         listen(other, one);
     }
-    for (std::uint32_t watched = 0; watched < hosts_.size(); ++watched) {
-        for (const node_id watcher : hosts_[watched].watched_by) listen(place_of(watcher), watched);
+    for (std::uint32_t target = 0; target < hosts_.size(); ++target) {
+        for (const node_id watcher : hosts_[target].watched_by) listen(place_of(watcher), target);
     }
     constexpr duration retry = std::chrono::seconds(1);
     for (const auto& [from, to] : connections_->missing()) {
@@ -45,52 +45,52 @@ void world::reconnect(std::uint32_t from, std::uint32_t to) {
     open(to, from);
 }
 
-/// Takes down when a silence begins, and forgets it when it ends.
+/// Records the start of a silence, or clears it when it ends.
 void world::listen(std::uint32_t listener, std::uint32_t speaker) {
     const std::pair<std::uint32_t, std::uint32_t> ends{listener, speaker};
     if (hears(listener, speaker)) return void(silences_.erase(ends));
-    const auto [known, fresh] = silences_.try_emplace(ends, silences_ever_ + 1);
-    if (!fresh) return;
+    const auto [entry, is_new] = silences_.try_emplace(ends, silences_ever_ + 1);
+    if (!is_new) return;
     ++silences_ever_;
     after(silence_max, [this, listener, speaker, since = silences_ever_] {
         fall_silent(listener, speaker, since);
     });
 }
 
-void world::fall_silent(std::uint32_t listener, std::uint32_t speaker, std::uint64_t since) {
-    const auto known = silences_.find({listener, speaker});
-    if (known == silences_.end() || known->second != since) return;
-    silences_.erase(known);
+void world::fall_silent(std::uint32_t listener, std::uint32_t speaker, std::uint64_t silence_id) {
+    const auto entry = silences_.find({listener, speaker});
+    if (entry == silences_.end() || entry->second != silence_id) return;
+    silences_.erase(entry);
     host& silent = hosts_[speaker];
-    const node_id who = hosts_[listener].id;
-    const bool watched = std::erase(silent.watched_by, who) != 0;
-    const bool connected = connections_->close(listener, speaker);
-    if (!watched && !connected) return;
-    tell_peer_down(who, silent.id, true);
-    // The other end hears at once that this one gave up, if it hears it at all: else it does so
-    // itself.
-    if (connected) tell_peer_down(silent.id, who, true);
+    const node_id listener_id = hosts_[listener].id;
+    const bool was_watched = std::erase(silent.watched_by, listener_id) != 0;
+    const bool was_connected = connections_->close(listener, speaker);
+    if (!was_watched && !was_connected) return;
+    tell_peer_down(listener_id, silent.id, true);
+    // Notify the other end too: it would either see the close or time out itself.
+    if (was_connected) tell_peer_down(silent.id, listener_id, true);
 }
 
-void world::tell_peer_up(std::uint32_t watcher, std::uint32_t found) {
-    pending what;
-    what.kind = pending_kind::peer_up;
-    what.host = watcher;
-    what.incarnation = hosts_[watcher].incarnation;
-    what.subject = hosts_[found].id.bits();
-    push(now_, std::move(what));
+void world::tell_peer_up(std::uint32_t watcher, std::uint32_t peer_id) {
+    pending event;
+    event.kind = pending_kind::peer_up;
+    event.host = watcher;
+    event.incarnation = hosts_[watcher].incarnation;
+    event.subject = hosts_[peer_id].id.bits();
+    push(now_, std::move(event));
 }
 
-void world::peer_up_at(host& place, node_id found) {
-    const std::uint32_t self = place_of(place.id);
-    const std::uint32_t peer = place_of(found);
+void world::peer_up_at(host& machine, node_id peer_id) {
+    const std::uint32_t self = place_of(machine.id);
+    const std::uint32_t peer = place_of(peer_id);
     if (!connections_->up(self, peer)) return;
-    running_node& running = *place.running;
-    running.peer_up({found, found.name(), connections_->address(self, peer), hosts_[peer].role},
-                    hosts_[peer].incarnation);
-    // What it sends, now that the peer is there, may be where it crashes.
+    running_node& instance = *machine.running;
+    instance.peer_up(
+        {peer_id, peer_id.name(), connections_->address(self, peer), hosts_[peer].role},
+        hosts_[peer].incarnation);
+    // The node may crash while sending to the new peer.
     const auto channel_up = [&](std::uint64_t hash) {
-        if (place.running.get() == &running) running.channel_up(found, hash);
+        if (machine.running.get() == &instance) instance.channel_up(peer_id, hash);
     };
     channel_up(channel{}.hash);
     channel_up(membership_channel.hash);
@@ -98,27 +98,27 @@ void world::peer_up_at(host& place, node_id found) {
         channel_up(channel(each.name).hash);
 }
 
-void world::watch(node_id watcher, node_id watched) {
-    const auto known = index_of(watched);
-    if (!known) return tell_peer_down(watcher, watched);
-    host& place = hosts_[*known];
-    // One that has yet to start for the first time is not down.
-    if (!place.running && place.started) return tell_peer_down(watcher, watched);
-    if (std::find(place.watched_by.begin(), place.watched_by.end(), watcher) ==
-        place.watched_by.end()) {
-        place.watched_by.push_back(watcher);
-        if (options_.passes) listen(place_of(watcher), *known);
+void world::watch(node_id watcher, node_id target) {
+    const auto index = index_of(target);
+    if (!index) return tell_peer_down(watcher, target);
+    host& machine = hosts_[*index];
+    // A node that has never started does not count as down.
+    if (!machine.running && machine.started) return tell_peer_down(watcher, target);
+    if (std::find(machine.watched_by.begin(), machine.watched_by.end(), watcher) ==
+        machine.watched_by.end()) {
+        machine.watched_by.push_back(watcher);
+        if (options_.passes) listen(place_of(watcher), *index);
     }
 }
 
-void world::tell_peer_down(node_id watcher, node_id gone, bool silent) {
+void world::tell_peer_down(node_id watcher, node_id peer, bool silent) {
     if (options_.fate) return;
-    pending what;
-    what.kind = silent ? pending_kind::peer_silent : pending_kind::peer_down;
-    what.host = place_of(watcher);
-    what.incarnation = hosts_[what.host].incarnation;
-    what.subject = gone.bits();
-    push(later(now_, notice_time()), std::move(what));
+    pending event;
+    event.kind = silent ? pending_kind::peer_silent : pending_kind::peer_down;
+    event.host = place_of(watcher);
+    event.incarnation = hosts_[event.host].incarnation;
+    event.subject = peer.bits();
+    push(later(now_, notice_time()), std::move(event));
 }
 
 duration world::notice_time() const {

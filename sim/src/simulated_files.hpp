@@ -13,8 +13,8 @@
 
 namespace partita {
 
-/// The files of a simulated node: what its programs see, what is durable, and the changes between
-/// the two, in their order.
+/// The files of a simulated node: the visible state, the durable state, and the ordered changes
+/// between them.
 class simulated_files final : public file_port {
    public:
     /// The watcher must outlive this.
@@ -26,9 +26,9 @@ class simulated_files final : public file_port {
     [[nodiscard]] std::vector<std::string> names() const override;
     disk_result<void> sync_names() override;
 
-    /// The node crashed: what was not synced is gone, but for what the watcher keeps.
+    /// Simulates a crash: discards unsynced changes, except those that the watcher keeps.
     void lose_unsynced();
-    /// The watcher hears no more of it.
+    /// Stops notifying the watcher.
     void abandon() { watcher_ = nullptr; }
 
    private:
@@ -55,12 +55,12 @@ class simulated_files final : public file_port {
     [[nodiscard]] disk_operation operation_of(const change&) const;
     void ask(disk_operation&) const;
     void forget(const change&);
-    /// The unsynced changes of that file, or of the names, up to that one; they are so no more.
+    /// Removes and returns the unsynced changes of a file, or of the directory, up to `last`.
     [[nodiscard]] std::vector<change> take(std::optional<file_number>, std::uint64_t last);
 
     node_id node_;
     const disk_watcher* watcher_;
-    contents seen_;
+    contents visible_;
     contents durable_;
     std::vector<change> unsynced_;
     file_number files_ever_ = 0;

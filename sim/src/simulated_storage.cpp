@@ -8,25 +8,25 @@ namespace partita {
 void simulated_storage::write(const storage_batch& changes, envelope_ptr receipt,
                               clock_port& clock) {
     clock_ = &clock;
-    disk_operation asked{disk_verb::write, {}, ++batches_ever_};
-    asked.awaited = false;
-    ask(asked);
+    disk_operation operation{disk_verb::write, {}, ++batches_ever_};
+    operation.awaited = false;
+    ask(operation);
     const time_point now = clock.now();
-    const time_point before = under_way_.empty() ? now : under_way_.back().done;
-    const time_point done = std::max(before, later(now, batch_time + asked.delay));
-    if (!asked.error && !asked.lost) {
-        under_way_.push_back({done, asked.ordinal, receipt->correlation, changes});
+    const time_point previous = under_way_.empty() ? now : under_way_.back().done;
+    const time_point due = std::max(previous, later(now, batch_time + operation.delay));
+    if (!operation.error && !operation.lost) {
+        under_way_.push_back({due, operation.ordinal, receipt->correlation, changes});
     }
-    conclude(*receipt, asked.error);
-    (void)clock.start_timer(done - now, std::move(receipt));
+    conclude(*receipt, operation.error);
+    (void)clock.start_timer(due - now, std::move(receipt));
 }
 
 /// Without changes there is nothing to lose, and no site.
 void simulated_storage::sync() {
     if (!dirty_) return;
-    disk_operation asked{disk_verb::sync, {}, ++syncs_ever_};
-    asked.of_storage = true;
-    ask(asked);
+    disk_operation operation{disk_verb::sync, {}, ++syncs_ever_};
+    operation.of_storage = true;
+    ask(operation);
     if (watcher_ == nullptr) return;  // the node crashed first
     durable_ = written_;
     dirty_ = false;
@@ -34,14 +34,14 @@ void simulated_storage::sync() {
 
 void simulated_storage::finish(const envelope& receipt) {
     finish_due();
-    const auto is_told_of = [&receipt](const batch_under_way& each) {
+    const auto matches_receipt = [&receipt](const batch_under_way& each) {
         return each.correlation == receipt.correlation;
     };
-    if (under_way_.empty() || !is_told_of(under_way_.front())) return;
-    disk_operation asked{disk_verb::sync, {}, under_way_.front().ordinal};
-    asked.awaited = false;
-    ask(asked);
-    // The node may have crashed, and what was under way is another disk's.
+    if (under_way_.empty() || !matches_receipt(under_way_.front())) return;
+    disk_operation operation{disk_verb::sync, {}, under_way_.front().ordinal};
+    operation.awaited = false;
+    ask(operation);
+    // If the node crashed, the pending batches now belong to its new disk.
     if (watcher_ != nullptr) finish_first();
 }
 
@@ -56,22 +56,22 @@ void simulated_storage::finish_first() const {
 
 std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
     finish_due();
-    auto left = std::make_unique<simulated_storage>(*this);
+    auto survivor = std::make_unique<simulated_storage>(*this);
     watcher_ = nullptr;
     if (files_) files_->abandon();
-    // Batches reach the disk in their order: with the last one that did, all before it.
-    while (!left->under_way_.empty()) {
-        disk_operation asked{disk_verb::write, {}, left->under_way_.back().ordinal};
-        asked.unsynced = true;
-        left->ask(asked);
-        if (asked.kept) break;
-        left->under_way_.pop_back();
+    // Batches become durable in order: if one survives, so do all earlier ones.
+    while (!survivor->under_way_.empty()) {
+        disk_operation operation{disk_verb::write, {}, survivor->under_way_.back().ordinal};
+        operation.unsynced = true;
+        survivor->ask(operation);
+        if (operation.kept) break;
+        survivor->under_way_.pop_back();
     }
-    while (!left->under_way_.empty()) left->finish_first();
-    left->written_ = left->durable_;
-    left->dirty_ = false;
-    if (left->files_) left->files_->lose_unsynced();
-    return left;
+    while (!survivor->under_way_.empty()) survivor->finish_first();
+    survivor->written_ = survivor->durable_;
+    survivor->dirty_ = false;
+    if (survivor->files_) survivor->files_->lose_unsynced();
+    return survivor;
 }
 
 }  // namespace partita

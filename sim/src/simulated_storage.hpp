@@ -13,7 +13,7 @@
 
 namespace partita {
 
-/// A node's disk: what was synced stays when the node crashes, what was only written does not.
+/// A node's disk. Synced data survives a crash; unsynced data does not.
 class simulated_storage final : public storage_port {
    public:
     /// The watcher must outlive this.
@@ -27,15 +27,15 @@ class simulated_storage final : public storage_port {
     }
     void erase(std::string_view key) override {
         finish_due();
-        if (const auto found = written_.find(key); found != written_.end()) written_.erase(found);
+        if (const auto entry = written_.find(key); entry != written_.end()) written_.erase(entry);
         dirty_ = true;
     }
     void sync() override;
     [[nodiscard]] std::optional<std::string> value_of(std::string_view key) const override {
         finish_due();
-        const auto found = written_.find(key);
-        if (found == written_.end()) return std::nullopt;
-        return found->second;
+        const auto entry = written_.find(key);
+        if (entry == written_.end()) return std::nullopt;
+        return entry->second;
     }
     [[nodiscard]] std::vector<std::string> keys() const override {
         finish_due();
@@ -48,10 +48,10 @@ class simulated_storage final : public storage_port {
         return *files_;
     }
     void write(const storage_batch&, envelope_ptr receipt, clock_port&) override;
-    /// That batch is about to be durable, unless the node crashes now.
+    /// Makes the receipt's batch durable, unless the node crashes at this site.
     void finish(const envelope& receipt);
 
-    /// What the node finds after a crash. This one becomes that of a node that is no more.
+    /// Returns the disk for the next incarnation, and detaches this one.
     [[nodiscard]] std::unique_ptr<simulated_storage> after_crash();
 
    private:
@@ -63,23 +63,23 @@ class simulated_storage final : public storage_port {
         storage_batch changes;
     };
 
-    /// Those whose receipts wait, since the node is paused. The others have finish().
+    /// Completes overdue batches, whose receipts a pause has held. finish() handles the rest.
     void finish_due() const {
         while (!under_way_.empty() && under_way_.front().done < clock_->now()) finish_first();
     }
     void finish_first() const;
-    void ask(disk_operation& about) const {
-        if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, about);
+    void ask(disk_operation& operation) const {
+        if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
     }
 
-    // Changed by readers: a batch is put in when somebody looks after its time has come.
+    // Mutable because reads apply overdue batches lazily.
     mutable entries written_;
     mutable entries durable_;
     mutable std::vector<batch_under_way> under_way_;
     bool dirty_ = false;
     node_id node_;
-    const disk_watcher* watcher_;           // null: the node is no more
-    std::optional<simulated_files> files_;  // none: not asked for yet
+    const disk_watcher* watcher_;           // null after a crash
+    std::optional<simulated_files> files_;  // created on first use
     const clock_port* clock_ = nullptr;     // from the first batch on
     std::uint64_t batches_ever_ = 0;
     std::uint64_t syncs_ever_ = 0;

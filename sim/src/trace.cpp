@@ -7,7 +7,7 @@ namespace partita {
 
 namespace {
 
-/// What trace_detail::notes keeps, a bit a kind.
+/// The event kinds that trace_detail::notes keeps, one bit each.
 constexpr std::uint32_t noted_kinds = [] {
     std::uint32_t bits = 0;
     for (const event_kind kind : {event_kind::note, event_kind::invoke, event_kind::respond,
@@ -18,7 +18,7 @@ constexpr std::uint32_t noted_kinds = [] {
     return bits;
 }();
 
-/// The rolling hash in a register: through memory, each word would wait for the one before it.
+/// Keeps the rolling hash in a register, which avoids a store and load per word.
 struct rolling_hash {
     std::uint64_t value;
     void digest(std::uint64_t word) {
@@ -33,7 +33,7 @@ struct rolling_hash {
     }
 };
 
-/// Later events of a message cannot change its content without an event of their own.
+/// Whether to hash the payload. Other events cannot change it.
 bool tells_content(event_kind kind) {
     return kind <= event_kind::local || kind == event_kind::rewrite || kind == event_kind::note;
 }
@@ -65,31 +65,31 @@ event_id trace::append(const trace_event& event) {
 }
 
 void trace::keep(const trace_event& event) {
-    traced_event kept;
-    kept.kind = event.kind;
-    kept.id = event_id{count_};
-    kept.cause = event.cause;
-    kept.at = event.at;
-    kept.node = event.node;
-    kept.actor = event.actor;
+    traced_event entry;
+    entry.kind = event.kind;
+    entry.id = event_id{count_};
+    entry.cause = event.cause;
+    entry.at = event.at;
+    entry.node = event.node;
+    entry.actor = event.actor;
     if (event.message != nullptr) {
         const envelope& message = *event.message;
-        kept.type = message.type;
-        kept.source = message.source;
-        kept.destination = message.destination;
-        kept.channel = message.channel;
-        kept.ordinal = message.ordinal;
+        entry.type = message.type;
+        entry.source = message.source;
+        entry.destination = message.destination;
+        entry.channel = message.channel;
+        entry.ordinal = message.ordinal;
         if (detail_ == trace_detail::full || event.kind == event_kind::note) {
             const auto bytes = message.payload.bytes();
-            kept.payload_at = static_cast<std::uint32_t>(payloads_.size());
-            kept.payload_size = static_cast<std::uint32_t>(bytes.size());
+            entry.payload_at = static_cast<std::uint32_t>(payloads_.size());
+            entry.payload_size = static_cast<std::uint32_t>(bytes.size());
             payloads_.insert(payloads_.end(), bytes.begin(), bytes.end());
         }
     }
-    kept.text_at = static_cast<std::uint32_t>(texts_.size());
-    kept.text_size = static_cast<std::uint32_t>(event.text.size());
+    entry.text_at = static_cast<std::uint32_t>(texts_.size());
+    entry.text_size = static_cast<std::uint32_t>(event.text.size());
     texts_ += event.text;
-    events_.push_back(kept);
+    events_.push_back(entry);
 }
 
 void trace::clear(trace_detail detail) {
@@ -120,8 +120,8 @@ std::string trace::message_text(const traced_event& event) const {
 
 namespace {
 
-std::string time_text(time_point at) {
-    const auto total = at.time_since_epoch().count();
+std::string time_text(time_point time) {
+    const auto total = time.time_since_epoch().count();
     char buffer[48];
     std::snprintf(buffer, sizeof buffer, "%lld.%06lld ms",
                   static_cast<long long>(total / 1'000'000),
@@ -145,12 +145,13 @@ std::string trace::line(const traced_event& event) const {
 
 std::optional<divergence> first_divergence(const trace& one, const trace& other) {
     const std::size_t longest = std::max(one.events().size(), other.events().size());
-    for (std::size_t at = 0; at < longest; ++at) {
-        const auto line_of = [at](const trace& of) {
-            return at < of.events().size() ? of.line(of.events()[at]) : std::string("(nothing)");
+    for (std::size_t index = 0; index < longest; ++index) {
+        const auto line_of = [index](const trace& source) {
+            return index < source.events().size() ? source.line(source.events()[index])
+                                                  : std::string("(nothing)");
         };
         if (std::string left = line_of(one), right = line_of(other); left != right) {
-            return divergence{at + 1, std::move(left), std::move(right)};
+            return divergence{index + 1, std::move(left), std::move(right)};
         }
     }
     if (one.hash() == other.hash()) return std::nullopt;

@@ -26,45 +26,46 @@ struct row {
     std::string time;
     std::optional<std::size_t> column;  ///< none: the whole line
     std::string text;
-    std::string mark;     ///< what became of a message, behind the text
+    std::string mark;     ///< the effect of a fault, after the text
     bool marked = false;  ///< a fault, or its effect
 };
 
 bool begins_letter(char byte) { return (static_cast<unsigned char>(byte) & 0xc0) != 0x80; }
 
-/// How many columns a text takes: letters of UTF-8, each counted as one.
+/// Returns the display width, counting one column per UTF-8 character.
 std::size_t width_of(std::string_view text) {
     return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins_letter));
 }
 
 std::string cut_to(std::string text, std::size_t width) {
     if (width_of(text) <= width) return text;
-    std::size_t letters = 0;
+    std::size_t count = 0;
     std::size_t end = 0;
-    while (end < text.size() && (letters += begins_letter(text[end]) ? 1 : 0) < width) ++end;
+    while (end < text.size() && (count += begins_letter(text[end]) ? 1 : 0) < width) ++end;
     text.resize(end);
     return text.append(ellipsis);
 }
 
-std::string whole(const row& of) { return of.mark.empty() ? of.text : of.text + "  " + of.mark; }
-
-/// The mark is what a reader looks for: the text is cut, and the mark only when there is no room at
-/// all for both.
-std::string cut_to(const row& row, std::size_t width) {
-    const std::size_t behind = row.mark.empty() ? 0 : width_of(row.mark) + 2;
-    if (behind == 0 || behind + 3 > width) return cut_to(whole(row), width);
-    return cut_to(row.text, width - behind) + "  " + row.mark;
+std::string whole(const row& entry) {
+    return entry.mark.empty() ? entry.text : entry.text + "  " + entry.mark;
 }
 
-/// A cell, with as many lines as it needs up to a few; broken at blanks where that costs little.
+/// Truncates the text rather than the more important mark, unless both cannot fit.
+std::string cut_to(const row& row, std::size_t width) {
+    const std::size_t mark_width = row.mark.empty() ? 0 : width_of(row.mark) + 2;
+    if (mark_width == 0 || mark_width + 3 > width) return cut_to(whole(row), width);
+    return cut_to(row.text, width - mark_width) + "  " + row.mark;
+}
+
+/// Wraps a cell to at most four lines, at blanks where that wastes little space.
 std::vector<std::string> lines_of(const row& row, std::size_t width) {
     constexpr std::size_t lines_max = 4;
     std::string text = cut_to(row, width * lines_max);
     std::vector<std::string> lines;
     while (width_of(text) > width && lines.size() + 1 < lines_max) {
-        std::size_t letters = 0;
+        std::size_t count = 0;
         std::size_t end = 0;
-        while ((letters += begins_letter(text[end]) ? 1 : 0) <= width) ++end;
+        while ((count += begins_letter(text[end]) ? 1 : 0) <= width) ++end;
         const std::size_t blank = text.rfind(' ', end - 1);
         if (blank != std::string::npos && blank > end / 2) end = blank + 1;
         lines.push_back(text.substr(0, end));
@@ -74,7 +75,7 @@ std::vector<std::string> lines_of(const row& row, std::size_t width) {
     return lines;
 }
 
-/// Contents of messages come from the application; a control character would tear the table.
+/// Escapes control characters in application messages, which would break the layout.
 std::string printable(std::string_view text) {
     std::string clean;
     for (const char byte : text) is_control(byte) ? clean += hex_escape(byte) : clean += byte;
@@ -82,53 +83,55 @@ std::string printable(std::string_view text) {
 }
 
 std::string upper_case(std::string_view text) {
-    std::string loud(text);
-    for (char& letter : loud) {
-        if (letter >= 'a' && letter <= 'z') letter = static_cast<char>(letter - 'a' + 'A');
+    std::string upper(text);
+    for (char& byte : upper) {
+        if (byte >= 'a' && byte <= 'z') byte = static_cast<char>(byte - 'a' + 'A');
     }
-    return loud;
+    return upper;
 }
 
-std::string milliseconds(time_point at) {
-    const auto total = at.time_since_epoch().count();
+std::string milliseconds(time_point time) {
+    const auto total = time.time_since_epoch().count();
     char buffer[48];
     std::snprintf(buffer, sizeof buffer, "%lld.%03lld", static_cast<long long>(total / 1'000'000),
                   static_cast<long long>(total % 1'000'000 / 1'000));
     return buffer;
 }
 
-/// Whether a text holds those words, and not as the beginning of longer ones.
+/// Whether `text` contains `words`, followed by a word boundary.
 bool quotes(std::string_view text, std::string_view words) {
-    const auto is_inside = [&](std::size_t at) {
-        return at < text.size() && ((text[at] >= '0' && text[at] <= '9') ||
-                                    (text[at] >= 'a' && text[at] <= 'z') || text[at] == '_');
+    const auto is_inside = [&](std::size_t offset) {
+        return offset < text.size() &&
+               ((text[offset] >= '0' && text[offset] <= '9') ||
+                (text[offset] >= 'a' && text[offset] <= 'z') || text[offset] == '_');
     };
-    std::size_t at = words.empty() ? std::string_view::npos : text.find(words);
-    while (at != std::string_view::npos && is_inside(at + words.size()))
-        at = text.find(words, at + 1);
-    return at != std::string_view::npos;
+    std::size_t offset = words.empty() ? std::string_view::npos : text.find(words);
+    while (offset != std::string_view::npos && is_inside(offset + words.size()))
+        offset = text.find(words, offset + 1);
+    return offset != std::string_view::npos;
 }
 
-/// What the runtime says for itself: of membership, and whatever is addressed to a node and to none
-/// of its actors (acknowledgements, requests of monitors).
+/// Whether it is a runtime message: membership, or addressed to a node rather than an actor
+/// (acknowledgements, monitor requests).
 bool is_housekeeping(const traced_event& event) {
-    const actor_id to = event.destination;
+    const actor_id target = event.destination;
     return event.channel.hash == membership_channel.hash ||
-           to == actor_id::named(to.node, membership_name) || (!to.is_named() && to.ordinal() == 0);
+           target == actor_id::named(target.node, membership_name) ||
+           (!target.is_named() && target.ordinal() == 0);
 }
 
 /// Turns events into rows.
 class row_maker {
    public:
-    row_maker(const trace& of, const std::vector<node_id>& nodes, const table_options& options)
-        : trace_(of), options_(options), all_(options.all) {
+    row_maker(const trace& source, const std::vector<node_id>& nodes, const table_options& options)
+        : trace_(source), options_(options), all_(options.all) {
         for (std::size_t column = 0; column < nodes.size(); ++column)
             columns_[nodes[column]] = column;
     }
 
     std::vector<row> make() {
         for (const traced_event& event : trace_.events()) {
-            if (joins_its_send(event)) continue;  // what became of the last one, too
+            if (joins_its_send(event)) continue;  // also for the last row shown
             if (event.id.value > options_.last) break;
             add(event);
         }
@@ -136,26 +139,26 @@ class row_maker {
     }
 
    private:
-    /// What became of a message right where it was sent is told in the row of its send; and so for
-    /// disks.
+    /// Merges a fault at the sender, or a disk fault, into the row of its operation.
     bool joins_its_send(const traced_event& event) {
-        const bool told = event.kind == event_kind::drop || event.kind == event_kind::delay ||
-                          event.kind == event_kind::duplicate || event.kind == event_kind::rewrite;
+        const bool is_effect = event.kind == event_kind::drop || event.kind == event_kind::delay ||
+                               event.kind == event_kind::duplicate ||
+                               event.kind == event_kind::rewrite;
         const bool of_disk = event.kind == event_kind::disk_fault;
         const auto send = sends_.find(event.cause.value);
-        if (send == sends_.end() || !(of_disk || (told && event.node == event.source.node)))
+        if (send == sends_.end() || !(of_disk || (is_effect && event.node == event.source.node)))
             return false;
-        row& joined = rows_[send->second];
-        if (event.kind == event_kind::drop && !joined.text.starts_with("x "))
-            joined.text.insert(0, "x ");
-        joined.mark += (joined.mark.empty() ? "" : ", ") + reason_of(event);
-        joined.marked = true;
+        row& entry = rows_[send->second];
+        if (event.kind == event_kind::drop && !entry.text.starts_with("x "))
+            entry.text.insert(0, "x ");
+        entry.mark += (entry.mark.empty() ? "" : ", ") + reason_of(event);
+        entry.marked = true;
         return true;
     }
 
     [[nodiscard]] std::string reason_of(const traced_event& event) const {
-        const std::string_view why = trace_.text(event);
-        return upper_case(printable(why.empty() ? to_text(event.kind) : why));
+        const std::string_view reason = trace_.text(event);
+        return upper_case(printable(reason.empty() ? to_text(event.kind) : reason));
     }
 
     [[nodiscard]] bool is_shown(const traced_event& event) const {
@@ -183,27 +186,27 @@ class row_maker {
 
     void add(const traced_event& event) {
         if (!is_shown(event)) return;
-        row made{event.id.value, is_quoted(event), milliseconds(event.at), column_of(event),
-                 text_of(event), mark_of(event),   is_marked(event.kind)};
+        row entry{event.id.value, is_quoted(event), milliseconds(event.at), column_of(event),
+                  text_of(event), mark_of(event),   is_marked(event.kind)};
         if (event.kind == event_kind::send || event.kind == event_kind::disk)
             sends_[event.id.value] = rows_.size();
-        rows_.push_back(std::move(made));
+        rows_.push_back(std::move(entry));
     }
 
     [[nodiscard]] bool is_quoted(const traced_event& event) const {
         if (event.kind == event_kind::invoke) return quotes(options_.explanation, words_of(event));
-        // A note without fields is a word that any text may have.
+        // A note without fields is a single word, which could match by accident.
         return event.kind == event_kind::note && message_of(event).ends_with('}') &&
                quotes(options_.explanation, message_of(event));
     }
 
     [[nodiscard]] std::optional<std::size_t> column_of(const traced_event& event) const {
-        const auto found = columns_.find(event.node);
+        const auto match = columns_.find(event.node);
         const bool whole_line = event.kind == event_kind::fault ||
                                 event.kind == event_kind::failure ||
                                 event.kind == event_kind::bound;
-        if (whole_line || found == columns_.end()) return std::nullopt;
-        return found->second;
+        if (whole_line || match == columns_.end()) return std::nullopt;
+        return match->second;
     }
 
     [[nodiscard]] static bool is_marked(event_kind kind) {
@@ -239,7 +242,7 @@ class row_maker {
         return event.text_size == 0 ? text : text + " " + words_of(event);
     }
 
-    /// At a receiver; at a sender the row of the send has it.
+    /// Only for faults at the receiver; see joins_its_send().
     [[nodiscard]] std::string mark_of(const traced_event& event) const {
         const bool of_message = event.kind == event_kind::drop || event.kind == event_kind::delay ||
                                 event.kind == event_kind::duplicate ||
@@ -299,16 +302,16 @@ class row_maker {
     std::vector<row> rows_;
 };
 
-/// The widest cells such that a line fits: none is cut below the width that all can have.
-std::vector<std::size_t> fitted(std::vector<std::size_t> widths, std::size_t room) {
-    const auto total = [&](std::size_t most) {
+/// Caps all columns at the largest common width that fits in `space`.
+std::vector<std::size_t> fitted(std::vector<std::size_t> widths, std::size_t space) {
+    const auto total = [&](std::size_t limit) {
         std::size_t sum = 0;
-        for (const std::size_t width : widths) sum += std::min(width, most);
+        for (const std::size_t width : widths) sum += std::min(width, limit);
         return sum;
     };
-    std::size_t most = widths.empty() ? 0 : *std::max_element(widths.begin(), widths.end());
-    while (most > cell_width_min && total(most) > room) --most;
-    for (std::size_t& width : widths) width = std::min(width, most);
+    std::size_t limit = widths.empty() ? 0 : *std::max_element(widths.begin(), widths.end());
+    while (limit > cell_width_min && total(limit) > space) --limit;
+    for (std::size_t& width : widths) width = std::min(width, limit);
     return widths;
 }
 
@@ -343,16 +346,17 @@ class table_writer {
     }
 
     void add(const row& each) {
-        std::string before = front(each.quoted ? ">" : " ", std::to_string(each.number), each.time);
+        std::string prefix = front(each.quoted ? ">" : " ", std::to_string(each.number), each.time);
         const std::size_t frame = front_width() + between.size();
-        const std::size_t room = std::max(options_.columns_max, frame + cell_width_min) - frame;
-        for (const std::string& part : lines_of(each, each.column ? widths_[*each.column] : room)) {
-            std::string text = std::exchange(before, front(" ", "", ""));
+        const std::size_t space = std::max(options_.columns_max, frame + cell_width_min) - frame;
+        for (const std::string& part :
+             lines_of(each, each.column ? widths_[*each.column] : space)) {
+            std::string text = std::exchange(prefix, front(" ", "", ""));
             if (!each.column) text += std::string(between) + coloured(part, each.marked);
             for (std::size_t column = 0; each.column && column < widths_.size(); ++column) {
-                const bool mine = column == *each.column;
-                const std::string cell = padded(mine ? part : "", widths_[column]);
-                text += std::string(between) + (mine ? coloured(cell, each.marked) : cell);
+                const bool is_own = column == *each.column;
+                const std::string cell = padded(is_own ? part : "", widths_[column]);
+                text += std::string(between) + (is_own ? coloured(cell, each.marked) : cell);
             }
             line(text);
         }

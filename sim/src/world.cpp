@@ -20,21 +20,22 @@ namespace partita {
 using detail::pending;
 using detail::pending_kind;
 
-/// Of a delivery that reaches its node in whatever life that has; lives count from 1.
-constexpr std::uint64_t any_life = 0;
+/// Marks a delivery to any incarnation of its node. Incarnations start at 1.
+constexpr std::uint64_t any_incarnation = 0;
 
-/// The transport as one node has it: only there who asks is known.
+/// A per-node transport, so that congested() knows the sender.
 class world::node_transport final : public transport_port {
    public:
-    node_transport(world& in, std::uint32_t place) : world_(in), place_(place) {}
+    node_transport(world& owner, std::uint32_t index) : world_(owner), place_(index) {}
     void send(envelope_ptr message, const passage_options& passage) override {
         world_.send(std::move(message), passage);
     }
     std::uint64_t next_ordinal(const envelope& message) override {
         return world_.next_ordinal(message);
     }
-    bool congested(node_id to, const channel& on, std::uint64_t partition_key) const override {
-        return world_.is_congested(place_, to, on, partition_key);
+    bool congested(node_id target, const channel& traffic,
+                   std::uint64_t partition_key) const override {
+        return world_.is_congested(place_, target, traffic, partition_key);
     }
 
    private:
@@ -62,12 +63,12 @@ world::world(const world_options& options, workspace& space)
 }
 
 world::~world() {
-    disk_ = nullptr;  // what destructors still do to files is nobody's choice
-    for (host& place : hosts_) {
-        if (place.running) place.running->stop();
+    disk_ = nullptr;  // file operations in destructors are not sites
+    for (host& machine : hosts_) {
+        if (machine.running) machine.running->stop();
     }
-    // Before its disk: destructors may close files.
-    for (host& place : hosts_) place.running.reset();
+    // Destroy nodes before their disks: destructors may close files.
+    for (host& machine : hosts_) machine.running.reset();
     hosts_.clear();
     graveyard_.clear();
     old_disks_.clear();
@@ -88,39 +89,40 @@ void world::start(const std::vector<node_id>& names, start_function boot_node) {
     std::vector<node_id> sorted = names;
     std::sort(sorted.begin(), sorted.end());
     members_ = std::make_shared<const std::vector<node_id>>(std::move(sorted));
-    for (host& place : hosts_) boot(place);
+    for (host& machine : hosts_) boot(machine);
 }
 
-void world::boot(host& place) {
-    place.started = true;
+void world::boot(host& machine) {
+    machine.started = true;
     node_options options = options_.node;
-    options.incarnation = place.incarnation;
-    ports outside;
-    outside.clock = this;
-    outside.transport = this;
-    outside.connections = this;
-    if (lanes_ && !place.transport) {
-        place.transport = std::make_unique<node_transport>(*this, place_of(place.id));
+    options.incarnation = machine.incarnation;
+    ports node_ports;
+    node_ports.clock = this;
+    node_ports.transport = this;
+    node_ports.connections = this;
+    if (lanes_ && !machine.transport) {
+        machine.transport = std::make_unique<node_transport>(*this, place_of(machine.id));
     }
-    if (lanes_) outside.transport = place.transport.get();
-    outside.random = this;
-    outside.storage = place.storage.get();
-    outside.tasks = this;
-    outside.events = this;
-    outside.envelopes = &space_.envelopes_;
-    if (options_.replace_ports) options_.replace_ports(place.id, outside);
-    std::unique_ptr<overlay> chosen =
-        options_.overlay ? options_.overlay({place.id, place.id.name(), {}, {}}, place.incarnation)
-                         : std::make_unique<preset_overlay>(members_);
-    connections_matter_ = connections_matter_ || chosen->dynamic();
-    place.running =
-        running_node::make(place.id, options, outside, std::move(chosen), space_.stacks_);
-    place.role = place.running->overlay().self().role;
-    place.running->start_membership();
+    if (lanes_) node_ports.transport = machine.transport.get();
+    node_ports.random = this;
+    node_ports.storage = machine.storage.get();
+    node_ports.tasks = this;
+    node_ports.events = this;
+    node_ports.envelopes = &space_.envelopes_;
+    if (options_.replace_ports) options_.replace_ports(machine.id, node_ports);
+    std::unique_ptr<overlay> node_overlay =
+        options_.overlay
+            ? options_.overlay({machine.id, machine.id.name(), {}, {}}, machine.incarnation)
+            : std::make_unique<preset_overlay>(members_);
+    connections_matter_ = connections_matter_ || node_overlay->dynamic();
+    machine.running = running_node::make(machine.id, options, node_ports, std::move(node_overlay),
+                                         space_.stacks_);
+    machine.role = machine.running->overlay().self().role;
+    machine.running->start_membership();
     const bool outer = std::exchange(in_event_, true);
-    start_(*place.running);
+    start_(*machine.running);
     in_event_ = outer;
-    const std::uint32_t self = place_of(place.id);
+    const std::uint32_t self = place_of(machine.id);
     for (const std::uint32_t other : connections_->wanting(self)) open(other, self);
 }
 
@@ -129,7 +131,7 @@ void world::boot(host& place) {
 bool world::quiescent() {
     if (returning_.empty() && !space_.queue_->empty()) return false;
     boot_returning();
-    // What happens then may be over at once, such as a restart of a node that does nothing.
+    // when_idle may queue no event, for example if it restarts an idle node.
     while (space_.queue_->empty()) {
         if (end_ || !options_.when_idle || !options_.when_idle()) return true;
         boot_returning();
@@ -137,37 +139,37 @@ bool world::quiescent() {
     return false;
 }
 
-// Inlined by force: a fiber that switches back returns through here mispredicted, frame by frame.
-[[gnu::always_inline]] inline void world::handle_at(host& place, pending&& what) {
-    if (!place.running || (what.incarnation != place.incarnation && what.incarnation != any_life))
-        [[unlikely]] {
-        return lose(what, place.running ? "connection lost" : "node down");
+// Always inlined: after a fiber switch, the return from each frame is mispredicted.
+[[gnu::always_inline]] inline void world::handle_at(host& machine, pending&& event) {
+    if (!machine.running || (event.incarnation != machine.incarnation &&
+                             event.incarnation != any_incarnation)) [[unlikely]] {
+        return lose(event, machine.running ? "connection lost" : "node down");
     }
-    running_node& running = *place.running;
-    if (what.kind > pending_kind::timer && options_.peer_changed) [[unlikely]]
-        options_.peer_changed(place.id, node_id::from_bits(what.subject));
-    switch (what.kind) {
+    running_node& instance = *machine.running;
+    if (event.kind > pending_kind::timer && options_.peer_changed) [[unlikely]]
+        options_.peer_changed(machine.id, node_id::from_bits(event.subject));
+    switch (event.kind) {
         case pending_kind::delivery:
-            return running.deliver(std::move(what.message));
+            return instance.deliver(std::move(event.message));
         case pending_kind::laned:
-            if (const std::string_view why = lanes_->why_lost(what.subject); !why.empty())
-                return lose(what, why);
-            return running.deliver(std::move(what.message));
+            if (const std::string_view reason = lanes_->why_lost(event.subject); !reason.empty())
+                return lose(event, reason);
+            return instance.deliver(std::move(event.message));
         case pending_kind::local:
-            return running.deliver_local(std::move(what.message));
+            return instance.deliver_local(std::move(event.message));
         case pending_kind::timer:
-            if (options_.timer_due && what.message->is_timer && !may_fire(place, what)) return;
-            if (what.message->type == &message_type_of<written>) [[unlikely]] {
-                place.storage->finish(*what.message);
-                if (place.running.get() != &running) return lose(what, "node down");
+            if (options_.timer_due && event.message->is_timer && !may_fire(machine, event)) return;
+            if (event.message->type == &message_type_of<written>) [[unlikely]] {
+                machine.storage->finish(*event.message);
+                if (machine.running.get() != &instance) return lose(event, "node down");
             }
-            return running.deliver_timer(std::move(what.message));
+            return instance.deliver_timer(std::move(event.message));
         case pending_kind::peer_down:
-            return running.peer_down(node_id::from_bits(what.subject));
+            return instance.peer_down(node_id::from_bits(event.subject));
         case pending_kind::peer_silent:
-            return running.peer_down(node_id::from_bits(what.subject), "no sign of life");
+            return instance.peer_down(node_id::from_bits(event.subject), "no sign of life");
         case pending_kind::peer_up:
-            return peer_up_at(place, node_id::from_bits(what.subject));
+            return peer_up_at(machine, node_id::from_bits(event.subject));
         case pending_kind::action:
         case pending_kind::catch_up:
         case pending_kind::wake:
@@ -175,53 +177,52 @@ bool world::quiescent() {
     }
 }
 
-[[gnu::always_inline]] inline void world::handle(pending&& what) {
-    if (what.kind == pending_kind::action) {
-        actions_free_.push_back(what.subject);
-        return std::exchange(actions_[what.subject], nullptr)();
+[[gnu::always_inline]] inline void world::handle(pending&& event) {
+    if (event.kind == pending_kind::action) {
+        actions_free_.push_back(event.subject);
+        return std::exchange(actions_[event.subject], nullptr)();
     }
-    if (what.kind == pending_kind::wake) return;
-    host& place = hosts_[what.host];
-    if (what.kind == pending_kind::catch_up) return catch_up(place);
-    if ((place.paused || place.catching_up) && !options_.fate) [[unlikely]] {
-        return place.stalled.push_back(std::move(what));
+    if (event.kind == pending_kind::wake) return;
+    host& machine = hosts_[event.host];
+    if (event.kind == pending_kind::catch_up) return catch_up(machine);
+    if ((machine.paused || machine.catching_up) && !options_.fate) [[unlikely]] {
+        return machine.stalled.push_back(std::move(event));
     }
-    handle_at(place, std::move(what));
+    handle_at(machine, std::move(event));
 }
 
-/// Takes one event of those missed; what else happens meanwhile queues up behind them.
-void world::catch_up(host& place) {
-    if (!place.catching_up) return;
-    if (place.paused || place.stalled.empty()) {
-        place.catching_up = false;
-        if (!place.paused) --stalls_;
+/// Handles one event missed during a pause. New events queue after the missed ones.
+void world::catch_up(host& machine) {
+    if (!machine.catching_up) return;
+    if (machine.paused || machine.stalled.empty()) {
+        machine.catching_up = false;
+        if (!machine.paused) --stalls_;
         return;
     }
-    pending first = std::move(place.stalled.front());
-    place.stalled.pop_front();
-    schedule_catch_up(place);
-    handle_at(place, std::move(first));
+    pending first = std::move(machine.stalled.front());
+    machine.stalled.pop_front();
+    schedule_catch_up(machine);
+    handle_at(machine, std::move(first));
 }
 
-/// With thousands of nodes each message finds host, node, actor and stack out of the caches, one
-/// after the other. All are known some events ahead, so they can be on their way, each a few events
-/// later than what points to it.
+/// With thousands of nodes, each message causes dependent cache misses on host, node, actor and
+/// stack. Prefetches them in a pipeline, each one event after the object that points to it.
 void world::fetch_ahead() const {
     constexpr std::size_t cached_nodes = 256;
     if (hosts_.size() < cached_nodes) return;
     const detail::event_queue& queue = *space_.queue_;
     using memory = running_node::memory;
-    if (const pending* const coming = queue.ahead(6)) {
-        detail::prefetch(&hosts_[coming->host], 128);
-        detail::prefetch(coming->message.get(), sizeof(envelope));
+    if (const pending* const event = queue.ahead(6)) {
+        detail::prefetch(&hosts_[event->host], 128);
+        detail::prefetch(event->message.get(), sizeof(envelope));
     }
     std::size_t events = 5;
     for (const memory each :
          {memory::node, memory::actor, memory::body, memory::parts, memory::parts_of_parts}) {
-        const pending* const coming = queue.ahead(events--);
-        if (coming == nullptr || !coming->message) continue;
-        const host& place = hosts_[coming->host];
-        if (place.running) place.running->expect(*coming->message, each);
+        const pending* const event = queue.ahead(events--);
+        if (event == nullptr || !event->message) continue;
+        const host& machine = hosts_[event->host];
+        if (machine.running) machine.running->expect(*event->message, each);
     }
 }
 
@@ -263,36 +264,36 @@ void world::wake(node_id id) {
     const std::uint32_t index = place_of(id);
     if (std::exchange(hosts_[index].woken, true)) return;
     ++woken_;
-    // Later than all that this instant has for other nodes, as a message that is late would be.
+    // Run after all other events of this instant, as a delayed message would.
     push_for(index, pending_kind::wake, later(now_, duration{1}), nullptr);
 }
 
-bool world::deliver_next_released(host& place) {
-    if (!place.woken || place.paused) return false;
-    envelope_ptr message = options_.take_released(place.id);
+bool world::deliver_next_released(host& machine) {
+    if (!machine.woken || machine.paused) return false;
+    envelope_ptr message = options_.take_released(machine.id);
     if (!message) {
-        place.woken = false;
+        machine.woken = false;
         --woken_;
         return false;
     }
-    run_event([&] { place.running->deliver_admitted(std::move(message)); });
+    run_event([&] { machine.running->deliver_admitted(std::move(message)); });
     return true;
 }
 
 void world::deliver_released(node_id id) {
     if (woken_ == 0) return;
-    for (host& place : hosts_) {
-        if (id != node_id{} && id != place.id) continue;
-        while (!end_ && deliver_next_released(place)) boot_returning();
+    for (host& machine : hosts_) {
+        if (id != node_id{} && id != machine.id) continue;
+        while (!end_ && deliver_next_released(machine)) boot_returning();
     }
 }
 
-bool world::run_until(const std::function<bool()>& done, time_point limit) {
+bool world::run_until(const std::function<bool()>& is_done, time_point limit) {
     boot_returning();
-    while (!done()) {
-        if (end_ || quiescent()) return done();
+    while (!is_done()) {
+        if (end_ || quiescent()) return is_done();
         if (space_.queue_->next_time() > limit) return false;
-        if (!step()) return done();
+        if (!step()) return is_done();
     }
     return true;
 }
@@ -303,63 +304,64 @@ void world::run_for(duration time) {
     if (!end_) now_ = limit;
 }
 
-void world::lose(const pending& what, std::string_view why) {
-    // The clock has messages, too, that a hook held back.
-    const bool in_flight = what.kind == pending_kind::delivery || what.kind == pending_kind::laned;
-    if (!in_flight && (what.kind != pending_kind::timer || what.message->is_timer)) return;
-    const envelope& message = *what.message;
-    // Of one that came back meanwhile, this would end what its new life has connected.
-    if (message.is_letter && !hosts_[what.host].running)
+void world::lose(const pending& event, std::string_view reason) {
+    // Messages delayed by a hook are queued as timers.
+    const bool in_flight =
+        event.kind == pending_kind::delivery || event.kind == pending_kind::laned;
+    if (!in_flight && (event.kind != pending_kind::timer || event.message->is_timer)) return;
+    const envelope& message = *event.message;
+    // If the node has restarted, this would close a connection of its new incarnation.
+    if (message.is_letter && !hosts_[event.host].running)
         tell_peer_down(message.link_from, message.link_to);
     record({event_kind::drop, now_, message.link_to, message.destination, &message, message.cause,
-            why});
+            reason});
 }
 
-std::uint64_t world::push(time_point at, pending&& what) {
-    // User code that sends without end inside one handler must be stopped there.
+std::uint64_t world::push(time_point time, pending&& event) {
+    // Stops a handler that sends in an infinite loop.
     if (space_.queue_->size() >= options_.pending_max) throw bound_reached{"mailbox bound"};
-    return space_.queue_->push(at, now_, std::move(what));
+    return space_.queue_->push(time, now_, std::move(event));
 }
 
-std::uint64_t world::push_for(std::uint32_t place, pending_kind kind, time_point at,
+std::uint64_t world::push_for(std::uint32_t index, pending_kind kind, time_point time,
                               envelope_ptr&& message) {
-    return push(at, {kind, place, hosts_[place].incarnation, 0, std::move(message)});
+    return push(time, {kind, index, hosts_[index].incarnation, 0, std::move(message)});
 }
 
 timer_id world::start_timer(duration delay, envelope_ptr message) {
-    envelope& timed = *message;
-    const std::uint32_t place = place_of(timed.destination.node);
+    envelope& timer = *message;
+    const std::uint32_t index = place_of(timer.destination.node);
     // +1: a ticket may be 0, a timer_id that names a timer may not.
-    const timer_id id{push_for(place, pending_kind::timer, later(now_, delay), std::move(message)) +
+    const timer_id id{push_for(index, pending_kind::timer, later(now_, delay), std::move(message)) +
                       1};
-    timed.timer = id;
+    timer.timer = id;
     return id;
 }
 
 pending_timers world::timers_of(node_id id) const {
     pending_timers timers;
     space_.queue_->visit_timers([&](time_point due, const pending& timer) {
-        const host& place = hosts_[timer.host];
-        if (!place.running || place.incarnation != timer.incarnation) return;
+        const host& machine = hosts_[timer.host];
+        if (!machine.running || machine.incarnation != timer.incarnation) return;
         timers.any = true;
         time_point& next = is_timer_of_actor(*timer.message) ? timers.actors : timers.runtime;
-        if (place.id == id) next = std::min(next, due);
+        if (machine.id == id) next = std::min(next, due);
     });
     return timers;
 }
 
-/// A timer that a pause kept back was asked about already: its subject says so.
-bool world::may_fire(host& place, pending& what) {
-    if (what.subject != 0) return true;
-    running_node& running = *place.running;
-    options_.timer_due(place.id, *what.message);
-    if (place.running.get() != &running) {
-        lose(what, "node down");
+/// A non-zero subject marks a timer held by a pause, for which timer_due has already run.
+bool world::may_fire(host& machine, pending& event) {
+    if (event.subject != 0) return true;
+    running_node& instance = *machine.running;
+    options_.timer_due(machine.id, *event.message);
+    if (machine.running.get() != &instance) {
+        lose(event, "node down");
         return false;
     }
-    if (!place.paused) return true;
-    what.subject = 1;
-    place.stalled.push_back(std::move(what));
+    if (!machine.paused) return true;
+    event.subject = 1;
+    machine.stalled.push_back(std::move(event));
     return false;
 }
 
@@ -367,9 +369,9 @@ void world::cancel_timer(timer_id timer) {
     if (timer.value == 0) return;
     space_.queue_->cancel(timer.value - 1);
     if (stalls_ == 0) return;
-    for (host& place : hosts_) {
-        std::erase_if(place.stalled, [&](const pending& what) {
-            return what.kind == pending_kind::timer && what.message->timer == timer;
+    for (host& machine : hosts_) {
+        std::erase_if(machine.stalled, [&](const pending& event) {
+            return event.kind == pending_kind::timer && event.message->timer == timer;
         });
     }
 }
@@ -379,10 +381,10 @@ std::vector<const envelope*> world::under_way_to(node_id id) const {
 }
 
 void world::after(duration delay, std::function<void()> action) {
-    pending what;
-    what.kind = pending_kind::action;
-    what.subject = actions_free_.empty() ? actions_.size() : actions_free_.back();
-    push(later(now_, delay), std::move(what));
+    pending event;
+    event.kind = pending_kind::action;
+    event.subject = actions_free_.empty() ? actions_.size() : actions_free_.back();
+    push(later(now_, delay), std::move(event));
     if (actions_free_.empty()) {
         actions_.push_back(std::move(action));
     } else {
@@ -394,36 +396,36 @@ void world::after(duration delay, std::function<void()> action) {
 // ---- the network -------------------------------------------------------------------------------
 
 void world::post(envelope_ptr message) {
-    const std::uint32_t place = place_of(message->destination.node);
-    push_for(place, pending_kind::local, now_, std::move(message));
+    const std::uint32_t index = place_of(message->destination.node);
+    push_for(index, pending_kind::local, now_, std::move(message));
 }
 
 void world::send(envelope_ptr message, const passage_options& passage) {
-    const auto known = index_of(message->link_to);
-    if (!known) [[unlikely]] {  // a name that was corrupted, or is still to come
+    const auto index = index_of(message->link_to);
+    if (!index) [[unlikely]] {  // a corrupted name, or a node not yet added
         record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
                 message->cause, "no such node"});
         return;
     }
-    const std::uint32_t to = *known;
-    // Who says what becomes of messages also knows who is connected.
+    const std::uint32_t target = *index;
+    // If `fate` is set, it also determines connectivity.
     if (connections_matter_ && !message->is_letter && !options_.fate &&
-        !connections_->up(place_of(message->link_from), to)) [[unlikely]] {
+        !connections_->up(place_of(message->link_from), target)) [[unlikely]] {
         record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
                 message->cause, "not connected"});
         return;
     }
     if (!connections_matter_ && connections_->is_any_missing()) [[unlikely]]
-        reconnect(place_of(message->link_from), to);
+        reconnect(place_of(message->link_from), target);
     if (options_.fate && meets_fate(message)) [[unlikely]]
         return;
     if (lanes_) [[unlikely]]
-        return send_in_lane(std::move(message), passage, to);
-    const time_point at = arrival_of(*message, passage, to);
-    push_for(to, pending_kind::delivery, at, std::move(message));
+        return send_in_lane(std::move(message), passage, target);
+    const time_point time = arrival_of(*message, passage, target);
+    push_for(target, pending_kind::delivery, time, std::move(message));
 }
 
-/// True when something else than the latency model decides about this message, and did.
+/// Returns true if `fate` handled the message instead of the latency model.
 bool world::meets_fate(envelope_ptr& message) {
     auto fate = options_.fate(*message);
     if (!fate) return false;
@@ -432,56 +434,58 @@ bool world::meets_fate(envelope_ptr& message) {
                 message->cause, fate->reason});
     }
     if (fate->content) message->payload = std::move(*fate->content);
-    const std::uint32_t to = place_of(message->link_to);
+    const std::uint32_t target = place_of(message->link_to);
     for (std::size_t left = fate->arrivals.size(); left > 0; --left) {
         envelope_ptr each = left == 1 ? std::move(message) : space_.envelopes_.copy(*message);
         push(std::max(now_, fate->arrivals[fate->arrivals.size() - left]),
-             {pending_kind::delivery, to, any_life, 0, std::move(each)});
+             {pending_kind::delivery, target, any_incarnation, 0, std::move(each)});
     }
     return true;
 }
 
 time_point world::arrival_of(const envelope& message, const passage_options& passage,
-                             std::uint32_t to) {
+                             std::uint32_t target) {
     if (constant_latency_ && !lanes_matter_ && passage.delay == duration{0}) {
         return later(now_, std::get<constant_latency>(options_.latency).time);
     }
     host& sender = host_of(message.link_from);
-    const time_point at = later(later(now_, travel_time(sender)), passage.delay);
-    if (passage.overtakable) return at;
+    const time_point time = later(later(now_, travel_time(sender)), passage.delay);
+    if (passage.overtakable) return time;
     // Under constant latency lanes keep their order by themselves until the first delay.
     if (passage.delay > duration{0}) lanes_matter_ = true;
-    if (!lanes_matter_) return at;
+    if (!lanes_matter_) return time;
     const std::uint32_t parallelism = options_.node.channels->of(message.channel).parallelism;
     const std::uint32_t index = lane_of(message.partition_key, parallelism);
-    time_point& end = sender.lane_ends[{std::uint64_t{to} << 32 | index, message.channel.hash}];
-    end = std::max(end, at);
+    time_point& end = sender.lane_ends[{std::uint64_t{target} << 32 | index, message.channel.hash}];
+    end = std::max(end, time);
     return end;
 }
 
-duration world::travel_time(host& from) {
+duration world::travel_time(host& sender) {
     return constant_latency_ ? std::get<constant_latency>(options_.latency).time
-                             : sample(options_.latency, from.link_random);
+                             : sample(options_.latency, sender.link_random);
 }
 
-void world::send_in_lane(envelope_ptr&& message, const passage_options& passage, std::uint32_t to) {
-    const std::uint32_t from = place_of(message->link_from);
-    const detail::journey how{travel_time(hosts_[from]), passage.delay, passage.overtakable};
-    const std::uint64_t incarnation = hosts_[to].incarnation;
-    const auto goes = lanes_->send(*message, {from, to, incarnation}, how, now_);
-    if (!goes.refusal.empty()) {
+void world::send_in_lane(envelope_ptr&& message, const passage_options& passage,
+                         std::uint32_t target) {
+    const std::uint32_t sender = place_of(message->link_from);
+    const detail::journey timing{travel_time(hosts_[sender]), passage.delay, passage.overtakable};
+    const std::uint64_t incarnation = hosts_[target].incarnation;
+    const auto transit = lanes_->send(*message, {sender, target, incarnation}, timing, now_);
+    if (!transit.refusal.empty()) {
         record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
-                message->cause, goes.refusal});
+                message->cause, transit.refusal});
         return;
     }
-    push(goes.arrives, {pending_kind::laned, to, incarnation, goes.number, std::move(message)});
+    push(transit.arrives,
+         {pending_kind::laned, target, incarnation, transit.number, std::move(message)});
 }
 
-bool world::is_congested(std::uint32_t from, node_id to, const channel& on,
+bool world::is_congested(std::uint32_t from, node_id to, const channel& traffic,
                          std::uint64_t partition_key) {
-    const auto known = index_of(to);
-    return known &&
-           lanes_->congested({from, *known, hosts_[*known].incarnation}, on, partition_key, now_);
+    const auto index = index_of(to);
+    return index && lanes_->congested({from, *index, hosts_[*index].incarnation}, traffic,
+                                      partition_key, now_);
 }
 
 void world::connect(node_id self, const peer_spec& peer) {
@@ -489,19 +493,19 @@ void world::connect(node_id self, const peer_spec& peer) {
     const std::string_view address = peer.address;
     const node_id id =
         peer.id != node_id{} ? peer.id : node_id(address.substr(0, address.rfind(':')));
-    const auto known = index_of(id);
-    const std::uint32_t from = place_of(self);
-    if (!hosts_[from].running || (known && *known == from)) return;
-    if (!known) return tell_peer_down(self, id);
-    connections_->want(from, *known, peer.address);
-    open(from, *known);
+    const auto index = index_of(id);
+    const std::uint32_t sender = place_of(self);
+    if (!hosts_[sender].running || (index && *index == sender)) return;
+    if (!index) return tell_peer_down(self, id);
+    connections_->want(sender, *index, peer.address);
+    open(sender, *index);
 }
 
-/// A connection takes as long to make as its end takes to be noticed.
+/// Opening a connection takes as long as detecting its loss.
 void world::open(std::uint32_t from, std::uint32_t to) {
     if (!hosts_[from].running || !connections_->wants(from, to)) return;
     if (!hosts_[to].running) {
-        // One that has yet to start for the first time is not down.
+        // A node that has never started does not count as down.
         if (hosts_[to].started) tell_peer_down(hosts_[from].id, hosts_[to].id);
         return;
     }
@@ -520,26 +524,26 @@ void world::open(std::uint32_t from, std::uint32_t to) {
 
 void world::disconnect(node_id self, node_id peer) {
     constexpr duration retry = std::chrono::seconds(1);
-    const auto known = index_of(peer);
-    if (!known) return;
+    const auto index = index_of(peer);
+    if (!index) return;
     const std::uint32_t from = place_of(self);
-    const std::uint32_t to = *known;
+    const std::uint32_t to = *index;
     connections_->unwant(from, to);
-    const bool wanted_there = connections_->wants(to, from);
+    const bool peer_wants = connections_->wants(to, from);
     if (!connections_->up(from, to)) {
-        if (!wanted_there) connections_->close(from, to);
+        if (!peer_wants) connections_->close(from, to);
         return;
     }
     connections_->close(from, to);
     tell_peer_down(peer, self);
-    if (wanted_there) after(retry, [this, from, to] { open(to, from); });
+    if (peer_wants) after(retry, [this, from, to] { open(to, from); });
 }
 
 void world::release(node_id self, node_id peer) {
     const std::uint32_t from = place_of(self);
-    const auto known = index_of(peer);
-    if (!known) return;
-    const std::uint32_t to = *known;
+    const auto index = index_of(peer);
+    if (!index) return;
+    const std::uint32_t to = *index;
     connections_->unwant(from, to);
     if (connections_->wants(to, from) || !connections_->close(from, to)) return;
     tell_peer_down(self, peer);
@@ -548,22 +552,22 @@ void world::release(node_id self, node_id peer) {
 
 std::uint64_t world::next_ordinal(const envelope& message) {
     if (!options_.numbers) return 0;
-    // The four are folded into one number, which stands for them.
+    // The key is a hash of source, destination, type and channel.
     constexpr std::uint64_t odd = 0x9e3779b97f4a7c15ULL;
     const std::uint64_t route = message.source.node.bits() * odd + message.destination.node.bits();
     const std::uint64_t kind = message.type->hash ^ message.channel.hash * odd;
     return ++space_.ordinals_.insert(mix_bits(route) ^ kind).value;
 }
 
-// ---- who is there ------------------------------------------------------------------------------
+// ---- node lookup -------------------------------------------------------------------------------
 
 running_node* world::find(node_id id) {
-    const auto known = index_of(id);
-    return known ? hosts_[*known].running.get() : nullptr;
+    const auto index = index_of(id);
+    return index ? hosts_[*index].running.get() : nullptr;
 }
 
 std::uint32_t world::place_of(node_id id) const {
-    if (const auto known = index_of(id)) return *known;
+    if (const auto index = index_of(id)) return *index;
     throw std::out_of_range("this world has no node " + id.name());
 }
 

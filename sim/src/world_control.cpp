@@ -1,4 +1,4 @@
-// What befalls a node as a whole: crashes, restarts, pauses.
+// Node crashes, restarts and pauses.
 
 #include <algorithm>
 #include <set>
@@ -19,7 +19,7 @@ using detail::pending_kind;
 std::vector<node_id> world::nodes() const {
     std::vector<node_id> ids;
     ids.reserve(hosts_.size());
-    for (const host& place : hosts_) ids.push_back(place.id);
+    for (const host& machine : hosts_) ids.push_back(machine.id);
     return ids;
 }
 
@@ -28,47 +28,47 @@ bool world::is_up(node_id id) const { return host_of(id).running != nullptr; }
 bool world::is_paused(node_id id) const { return host_of(id).paused; }
 
 void world::crash(node_id id) {
-    host& place = host_of(id);
+    host& machine = host_of(id);
     std::erase(returning_, place_of(id));
-    if (!place.running) return;
+    if (!machine.running) return;
     record_node(event_kind::crash, id);
-    place.running->crash();
-    graveyard_.push_back(std::move(place.running));
-    if (place.paused || place.catching_up) --stalls_;
-    place.paused = place.catching_up = false;
-    for (const pending& what : std::exchange(place.stalled, {})) lose(what, "node down");
-    // What the dead incarnation still writes, in the handler that it crashed in, reaches no disk.
-    auto disk = place.storage->after_crash();
-    old_disks_.push_back(std::exchange(place.storage, std::move(disk)));
-    place.lane_ends.clear();
+    machine.running->crash();
+    graveyard_.push_back(std::move(machine.running));
+    if (machine.paused || machine.catching_up) --stalls_;
+    machine.paused = machine.catching_up = false;
+    for (const pending& event : std::exchange(machine.stalled, {})) lose(event, "node down");
+    // The handler that crashed may keep writing. Those writes must not reach the new disk.
+    auto disk = machine.storage->after_crash();
+    old_disks_.push_back(std::exchange(machine.storage, std::move(disk)));
+    machine.lane_ends.clear();
     const std::uint32_t self = place_of(id);
     std::erase_if(silences_, [self](const auto& each) {
         return each.first.first == self || each.first.second == self;
     });
     if (lanes_) lanes_->forget(self, now_);
-    std::vector<node_id> told = std::exchange(place.watched_by, {});
-    const std::set<node_id> watchers(told.begin(), told.end());
+    std::vector<node_id> peers = std::exchange(machine.watched_by, {});
+    const std::set<node_id> watchers(peers.begin(), peers.end());
     for (const std::uint32_t other : connections_->forget(self)) {
-        if (!watchers.contains(hosts_[other].id)) told.push_back(hosts_[other].id);
+        if (!watchers.contains(hosts_[other].id)) peers.push_back(hosts_[other].id);
     }
-    for (const node_id watcher : told) tell_peer_down(watcher, id);
+    for (const node_id watcher : peers) tell_peer_down(watcher, id);
 }
 
 void world::restart(node_id id) {
-    host& place = host_of(id);
-    if (place.running || is_returning(id)) return;
+    host& machine = host_of(id);
+    if (machine.running || is_returning(id)) return;
     record_node(event_kind::restart, id);
-    ++place.incarnation;
-    boot(place);
+    ++machine.incarnation;
+    boot(machine);
     if (!in_event_ && options_.event_done) options_.event_done();
 }
 
 void world::restart_at_once(node_id id) {
-    host& place = host_of(id);
+    host& machine = host_of(id);
     if (is_returning(id)) return;
     crash(id);
-    // What is sent to it from here on is for its next incarnation.
-    ++place.incarnation;
+    // Messages sent from now on go to the next incarnation.
+    ++machine.incarnation;
     returning_.push_back(place_of(id));
 }
 
@@ -78,38 +78,38 @@ bool world::is_returning(node_id id) const {
 
 void world::boot_returning() {
     while (!returning_.empty() && !in_event_) {
-        host& place = hosts_[returning_.front()];
+        host& machine = hosts_[returning_.front()];
         returning_.erase(returning_.begin());
-        record_node(event_kind::restart, place.id);
-        boot(place);
+        record_node(event_kind::restart, machine.id);
+        boot(machine);
         if (options_.event_done) options_.event_done();
     }
 }
 
 void world::pause(node_id id) {
-    host& place = host_of(id);
-    if (!place.running || place.paused) return;
+    host& machine = host_of(id);
+    if (!machine.running || machine.paused) return;
     record_node(event_kind::pause, id);
-    if (!place.catching_up) ++stalls_;
-    place.paused = true;
+    if (!machine.catching_up) ++stalls_;
+    machine.paused = true;
     links_changed();
 }
 
 void world::resume(node_id id) {
-    host& place = host_of(id);
-    if (!place.paused) return;
+    host& machine = host_of(id);
+    if (!machine.paused) return;
     record_node(event_kind::resume, id);
-    place.paused = false;
+    machine.paused = false;
     links_changed();
-    if (!place.catching_up) schedule_catch_up(place);
-    place.catching_up = true;
+    if (!machine.catching_up) schedule_catch_up(machine);
+    machine.catching_up = true;
 }
 
-void world::schedule_catch_up(const host& place) {
-    pending what;
-    what.kind = pending_kind::catch_up;
-    what.host = place_of(place.id);
-    push(now_, std::move(what));
+void world::schedule_catch_up(const host& machine) {
+    pending event;
+    event.kind = pending_kind::catch_up;
+    event.host = place_of(machine.id);
+    push(now_, std::move(event));
 }
 
 }  // namespace partita

@@ -14,19 +14,19 @@
 
 namespace partita {
 
-/// A node's place in the world: what stays when the node itself is gone.
+/// The per-node state of the world. It outlives crashes.
 struct world::host {
     node_id id;
     std::unique_ptr<node_transport> transport;  // null: the world itself
     std::unique_ptr<running_node> running;      // null while down
     std::uint64_t incarnation = 1;
-    std::string role;  // as its overlay tells it, in this life
+    std::string role;  // from the overlay of this incarnation
     bool started = false;
     bool woken = false;  // see world::wake()
     bool paused = false;
-    /// What happened while it was paused, in order; no memory until then.
+    /// Events missed while paused, in order. An empty list does not allocate.
     std::list<detail::pending> stalled;
-    bool catching_up = false;  // no longer paused, but not through with `stalled`
+    bool catching_up = false;  // resumed, but still draining `stalled`
     std::vector<node_id> watched_by;
     std::unique_ptr<simulated_storage> storage;
     random_source link_random{0};

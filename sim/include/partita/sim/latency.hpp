@@ -11,8 +11,8 @@
 
 namespace partita {
 
-/// How long a message takes from node to node. All are computed in integers, so that a latency is
-/// the same on every machine; all but the constant draw from the link's own seeded stream.
+/// Models of message latency. They use integer arithmetic, so results are equal on every machine.
+/// All except the constant model draw from the link's seeded stream.
 struct constant_latency {
     duration time{std::chrono::milliseconds(1)};
     bool operator==(const constant_latency&) const = default;
@@ -40,7 +40,7 @@ struct pareto_latency {
 using latency_model =
     std::variant<constant_latency, uniform_latency, exponential_latency, pareto_latency>;
 
-/// One latency, 0 or more.
+/// Draws a non-negative latency.
 [[nodiscard]] duration sample(const latency_model&, random_source&);
 
 /// `1ms`, `uniform:1ms..5ms`, `exponential:1ms+4ms` (least + mean), `pareto:1ms*1.5..10s` (scale,

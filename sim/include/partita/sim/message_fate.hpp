@@ -9,13 +9,13 @@
 
 namespace partita {
 
-/// What becomes of one message on the network, when something else than the latency model says so.
+/// Overrides the latency model for one message.
 struct message_fate {
-    /// When it arrives, each time; never: it is lost. A time that is past is now. It arrives in
-    /// whatever life the node then has.
+    /// The arrival time of each copy; empty if the message is lost. Past times mean now. The
+    /// message reaches the incarnation that is running at that time.
     std::vector<time_point> arrivals;
     std::string_view reason;         ///< why it is lost; must outlive the world
-    std::optional<payload> content;  ///< what arrives; none: what was sent
+    std::optional<payload> content;  ///< if set, replaces the payload
 };
 
 }  // namespace partita

@@ -12,14 +12,14 @@
 
 namespace partita {
 
-/// How much of what happens a trace keeps. The hash is the same for all.
+/// Which events a trace stores. The hash does not depend on this.
 enum class trace_detail : std::uint8_t {
     notes,   ///< notes, commands, faults, failures and bounds
     events,  ///< every event, without message contents
     full,    ///< every event with its payload
 };
 
-/// One event as a trace keeps it.
+/// A stored trace event.
 struct traced_event {
     event_kind kind = event_kind::note;
     event_id id;  ///< its number in the whole trace, kept or not
@@ -27,7 +27,7 @@ struct traced_event {
     time_point at;
     node_id node;
     actor_id actor;
-    // Of the message, if the event is one of a message.
+    // Set only for message events.
     const message_type* type = nullptr;
     actor_id source;
     actor_id destination;
@@ -39,13 +39,13 @@ struct traced_event {
     std::uint32_t payload_size = 0;
 };
 
-/// The message of an event as schedules name it, `n1 -> n2 commit #1`; without a number where it
-/// never was between nodes. Requires: the event is one of a message.
+/// Returns the message's label in schedules, `n1 -> n2 commit #1`. A local message has no ordinal.
+/// Requires: a message event.
 [[nodiscard]] std::string message_label(const traced_event&);
 
-/// What happened in a trial, in order, with causal edges: an event's causes are `cause` and the
-/// event before it on its node. The rolling hash takes in every event, kept or not, with names,
-/// times and contents, and nothing that differs between processes or builds.
+/// The events of a trial, in order. An event depends on `cause` and on the previous event of its
+/// node. The rolling hash covers the names, times and contents of all events, stored or not, and is
+/// equal across processes and builds.
 class trace {
    public:
     explicit trace(trace_detail detail = trace_detail::full) : detail_(detail) {}
@@ -65,7 +65,7 @@ class trace {
     /// One line: time, node, kind, message, text.
     [[nodiscard]] std::string line(const traced_event&) const;
 
-    /// The notes of type T in order: who said it, when, what.
+    /// A note of type T with its node and time. notes() returns them in order.
     template <described T>
     struct noted {
         node_id node;
@@ -74,15 +74,15 @@ class trace {
     };
     template <described T>
     [[nodiscard]] std::vector<noted<T>> notes() const {
-        std::vector<noted<T>> found;
+        std::vector<noted<T>> matches;
         for (const traced_event& event : events_) {
             if (event.kind != event_kind::note || event.type->hash != message_type_of<T>.hash)
                 continue;
             T value{};
             if (decode(payload(event), value))
-                found.push_back({event.node, event.at, std::move(value)});
+                matches.push_back({event.node, event.at, std::move(value)});
         }
-        return found;
+        return matches;
     }
 
    private:
@@ -96,14 +96,14 @@ class trace {
     std::vector<std::byte> payloads_;
 };
 
-/// The first place where two traces of what should be one trial differ: its event number and the
-/// two events as lines ("(nothing)" where one trace ended). Nothing when they are equal.
+/// The first difference between two traces: the event number and both events as lines ("(nothing)"
+/// if a trace has ended).
 struct divergence {
     std::uint64_t event = 0;
     std::string first;
     std::string second;
 };
-/// Requires: both traces were kept with trace_detail::full.
+/// Returns nullopt for equal traces. Requires: both use trace_detail::full.
 [[nodiscard]] std::optional<divergence> first_divergence(const trace&, const trace&);
 
 }  // namespace partita

@@ -12,11 +12,11 @@ namespace partita {
 
 /// How a trace is laid out as a table.
 struct table_options {
-    /// The most columns of text a line takes. Cells are broken to fit, down to six columns each;
-    /// with more nodes than fit even so, lines grow longer.
+    /// The maximum line width. Cells wrap to fit but are at least six columns wide, so lines can be
+    /// longer with many nodes.
     std::size_t columns_max = 160;
-    /// Also spawns, ends of actors, timers set, messages that stay on their node, and what the
-    /// runtime says for itself (membership, acknowledgements).
+    /// Also show spawns, actor exits, timers set, local messages and the runtime's own messages
+    /// (membership, acknowledgements).
     bool all = false;
     /// Marks faults in red with terminal escapes.
     bool colour = false;
@@ -26,8 +26,8 @@ struct table_options {
     std::string explanation{};
 };
 
-/// The trace as a table: a row an event in order of happening, a column a node, and before them the
-/// number of the event and the virtual time in milliseconds.
+/// Formats the trace with one row per event and one column per node. Each row starts with the event
+/// number and the virtual time in milliseconds.
 ///
 ///      #  time (ms) | n1                     | n2
 ///     --------------+------------------------+------------------------
@@ -35,10 +35,10 @@ struct table_options {
 ///      5      0.000 | x prepare -> n2  OMITTED |
 ///      9      1.000 |                        | <- n1 prepare{value: 42}
 ///
-/// `> ` begins a command and `< ` ends one; `! ` marks a crash and the like on the node it happens
-/// to; faults and failures take the whole line. A message that is lost has its send marked `x` and
-/// says why; so does what a fault spoils on a disk. Cells that are too long go on in the next
-/// lines, and end in an ellipsis in the fourth. Equal traces give equal bytes.
+/// `> ` begins a command and `< ` ends it. `! ` marks a node event such as a crash. Faults and
+/// failures span the line. The send of a lost message shows `x` and the reason; disk operations
+/// show their faults too. Long cells wrap and are cut with an ellipsis in the fourth line. Equal
+/// traces give equal bytes.
 [[nodiscard]] std::string to_table(const trace&, const std::vector<node_id>& nodes,
                                    const table_options& = {});
 

@@ -14,8 +14,8 @@ namespace detail {
 class event_queue;
 }  // namespace detail
 
-/// Memory that one trial after another uses, so that a trial need not ask the system for any:
-/// pools, stacks and tables. Nothing in it reaches an outcome. One world at a time; one thread.
+/// Pools, stacks and tables that successive trials reuse to avoid allocation. They never affect an
+/// outcome. Use with one world at a time, on one thread.
 class workspace {
    public:
     workspace();
@@ -30,7 +30,7 @@ class workspace {
     stack_pool stacks_;
     std::unique_ptr<detail::event_queue> queue_;
     digest_table<std::uint64_t> ordinals_;  // how many messages of each kind
-    digest_table<std::uint32_t> places_;    // of the nodes, by their bits
+    digest_table<std::uint32_t> places_;    // node indexes, by node_id::bits()
     trace trace_;                           // of the last trial, unless that was taken
 };
 

@@ -38,49 +38,47 @@ struct pending;
 enum class pending_kind : std::uint8_t;
 }  // namespace detail
 
-/// What shapes a world, besides what happens in it. Equal options and equal actions give equal
-/// traces.
+/// The configuration of a world. Equal options and equal actions give equal traces.
 struct world_options {
     std::uint64_t seed = 0;
     latency_model latency = constant_latency{};
-    link_model link;  ///< what a connection carries
-    /// of the queue, handled; then the trial ends ("step bound")
+    link_model link;  ///< connection capacity
+    /// The trial ends with "step bound" after handling this many queued events.
     std::uint64_t events_max = 1'000'000;
-    std::size_t pending_max = 1'000'000;  ///< in flight and timers; then it ends ("mailbox bound")
+    std::size_t pending_max = 1'000'000;  ///< queued messages and timers ("mailbox bound")
     node_options node;                    ///< of every node; with the declared channels
-    /// Makes each node's overlay. Empty: all are fully meshed from the start, and connected. With
-    /// one that has a protocol a node starts alone with its contacts; a contact's address, where it
-    /// has no id, is the name of the node (`n1` or `n1:9000`).
+    /// Creates each node's overlay. If empty, nodes start as a connected full mesh. With a
+    /// membership protocol, a node starts alone with its contacts; a contact without an id uses the
+    /// node name as its address (`n1` or `n1:9000`).
     overlay_factory overlay;
     trace_detail detail = trace_detail::full;
-    /// Whether messages are numbered among their kind. Schedules and hooks need that.
+    /// Whether messages get ordinals. Schedules and hooks need them.
     bool numbers = true;
-    /// Asked for each message that is put on a link, copies too, which is told apart by its site
-    /// identity. Nothing: the latency model says when it arrives. Empty: nobody is asked. Who says
-    /// when messages arrive also says when peers come up and go down (running_node::hear), and has
-    /// taken into account what nodes missed while they were paused.
+    /// If set, called for each message put on a link, including copies; the site id identifies the
+    /// message. Return nullopt to use the latency model. The caller must then also report peers
+    /// coming up and going down (running_node::hear), and account for what paused nodes missed.
     std::function<std::optional<message_fate>(const envelope&)> fate;
-    /// Asked when nothing is left to happen, for as long as the world goes on. True: it made
-    /// something happen, and the world is not at rest.
+    /// Called when no event is pending, until the world ends. Returns true if it caused more
+    /// activity.
     std::function<bool()> when_idle;
-    /// Whether anything passes from one node to another now; see links_changed(). Empty: always.
+    /// Whether the link currently carries messages; see links_changed(). Empty: always.
     std::function<bool(node_id from, node_id to)> passes;
-    /// Replaces ports of a node before it starts. Empty: it has those of this world.
+    /// Replaces ports of a node before it starts. May be empty.
     std::function<void(node_id, ports&)> replace_ports;
-    /// Told of what is done to files. Empty: nobody is, and a crash leaves what was synced.
+    /// Notified of file operations. If empty, exactly the synced data survives a crash.
     disk_watcher disk;
-    /// Asked before a timer of an actor fires. May be empty.
+    /// Called before a timer of an actor fires. May be empty.
     std::function<void(node_id, const envelope& timer)> timer_due;
-    /// Called when an event and all that followed from it at once is done. May be empty.
+    /// Called after an event and its immediate effects. May be empty.
     std::function<void()> event_done;
     /// Called before a node learns that a peer came up or went down. May be empty.
     std::function<void(node_id, node_id peer)> peer_changed;
-    /// The next message that was kept back at a node and may go on, or null; see world::wake().
+    /// Returns the next held message that the node may receive, or null; see world::wake().
     std::function<envelope_ptr(node_id)> take_released;
-    observer* listener = nullptr;  ///< also told of every event, as it happens
+    observer* listener = nullptr;  ///< notified of every event
 };
 
-/// Why a world will do no more.
+/// Why a world has stopped.
 struct world_end {
     event_kind kind = event_kind::failure;  ///< failure, or bound
     std::string text;
@@ -113,21 +111,21 @@ class world final : private clock_port,
     [[nodiscard]] const partita::trace& trace() const { return trace_; }
     /// Takes the trace out of a finished world.
     [[nodiscard]] partita::trace take_trace() { return std::move(trace_); }
-    /// Set once user code failed or a bound was hit; nothing happens any more.
+    /// Set when user code fails or a bound is reached. No events run afterwards.
     [[nodiscard]] const std::optional<world_end>& end() const { return end_; }
     [[nodiscard]] std::uint64_t events_handled() const { return handled_; }
 
     /// Handles the next event. False when there is none, or the world has ended.
     bool step();
-    /// Handles events until `done()` holds (checked after each), none is left, or the next would be
-    /// later than `limit`. True when `done` holds. Time stays at the last event handled.
-    bool run_until(const std::function<bool()>& done, time_point limit);
-    /// Handles events up to that time and moves the clock there.
+    /// Handles events until `is_done()` holds (checked after each), none is left, or the next is
+    /// after `limit`. Returns whether it holds. The clock stays at the last event handled.
+    bool run_until(const std::function<bool()>& is_done, time_point limit);
+    /// Handles events for the duration and advances the clock to its end.
     void run_for(duration);
-    /// True when nothing is left to happen, nor does when_idle find anything.
+    /// True if no event is pending and when_idle adds none.
     [[nodiscard]] bool quiescent();
 
-    /// True when nothing but timers of actors waits to happen.
+    /// True if only actor timers are pending.
     [[nodiscard]] bool only_timers_wait() const;
 
     /// The node, or null while it is down.
@@ -137,17 +135,17 @@ class world final : private clock_port,
     [[nodiscard]] node_control_port& control() { return *this; }
     [[nodiscard]] observer& events() { return *this; }
     [[nodiscard]] std::uint64_t seed_of(std::string_view stream) override;
-    /// The messages on their way to that node, in the order in which they would reach it.
+    /// Returns the messages in flight to the node, in arrival order.
     [[nodiscard]] std::vector<const envelope*> under_way_to(node_id) const;
-    /// Whether all connections are up that somebody asked for.
+    /// Whether all requested connections are up.
     [[nodiscard]] bool is_connected() const;
-    /// To be called when `passes` may answer otherwise. Who hears nothing from a peer for
-    /// silence_max loses the connection with it, and gets it back once both hear each other.
+    /// Call when the result of `passes` may have changed. A connection closes after silence_max
+    /// without traffic from the peer, and reopens when both directions work.
     void links_changed();
     /// Delivers what take_released returns for that node: before its next event other than a local
     /// message, and at the latest after 1 ns.
     void wake(node_id);
-    /// Does so at once, for that node or for all.
+    /// Delivers released messages immediately, to one node or to all.
     void deliver_released(node_id = {});
     [[nodiscard]] pending_timers timers_of(node_id) const;
     /// True when no event is queued.
@@ -163,7 +161,7 @@ class world final : private clock_port,
     void cancel_timer(timer_id) override;
     void send(envelope_ptr, const passage_options&) override;
     std::uint64_t next_ordinal(const envelope&) override;
-    void watch(node_id watcher, node_id watched) override;
+    void watch(node_id watcher, node_id target) override;
     void connect(node_id self, const peer_spec&) override;
     void disconnect(node_id self, node_id peer) override;
     void release(node_id self, node_id peer) override;
@@ -191,31 +189,32 @@ class world final : private clock_port,
     void fetch_ahead() const;
     void catch_up(host&);
     void schedule_catch_up(const host&);
-    void lose(const detail::pending&, std::string_view why);
+    void lose(const detail::pending&, std::string_view reason);
     std::uint64_t push(time_point, detail::pending&&);
-    std::uint64_t push_for(std::uint32_t place, detail::pending_kind, time_point, envelope_ptr&&);
-    void tell_peer_down(node_id watcher, node_id gone, bool silent = false);
+    std::uint64_t push_for(std::uint32_t index, detail::pending_kind, time_point, envelope_ptr&&);
+    void tell_peer_down(node_id watcher, node_id peer, bool silent = false);
     [[nodiscard]] bool meets_fate(envelope_ptr&);
-    void send_in_lane(envelope_ptr&&, const passage_options&, std::uint32_t to);
-    [[nodiscard]] duration travel_time(host& from);
+    void send_in_lane(envelope_ptr&&, const passage_options&, std::uint32_t target);
+    [[nodiscard]] duration travel_time(host& sender);
     [[nodiscard]] bool is_congested(std::uint32_t from, node_id to, const channel&,
                                     std::uint64_t partition_key);
     void open(std::uint32_t from, std::uint32_t to);
     void reconnect(std::uint32_t from, std::uint32_t to);
     [[nodiscard]] bool hears(std::uint32_t listener, std::uint32_t speaker) const;
     void listen(std::uint32_t listener, std::uint32_t speaker);
-    void fall_silent(std::uint32_t listener, std::uint32_t speaker, std::uint64_t since);
-    void tell_peer_up(std::uint32_t watcher, std::uint32_t found);
-    void peer_up_at(host&, node_id found);
+    void fall_silent(std::uint32_t listener, std::uint32_t speaker, std::uint64_t silence_id);
+    void tell_peer_up(std::uint32_t watcher, std::uint32_t peer_id);
+    void peer_up_at(host&, node_id peer_id);
     [[nodiscard]] duration notice_time() const;
-    /// Throws std::out_of_range for a node that is none of this world's.
+    /// Throws std::out_of_range for an unknown node.
     [[nodiscard]] std::uint32_t place_of(node_id) const;
     [[nodiscard]] host& host_of(node_id);
     [[nodiscard]] const host& host_of(node_id) const;
     [[nodiscard]] const std::uint32_t* index_of(node_id id) const {
         return places_.find(id.bits());
     }
-    [[nodiscard]] time_point arrival_of(const envelope&, const passage_options&, std::uint32_t to);
+    [[nodiscard]] time_point arrival_of(const envelope&, const passage_options&,
+                                        std::uint32_t target);
     void record_node(event_kind, node_id, std::string_view text = {});
     void at_disk(node_id, disk_operation&);
 
@@ -227,23 +226,25 @@ class world final : private clock_port,
     time_point now_{};
     std::uint64_t handled_ = 0;
     std::optional<world_end> end_;
-    disk_watcher disk_ = [this](node_id here, disk_operation& what) { at_disk(here, what); };
+    disk_watcher disk_ = [this](node_id here, disk_operation& operation) {
+        at_disk(here, operation);
+    };
     std::vector<host> hosts_;              // all made by start()
     digest_table<std::uint32_t>& places_;  // in hosts_, by the bits of the node
-    // Until no code of theirs can be running:
+    // Crashed nodes and their disks, kept until none of their code can be running.
     std::vector<std::unique_ptr<running_node>> graveyard_;
     std::vector<std::unique_ptr<simulated_storage>> old_disks_;
     std::vector<std::uint32_t> returning_;        // crashed, and back before the next event
     std::size_t woken_ = 0;                       // nodes; see wake()
     bool in_event_ = false;                       // code of nodes may be running
     std::size_t stalls_ = 0;                      // nodes paused, or catching up
-    std::vector<std::function<void()>> actions_;  // what after() was asked to run, by number
+    std::vector<std::function<void()>> actions_;  // callbacks of after(), by number
     std::vector<std::uint64_t> actions_free_;     // numbers to use again
     std::unique_ptr<detail::connection_table> connections_;
-    /// Who has heard nothing from whom, and since which of all such silences.
+    /// The id of the current silence, by (listener, speaker).
     std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t> silences_;
     std::uint64_t silences_ever_ = 0;
-    bool connections_matter_ = false;  // some node's overlay makes its own
+    bool connections_matter_ = false;  // an overlay manages its own connections
     bool constant_latency_ = true;
     bool lanes_matter_ = false;
     std::unique_ptr<detail::lane_table> lanes_;  // null: links have no limits
