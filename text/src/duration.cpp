@@ -13,10 +13,10 @@ namespace {
 constexpr auto nanoseconds_max =
     static_cast<std::uint64_t>(std::numeric_limits<std::chrono::nanoseconds::rep>::max());
 
-/// `1500ms` in two parts, of a text that goes on behind them.
+/// Splits a leading quantity such as `1500ms` into number and unit.
 std::pair<std::string_view, std::string_view> number_and_unit(std::string_view text) {
-    const auto is_letter = [](char letter) {
-        return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
+    const auto is_letter = [](char byte) {
+        return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z');
     };
     const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789."));
     text.remove_prefix(digits.size());
@@ -24,11 +24,11 @@ std::pair<std::string_view, std::string_view> number_and_unit(std::string_view t
     return {digits, text.substr(0, static_cast<std::size_t>(letters))};
 }
 
-/// `1.5` units of that size. Nothing unless the result is an integer of at most `most`.
+/// Returns `digits` (such as `1.5`) times `size`, if that is an integer of at most `maximum`.
 std::optional<std::uint64_t> scaled(std::string_view digits, std::uint64_t size,
-                                    std::uint64_t most) {
+                                    std::uint64_t maximum) {
     const std::size_t point = std::min(digits.find('.'), digits.size());
-    const auto whole = parse_number<std::uint64_t>(digits.substr(0, point), 0, most / size);
+    const auto whole = parse_number<std::uint64_t>(digits.substr(0, point), 0, maximum / size);
     if (!whole || digits.ends_with('.')) return std::nullopt;
     std::uint64_t fraction = 0;
     for (std::size_t index = digits.size() - 1; index > point; --index) {
@@ -37,26 +37,26 @@ std::optional<std::uint64_t> scaled(std::string_view digits, std::uint64_t size,
         if (fraction % 10 != 0) return std::nullopt;
         fraction /= 10;
     }
-    if (fraction > most - *whole * size) return std::nullopt;
+    if (fraction > maximum - *whole * size) return std::nullopt;
     return *whole * size + fraction;
 }
 
 }  // namespace
 
 std::optional<std::size_t> unit_named(std::string_view name, std::span<const quantity_unit> units) {
-    const auto found = std::find_if(units.begin(), units.end(),
+    const auto match = std::find_if(units.begin(), units.end(),
                                     [&](const quantity_unit& each) { return each.name == name; });
-    if (found == units.end()) return std::nullopt;
-    return static_cast<std::size_t>(found - units.begin());
+    if (match == units.end()) return std::nullopt;
+    return static_cast<std::size_t>(match - units.begin());
 }
 
 std::optional<std::uint64_t> take_quantity(std::string_view& text,
                                            std::span<const quantity_unit> units,
-                                           std::uint64_t most) {
+                                           std::uint64_t maximum) {
     const auto [digits, name] = number_and_unit(text);
     const auto unit = unit_named(name, units);
     if (!unit) return std::nullopt;
-    const auto number = scaled(digits, units[*unit].size, most);
+    const auto number = scaled(digits, units[*unit].size, maximum);
     if (!number) return std::nullopt;
     text.remove_prefix(digits.size() + name.size());
     return number;
@@ -71,7 +71,7 @@ std::string quantity_text(std::uint64_t quantity, std::span<const quantity_unit>
 
 std::string to_text(std::chrono::nanoseconds duration) {
     if (duration.count() < 0) return std::to_string(duration.count()) + "ns";
-    if (duration.count() == 0) return "0s";  // where everybody looks for it
+    if (duration.count() == 0) return "0s";  // the conventional unit for zero
     return quantity_text(static_cast<std::uint64_t>(duration.count()), duration_units);
 }
 

@@ -23,29 +23,29 @@ std::string path_step(std::string_view key) {
     return is_plain ? '.' + std::string(key) : '[' + shown(key) + ']';
 }
 
-/// The steps from a value down to one in it; nothing when it is not there.
-std::optional<std::string> steps_to(const json_value& from, const json_value& wanted) {
-    if (&from == &wanted) return "";
-    if (const auto* const list = std::get_if<json_value::list>(&from.is)) {
-        for (std::size_t at = 0; at < list->size(); ++at) {
-            const auto rest = steps_to((*list)[at], wanted);
-            if (rest) return '[' + std::to_string(at) + ']' + *rest;
+/// Returns the path from `root` to `target`, or nullopt if it is not a descendant.
+std::optional<std::string> steps_to(const json_value& root, const json_value& target) {
+    if (&root == &target) return "";
+    if (const auto* const list = std::get_if<json_value::list>(&root.is)) {
+        for (std::size_t index = 0; index < list->size(); ++index) {
+            const auto rest = steps_to((*list)[index], target);
+            if (rest) return '[' + std::to_string(index) + ']' + *rest;
         }
-    } else if (const auto* const members = std::get_if<json_value::object>(&from.is)) {
+    } else if (const auto* const members = std::get_if<json_value::object>(&root.is)) {
         for (const json_member& each : *members) {
-            const auto rest = steps_to(each.value, wanted);
+            const auto rest = steps_to(each.value, target);
             if (rest) return path_step(each.key) + *rest;
         }
     }
     return std::nullopt;
 }
 
-std::string path_of(const json_value& root, const json_value& wanted) {
-    return "$" + steps_to(root, wanted).value_or("");
+std::string path_of(const json_value& root, const json_value& target) {
+    return "$" + steps_to(root, target).value_or("");
 }
 
-/// Receives the events of the parser and builds the value. Every event returns true to go on; false
-/// ends the parse, with `fault` saying why.
+/// A SAX handler that builds the value. A callback stops the parse by setting `fault` and returning
+/// false.
 class json_builder final : public nlohmann::json_sax<nlohmann::json> {
    public:
     json_builder(std::string_view text, const json_bounds& bounds) : text_(text), bounds_(bounds) {}
@@ -64,7 +64,7 @@ class json_builder final : public nlohmann::json_sax<nlohmann::json> {
         return add({json_digits{digits}}) != nullptr;
     }
     bool string(string_t& value) override { return add({std::move(value)}) != nullptr; }
-    bool binary(binary_t&) override { return false; }  // no text has any
+    bool binary(binary_t&) override { return false; }  // never occurs in JSON text
 
     bool start_object(std::size_t) override {
         json_value::object members;
@@ -86,11 +86,11 @@ class json_builder final : public nlohmann::json_sax<nlohmann::json> {
 
     bool parse_error(std::size_t position, const std::string&,
                      const nlohmann::json::exception& reason) override {
-        constexpr int number_overflow = 406;  // the parser's own name for 1e400
+        constexpr int number_overflow = 406;  // the library's error id for 1e400
         const bool is_number = reason.id == number_overflow;
-        const auto read = text_.substr(0, position == 0 ? 0 : position - 1);
-        const auto line = std::count(read.begin(), read.end(), '\n') + 1;
-        const auto column = read.size() - (read.rfind('\n') + 1) + 1;  // npos + 1 is 0
+        const auto prefix = text_.substr(0, position == 0 ? 0 : position - 1);
+        const auto line = std::count(prefix.begin(), prefix.end(), '\n') + 1;
+        const auto column = prefix.size() - (prefix.rfind('\n') + 1) + 1;  // npos + 1 is 0
         fault = {is_number ? json_fault::kind::number_out_of_range : json_fault::kind::syntax,
                  position,
                  ":" + std::to_string(line) + ":" + std::to_string(column) + ": " +
@@ -100,33 +100,33 @@ class json_builder final : public nlohmann::json_sax<nlohmann::json> {
     }
 
    private:
-    /// The library's reason, without its own position before it and the raw bytes behind it.
-    static std::string reason_of(std::string_view what) {
-        const auto column = what.find("column ");
-        const auto colon = what.find(": ", column == std::string_view::npos ? 0 : column);
-        const auto reason = colon == std::string_view::npos ? what : what.substr(colon + 2);
+    /// Strips the leading position and trailing raw bytes from the library's message.
+    static std::string reason_of(std::string_view message) {
+        const auto column = message.find("column ");
+        const auto colon = message.find(": ", column == std::string_view::npos ? 0 : column);
+        const auto reason = colon == std::string_view::npos ? message : message.substr(colon + 2);
         return std::string(reason.substr(0, reason.find("; last read: ")));
     }
 
-    bool refuse_size(std::size_t most, const char* noun) {
+    bool refuse_size(std::size_t limit, const char* noun) {
         fault = {
             json_fault::kind::size, 0,
-            ": " + path_of(root, *open_.back()) + ": more than " + std::to_string(most) + noun};
+            ": " + path_of(root, *open_.back()) + ": more than " + std::to_string(limit) + noun};
         return false;
     }
 
-    /// How many elements the innermost open list may have, by the key it stands under.
+    /// Returns the size limit of the innermost open array, which depends on its key.
     [[nodiscard]] std::size_t elements_max() const {
         const auto* const parent =
             open_.size() < 2 ? nullptr
                              : std::get_if<json_value::object>(&open_[open_.size() - 2]->is);
-        for (const auto& [key, most] : bounds_.elements_max_under) {
-            if (parent != nullptr && parent->back().key == key) return most;
+        for (const auto& [key, limit] : bounds_.elements_max_under) {
+            if (parent != nullptr && parent->back().key == key) return limit;
         }
         return bounds_.elements_max;
     }
 
-    /// Puts a value where it belongs; null when that is refused.
+    /// Adds a value to the open container. Returns null if that exceeds a bound.
     json_value* add(json_value value) {
         if (open_.empty()) return &(root = std::move(value));
         if (auto* const members = std::get_if<json_value::object>(&open_.back()->is)) {
@@ -160,7 +160,7 @@ class json_builder final : public nlohmann::json_sax<nlohmann::json> {
 
     std::string_view text_;
     const json_bounds& bounds_;
-    std::vector<json_value*> open_;  // while one is open, the list around it does not grow
+    std::vector<json_value*> open_;  // stable: a parent does not grow while its child is open
 };
 
 /// A value as an error message shows it.
@@ -204,9 +204,10 @@ void json_reader::refuse(const std::string& message, error_code code) const {
         {code, std::string(source_) + ": " + path_of(*root_, *value_) + ": " + message});
 }
 
-void json_reader::expected(const std::string& what) const {
+void json_reader::expected(const std::string& expectation) const {
     const bool is_odd_number = std::holds_alternative<json_digits>(value_->is);
-    refuse("expected " + (is_odd_number ? "a 64-bit integer" : what) + ", found " + found(*value_));
+    refuse("expected " + (is_odd_number ? "a 64-bit integer" : expectation) + ", found " +
+           found(*value_));
 }
 
 bool json_reader::is_null() const { return std::holds_alternative<std::monostate>(value_->is); }
@@ -260,12 +261,13 @@ json_reader json_reader::operator[](std::string_view key) const {
     return below(*member);
 }
 
-void json_reader::expect_keys(std::initializer_list<std::string_view> must,
-                              std::initializer_list<std::string_view> may) const {
-    for (const std::string_view key : must) (void)(*this)[key];
+void json_reader::expect_keys(std::initializer_list<std::string_view> required,
+                              std::initializer_list<std::string_view> optional) const {
+    for (const std::string_view key : required) (void)(*this)[key];
     for (const json_member& each : object()) {
-        const bool is_known = std::find(must.begin(), must.end(), each.key) != must.end() ||
-                              std::find(may.begin(), may.end(), each.key) != may.end();
+        const bool is_known =
+            std::find(required.begin(), required.end(), each.key) != required.end() ||
+            std::find(optional.begin(), optional.end(), each.key) != optional.end();
         if (!is_known) refuse("the key " + shown(each.key) + " is unknown");
     }
 }

@@ -6,7 +6,7 @@ namespace partita {
 
 std::string grouped(std::uint64_t number) {
     std::string digits = std::to_string(number);
-    for (std::size_t place = digits.size(); place > 3; place -= 3) digits.insert(place - 3, 1, ',');
+    for (std::size_t index = digits.size(); index > 3; index -= 3) digits.insert(index - 3, 1, ',');
     return digits;
 }
 
@@ -16,7 +16,7 @@ std::string counted(std::uint64_t number, const std::string& noun) {
 
 std::string to_hex(std::uint64_t number) {
     std::string text(16, '0');
-    for (std::size_t place = 16; place-- > 0; number >>= 4U) text[place] = hex_digits[number & 15U];
+    for (std::size_t index = 16; index-- > 0; number >>= 4U) text[index] = hex_digits[number & 15U];
     return text;
 }
 

@@ -11,23 +11,23 @@ namespace {
 
 constexpr std::size_t shown_bytes_max = 40;
 
-// What a backslash and a letter mean, place by place.
+// Escape characters and their values, at matching indexes.
 constexpr std::string_view escape_letters = "\"\\nt";
 constexpr std::string_view escape_meanings = "\"\\\n\t";
 
-/// The bytes with an escape for each one of a letter that may not stand as it is.
-std::string with_escapes(std::string_view bytes, bool (*may_stand)(char32_t)) {
+/// Escapes each byte of malformed UTF-8 and of characters that `is_allowed` rejects.
+std::string with_escapes(std::string_view bytes, bool (*is_allowed)(char32_t)) {
     std::string text;
     text.reserve(bytes.size() + 2);
     while (!bytes.empty()) {
-        const utf8_letter letter = first_letter(bytes);
-        const bool stands = letter.size > 0 && may_stand(letter.code);
-        const std::size_t size = stands ? letter.size : 1;
-        const std::size_t known = escape_meanings.find(bytes.front());
-        if (stands) {
+        const utf8_letter character = first_letter(bytes);
+        const bool is_literal = character.size > 0 && is_allowed(character.code);
+        const std::size_t size = is_literal ? character.size : 1;
+        const std::size_t index = escape_meanings.find(bytes.front());
+        if (is_literal) {
             text += bytes.substr(0, size);
-        } else if (known != std::string_view::npos) {
-            text += {'\\', escape_letters[known]};
+        } else if (index != std::string_view::npos) {
+            text += {'\\', escape_letters[index]};
         } else {
             text += hex_escape(bytes.front());
         }
@@ -36,30 +36,31 @@ std::string with_escapes(std::string_view bytes, bool (*may_stand)(char32_t)) {
     return text;
 }
 
-bool stands_in_quotes(char32_t letter) {
-    return letter >= 0x20 && letter != 0x7f && letter != '"' && letter != '\\';
+bool stands_in_quotes(char32_t code) {
+    return code >= 0x20 && code != 0x7f && code != '"' && code != '\\';
 }
 
-/// Whether a letter shows as itself: no control, no line separator, nothing that turns the
-/// direction of what follows or has no width ("Trojan Source", Boucher and Anderson, 2021).
-bool shows_as_itself(char32_t letter) {
-    const bool control = letter < 0x20 || (letter >= 0x7f && letter <= 0x9f);
-    const bool invisible = (letter >= 0x200b && letter <= 0x200f) || letter == 0xfeff;
-    const bool turning =
-        (letter >= 0x2028 && letter <= 0x202e) || (letter >= 0x2066 && letter <= 0x2069);
-    return !control && !invisible && !turning && letter != '\\';
+/// False for control, line separator, bidirectional and zero-width characters ("Trojan Source",
+/// Boucher and Anderson, 2021), and for the backslash.
+bool shows_as_itself(char32_t code) {
+    const bool control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
+    const bool invisible = (code >= 0x200b && code <= 0x200f) || code == 0xfeff;
+    const bool directional =
+        (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+    return !control && !invisible && !directional && code != '\\';
 }
 
-bool is_plain_in_shell(char letter) {
-    const bool is_letter = (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z');
-    return is_letter || is_digit(letter) ||
-           std::string_view("-_=./:,+@%").find(letter) != std::string_view::npos;
+bool is_plain_in_shell(char character) {
+    const bool is_letter =
+        (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z');
+    return is_letter || is_digit(character) ||
+           std::string_view("-_=./:,+@%").find(character) != std::string_view::npos;
 }
 
 std::string shell_word(const std::string& word) {
     if (!word.empty() && std::all_of(word.begin(), word.end(), is_plain_in_shell)) return word;
     std::string text = "'";
-    for (const char letter : word) letter == '\'' ? text += "'\\''" : text += letter;
+    for (const char character : word) character == '\'' ? text += "'\\''" : text += character;
     return text + "'";
 }
 
@@ -71,7 +72,7 @@ std::string in_quotes(std::string_view word) {
 
 std::string shown(std::string_view word) {
     if (word.size() <= shown_bytes_max) return in_quotes(word);
-    // A cut inside a letter would show its first bytes as escapes.
+    // Cutting inside a character would show its first bytes as escapes.
     std::size_t end = 0;
     for (std::size_t next = 0; next <= shown_bytes_max;) {
         end = next;
@@ -91,23 +92,23 @@ std::string escaped(std::string_view bytes) {
 tl::expected<std::string, std::size_t> unescaped(std::string_view text) {
     std::string bytes;
     bytes.reserve(text.size());
-    for (std::size_t at = 0; at < text.size();) {
-        if (text[at] != '\\') {
-            bytes += text[at++];
+    for (std::size_t offset = 0; offset < text.size();) {
+        if (text[offset] != '\\') {
+            bytes += text[offset++];
             continue;
         }
-        const std::size_t size = take_escape(text.substr(at), bytes);
-        if (size == 0) return tl::unexpected<std::size_t>(at);
-        at += size;
+        const std::size_t size = take_escape(text.substr(offset), bytes);
+        if (size == 0) return tl::unexpected<std::size_t>(offset);
+        offset += size;
     }
     return bytes;
 }
 
 std::size_t take_escape(std::string_view text, std::string& bytes) {
     if (text.size() < 2 || text[0] != '\\') return 0;
-    const std::size_t known = escape_letters.find(text[1]);
-    if (known != std::string_view::npos) {
-        bytes += escape_meanings[known];
+    const std::size_t index = escape_letters.find(text[1]);
+    if (index != std::string_view::npos) {
+        bytes += escape_meanings[index];
         return 2;
     }
     const auto byte = text[1] == 'x' && text.size() >= 4 ? parse_hex(text.substr(2, 2))
@@ -117,8 +118,8 @@ std::size_t take_escape(std::string_view text, std::string& bytes) {
     return 4;
 }
 
-std::string hex_escape(char letter) {
-    const auto byte = static_cast<unsigned char>(letter);
+std::string hex_escape(char character) {
+    const auto byte = static_cast<unsigned char>(character);
     return {'\\', 'x', hex_digits[byte >> 4U], hex_digits[byte & 15U]};
 }
 

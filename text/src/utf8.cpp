@@ -5,7 +5,7 @@
 namespace partita {
 namespace {
 
-/// By its first byte; 0: no letter begins so.
+/// Returns the sequence length for a lead byte, or 0 if it is invalid.
 std::size_t size_by(unsigned char first) {
     if (first < 0x80) return 1;
     if (first < 0xc2 || first > 0xf4) return 0;
@@ -16,7 +16,7 @@ bool is_surrogate(char32_t code) { return code >= 0xd800 && code <= 0xdfff; }
 
 }  // namespace
 
-// By hand: utfcpp tells what is malformed by an exception for each byte.
+// Hand-written because utfcpp throws an exception for each malformed byte.
 utf8_letter first_letter(std::string_view text) {
     if (text.empty()) return {};
     const auto first = static_cast<unsigned char>(text.front());
@@ -24,13 +24,13 @@ utf8_letter first_letter(std::string_view text) {
     if (size <= 1) return {size == 1 ? first : char32_t{0}, size};
     if (text.size() < size) return {};
     char32_t code = first & (0x7fU >> size);
-    for (std::size_t at = 1; at < size; ++at) {
-        const auto next = static_cast<unsigned char>(text[at]);
+    for (std::size_t index = 1; index < size; ++index) {
+        const auto next = static_cast<unsigned char>(text[index]);
         if ((next & 0xc0U) != 0x80) return {};
         code = code << 6U | (next & 0x3fU);
     }
-    constexpr std::array<char32_t, 5> least{0, 0, 0x80, 0x800, 0x10000};
-    if (code < least[size] || code > 0x10ffff || is_surrogate(code)) return {};
+    constexpr std::array<char32_t, 5> minimum{0, 0, 0x80, 0x800, 0x10000};
+    if (code < minimum[size] || code > 0x10ffff || is_surrogate(code)) return {};
     return {code, size};
 }
 

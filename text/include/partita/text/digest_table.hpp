@@ -10,47 +10,46 @@
 
 namespace partita {
 
-/// Values by 64-bit digests: of names, of messages, of traces. Open addressing in a table at most
-/// half full, so that most are found at the first look. Any number will do for a digest, counted
-/// ones too: a multiplication spreads them (Knuth, TAOCP 3, 6.4). There is no way to go through it,
-/// so that no order of its own can reach a trial.
+/// A hash table keyed by 64-bit digests. Uses open addressing at a load of at most 1/2, so most
+/// lookups take one probe. Sequential keys also work, because of multiplicative hashing (Knuth,
+/// TAOCP 3, 6.4). There is no iteration, so the table's order cannot affect a trial.
 ///
-/// A set of digests is a table of `std::monostate` or any other empty type: 8 bytes a place.
+/// For a set, use an empty value type such as `std::monostate`: 8 bytes per bucket.
 template <typename Value>
 class digest_table {
    public:
-    /// Null when there is none. Good until the next change.
+    /// Returns null if absent. The pointer is valid until the next modification.
     [[nodiscard]] const Value* find(std::uint64_t digest) const {
         if (digest == 0) return of_zero_ ? &*of_zero_ : nullptr;
         if (size_ == 0) return nullptr;
-        const entry& place = entries_[place_of(digest)];
-        return place.digest == digest ? &place.value : nullptr;
+        const entry& bucket = entries_[place_of(digest)];
+        return bucket.digest == digest ? &bucket.value : nullptr;
     }
     [[nodiscard]] Value* find(std::uint64_t digest) {
         return const_cast<Value*>(std::as_const(*this).find(digest));
     }
 
     struct slot {
-        Value& value;  ///< good until the next change
-        bool fresh;    ///< there was none: it is a default one
+        Value& value;  ///< valid until the next modification
+        bool fresh;    ///< newly inserted, with a default value
     };
     slot insert(std::uint64_t digest) {
         if (digest == 0) {
-            const bool fresh = !of_zero_;
-            if (fresh) of_zero_.emplace();
-            return {*of_zero_, fresh};
+            const bool is_new = !of_zero_;
+            if (is_new) of_zero_.emplace();
+            return {*of_zero_, is_new};
         }
         if ((size_ + 1) * 2 > entries_.size()) resize(entries_.empty() ? 16 : entries_.size() * 2);
-        entry& place = entries_[place_of(digest)];
-        const bool fresh = place.digest != digest;
-        if (fresh) {
-            place.digest = digest;
+        entry& bucket = entries_[place_of(digest)];
+        const bool is_new = bucket.digest != digest;
+        if (is_new) {
+            bucket.digest = digest;
             ++size_;
         }
-        return {place.value, fresh};
+        return {bucket.value, is_new};
     }
 
-    /// False when there was none.
+    /// Returns false if the key was absent.
     bool erase(std::uint64_t digest) {
         if (find(digest) == nullptr) return false;
         if (digest == 0) {
@@ -58,12 +57,12 @@ class digest_table {
             return true;
         }
         --size_;
-        std::size_t at = place_of(digest);
-        entries_[at] = {};
-        // Those behind it move up, so that no search ends at the gap.
-        for (at = next(at); entries_[at].digest != 0; at = next(at)) {
-            entry moved = std::exchange(entries_[at], {});
-            entries_[place_of(moved.digest)] = std::move(moved);
+        std::size_t index = place_of(digest);
+        entries_[index] = {};
+        // Reinsert the rest of the cluster, so that no probe stops at the gap.
+        for (index = next(index); entries_[index].digest != 0; index = next(index)) {
+            entry item = std::exchange(entries_[index], {});
+            entries_[place_of(item.digest)] = std::move(item);
         }
         return true;
     }
@@ -83,28 +82,28 @@ class digest_table {
         [[no_unique_address]] Value value{};
     };
 
-    /// Where it is, or the free place where it belongs. Requires: there are places.
+    /// Returns the key's bucket, or the free one for it. Requires: entries_ is not empty.
     [[nodiscard]] std::size_t place_of(std::uint64_t digest) const {
-        std::size_t at = digest * golden_step >> shift_;
-        while (entries_[at].digest != digest && entries_[at].digest != 0) at = next(at);
-        return at;
+        std::size_t index = digest * golden_step >> shift_;
+        while (entries_[index].digest != digest && entries_[index].digest != 0) index = next(index);
+        return index;
     }
-    [[nodiscard]] std::size_t next(std::size_t at) const {
-        return (at + 1) & (entries_.size() - 1);
+    [[nodiscard]] std::size_t next(std::size_t index) const {
+        return (index + 1) & (entries_.size() - 1);
     }
 
-    void resize(std::size_t places) {
-        std::vector<entry> old(places);
+    void resize(std::size_t capacity) {
+        std::vector<entry> old(capacity);
         old.swap(entries_);
-        for (shift_ = 64; places > 1; places /= 2) --shift_;
-        for (entry& moved : old) {
-            if (moved.digest != 0) entries_[place_of(moved.digest)] = std::move(moved);
+        for (shift_ = 64; capacity > 1; capacity /= 2) --shift_;
+        for (entry& item : old) {
+            if (item.digest != 0) entries_[place_of(item.digest)] = std::move(item);
         }
     }
 
     std::vector<entry> entries_;  // a power of two, or none
-    unsigned shift_ = 64;         // leaves as many bits as number a place
-    std::size_t size_ = 0;        // without that of 0
+    unsigned shift_ = 64;         // 64 - log2(capacity)
+    std::size_t size_ = 0;        // excludes key 0
     std::optional<Value> of_zero_;
 };
 

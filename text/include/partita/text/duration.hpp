@@ -13,7 +13,7 @@
 
 namespace partita {
 
-/// A unit in which quantities are written, `ms`, and how much of the smallest one it is.
+/// A unit, such as `ms`, and its size as a multiple of the smallest unit.
 struct quantity_unit {
     std::string_view name;
     std::uint64_t size;
@@ -31,17 +31,17 @@ inline constexpr std::array<quantity_unit, 6> duration_units{{{"ns", 1},
 [[nodiscard]] std::optional<std::size_t> unit_named(std::string_view name,
                                                     std::span<const quantity_unit> units);
 
-/// Takes a quantity such as `1500ms` or `1.5s` off the front of a text, and returns it in the
-/// smallest unit. Nothing, with the text unchanged, unless that is an integer of at most `most`.
+/// Consumes a leading quantity such as `1500ms` or `1.5s` and returns it in the smallest unit.
+/// Returns nullopt, with `text` unchanged, unless that is an integer of at most `maximum`.
 [[nodiscard]] std::optional<std::uint64_t> take_quantity(std::string_view& text,
                                                          std::span<const quantity_unit> units,
-                                                         std::uint64_t most);
-/// A quantity in the largest unit that loses nothing. Requires: the first unit is 1.
+                                                         std::uint64_t maximum);
+/// Formats a quantity in the largest exact unit. Requires: the first unit has size 1.
 [[nodiscard]] std::string quantity_text(std::uint64_t quantity,
                                         std::span<const quantity_unit> units);
 
 /// `1500ms`, `1.5s`, `250us`, `7ns`, `3m`, `1h`: a number and a unit. The printed form uses the
-/// largest unit that loses nothing, and `0s` for none. Range: 0 to 2^63 - 1 nanoseconds.
+/// largest exact unit, and `0s` for zero. Range: 0 to 2^63 - 1 nanoseconds.
 [[nodiscard]] std::string to_text(std::chrono::nanoseconds);
 [[nodiscard]] result<std::chrono::nanoseconds> parse_duration(std::string_view);
 

@@ -12,19 +12,19 @@
 
 namespace partita {
 
-[[nodiscard]] constexpr bool is_digit(char letter) { return letter >= '0' && letter <= '9'; }
+[[nodiscard]] constexpr bool is_digit(char byte) { return byte >= '0' && byte <= '9'; }
 
-/// A number in decimal digits within the range, with nothing before or behind it but the `-` of a
-/// signed one.
+/// Parses all of `text` as a decimal number in [minimum, maximum]. Signed types allow a `-`.
 template <typename Number = std::uint64_t>
-[[nodiscard]] std::optional<Number> parse_number(std::string_view text,
-                                                 Number least = std::numeric_limits<Number>::min(),
-                                                 Number most = std::numeric_limits<Number>::max()) {
+[[nodiscard]] std::optional<Number> parse_number(
+    std::string_view text, Number minimum = std::numeric_limits<Number>::min(),
+    Number maximum = std::numeric_limits<Number>::max()) {
     Number number = 0;
     const char* const end = text.data() + text.size();
     const auto [stop, status] = std::from_chars(text.data(), end, number);
     const bool is_number = status == std::errc{} && stop == end;
-    return is_number && number >= least && number <= most ? std::optional(number) : std::nullopt;
+    return is_number && number >= minimum && number <= maximum ? std::optional(number)
+                                                               : std::nullopt;
 }
 
 /// `4,096`.
@@ -34,9 +34,9 @@ template <typename Number = std::uint64_t>
 
 inline constexpr std::string_view hex_digits = "0123456789abcdef";
 
-/// Sixteen lower-case hexadecimal digits, as everywhere a hash is shown or stored.
+/// Returns 16 lower-case hexadecimal digits, the format of all printed and stored hashes.
 [[nodiscard]] std::string to_hex(std::uint64_t number);
-/// Two digits a byte.
+/// Returns two digits per byte.
 [[nodiscard]] std::string to_hex(std::span<const std::byte> bytes);
 
 /// Whether a text is `length` lower-case hexadecimal digits.

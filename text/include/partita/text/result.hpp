@@ -7,11 +7,11 @@ namespace partita {
 
 /// Why an expected failure happened: a closed set, so that a caller can switch on it.
 enum class error_code {
-    bad_input,     ///< text, JSON, a flag or a file does not say what it must
-    unknown_name,  ///< an application, property, fault, option or message that nobody declared
+    bad_input,     ///< malformed text, JSON, flag or file
+    unknown_name,  ///< an undeclared application, property, fault, option or message
     unsupported,   ///< a newer format or schema than this build reads
     unavailable,   ///< a file or database that cannot be opened, is locked or is out of space
-    not_found,     ///< nothing under that identifier
+    not_found,     ///< no entry has that identifier
     conflict,      ///< an identifier prefix that fits more than one entry
 };
 
@@ -22,7 +22,7 @@ struct error {
     std::string message;
 };
 
-/// A value, or the error that kept it from being made.
+/// A value or an error.
 template <typename T>
 using result = tl::expected<T, error>;
 
