@@ -45,7 +45,7 @@ constexpr std::string_view client_name = "advertisement";
 constexpr std::string_view shown_key = "advertisement/shown";
 constexpr duration patience = std::chrono::seconds(20);
 
-/// How often a client has shown it.
+/// The impression count of one client.
 struct impressions {
     node_id by;
     std::uint64_t count = 0;
@@ -54,12 +54,12 @@ PARTITA_MESSAGE(impressions, by, count)
 
 struct news {
     std::vector<impressions> counts;
-    std::uint64_t position = 0;  ///< in what the sender has to tell, for the answer
+    std::uint64_t position = 0;  ///< in the sender's log; echoed in the reply
 };
 PARTITA_MESSAGE(news, counts, position)
 struct heard {
     std::uint64_t position = 0;
-    std::uint64_t life = 0;  ///< of who heard it
+    std::uint64_t life = 0;  ///< incarnation of the acknowledging node
 };
 PARTITA_MESSAGE(heard, position, life)
 
@@ -92,16 +92,17 @@ struct client_options {
     bug planted{};
 };
 
-/// One client. Who its neighbours are is the overlay's business.
+/// One client. The overlay chooses its neighbours.
 class client {
    public:
     using accepts = messages<next_time, tell_again, news, heard, read_total, node_up, node_down>;
-    client(const client_options& options, std::uint64_t life) : options_(options), life_(life) {}
+    client(const client_options& options, std::uint64_t incarnation)
+        : options_(options), incarnation_(incarnation) {}
 
     void on_start(context& self) {
-        const auto kept = self.storage().value_of(std::string(shown_key));
-        if (kept && options_.planted != "forgets-own") mine_ = parse_number(*kept).value_or(0);
-        learn({self.node(), mine_}, {});
+        const auto text = self.storage().value_of(std::string(shown_key));
+        if (text && options_.planted != "forgets-own") own_count_ = parse_number(*text).value_or(0);
+        learn({self.node(), own_count_}, {});
         self.note(knows_of{noted_ = total_});
         self.monitor_nodes();
         const auto period = static_cast<std::uint64_t>(options_.every.count());
@@ -112,20 +113,20 @@ class client {
         if (total_ >= options_.threshold) return;
         self.send_after(options_.every, next_time{});
         if (options_.planted != "does-not-wait" && !all_have_heard()) return;
-        // One number for all: then this one stands for what others have shown, too.
+        // With this bug, the count includes the impressions of other clients.
         const bool one = options_.planted == "one-number";
-        mine_ = one ? total_ + 1 : mine_ + 1;
-        self.storage().put(std::string(shown_key), std::to_string(mine_));
+        own_count_ = one ? total_ + 1 : own_count_ + 1;
+        self.storage().put(std::string(shown_key), std::to_string(own_count_));
         self.storage().sync();
         self.note(shown{});
-        learn({one ? node_id("n1") : self.node(), mine_}, {});
+        learn({one ? node_id("n1") : self.node(), own_count_}, {});
         tell_soon(self);
     }
 
-    void on_message(context& self, const news& told) {
+    void on_message(context& self, const news& update) {
         const std::uint64_t before = total_;
-        for (const impressions& each : told.counts) learn(each, self.sender().node);
-        self.send(self.sender(), heard{told.position, life_});
+        for (const impressions& each : update.counts) learn(each, self.sender().node);
+        self.send(self.sender(), heard{update.position, incarnation_});
         if (total_ != before) tell_soon(self);
     }
     void on_message(context& self, const heard& answer) {
@@ -155,31 +156,31 @@ class client {
    private:
     struct neighbour {
         std::uint64_t life = 0;
-        std::size_t heard = 0;  // of log_
+        std::size_t heard = 0;  // acknowledged prefix of log_
     };
     struct change {
         node_id whose;
         node_id told_by;
     };
 
-    void learn(const impressions& told, node_id by) {
-        std::uint64_t& known = counts_.insert(told.by.bits()).value;
-        if (told.count <= known) return;
-        total_ += told.count - known;
-        known = told.count;
-        log_.push_back({told.by, by});
+    void learn(const impressions& update, node_id sender) {
+        std::uint64_t& count = counts_.insert(update.by.bits()).value;
+        if (update.count <= count) return;
+        total_ += update.count - count;
+        count = update.count;
+        log_.push_back({update.by, sender});
     }
-    /// One note for all that it learns until then: there are as many news as clients, for each.
+    /// Batches updates into one note, because each client receives updates from all clients.
     void tell_soon(context& self) { timer_.arm_soon(self); }
-    /// What it has not heard, and did not tell itself.
-    void tell(context& self, node_id id, neighbour& to) {
-        news told{{}, log_.size()};
-        for (std::size_t at = to.heard; at < log_.size(); ++at) {
-            if (log_[at].told_by != id)
-                told.counts.push_back({log_[at].whose, *counts_.find(log_[at].whose.bits())});
+    /// Sends the changes that the peer has neither acknowledged nor supplied.
+    void tell(context& self, node_id id, neighbour& peer) {
+        news update{{}, log_.size()};
+        for (std::size_t i = peer.heard; i < log_.size(); ++i) {
+            if (log_[i].told_by != id)
+                update.counts.push_back({log_[i].whose, *counts_.find(log_[i].whose.bits())});
         }
-        if (!told.counts.empty()) self.send(self.peer(id), told);
-        if (told.counts.empty() || options_.planted == "told-once") to.heard = log_.size();
+        if (!update.counts.empty()) self.send(self.peer(id), update);
+        if (update.counts.empty() || options_.planted == "told-once") peer.heard = log_.size();
     }
     [[nodiscard]] bool all_have_heard() const {
         return !neighbours_.empty() &&
@@ -188,8 +189,8 @@ class client {
     }
 
     client_options options_;
-    std::uint64_t life_;
-    std::uint64_t mine_ = 0;  // on disk
+    std::uint64_t incarnation_;
+    std::uint64_t own_count_ = 0;  // on disk
     std::uint64_t total_ = 0;
     std::uint64_t noted_ = 0;
     digest_table<std::uint64_t> counts_;  // by client
@@ -203,59 +204,58 @@ response run_read(fiber_context& self, const command&) {
     return found ? response::ok(std::to_string(found->total)) : response::unknown("timeout");
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
-std::optional<finding> all_agree(const evidence& seen) {
-    const auto last = common::last_notes<knows_of>(seen.trace);
-    for (const auto& [node, known] : last) {
+std::optional<finding> all_agree(const evidence& trial) {
+    const auto last = common::last_notes<knows_of>(trial.trace);
+    for (const auto& [node, note] : last) {
         const auto& [first, other] = *last.begin();
-        if (known.total == other.total) continue;
+        if (note.total == other.total) continue;
         return finding{"clients differ in the end",
                        first.name() + " knows of " + std::to_string(other.total) +
-                           " impressions, " + node.name() + " of " + std::to_string(known.total)};
+                           " impressions, " + node.name() + " of " + std::to_string(note.total)};
     }
     return std::nullopt;
 }
 
-std::optional<finding> each_counts_once(const evidence& seen) {
-    const std::set<node_id> down(seen.down.begin(), seen.down.end());
+std::optional<finding> each_counts_once(const evidence& trial) {
+    const std::set<node_id> down(trial.down.begin(), trial.down.end());
     std::uint64_t all = 0;
     std::uint64_t by_those_up = 0;
-    std::uint64_t crashes = 0;  // each maybe between the disk and the screen
-    for (const traced_event& each : seen.trace.events()) {
+    std::uint64_t crashes = 0;  // each may leave an impression stored but not shown
+    for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) ++crashes;
-        if (!common::note_in<shown>(seen.trace, each)) continue;
+        if (!common::note_in<shown>(trial.trace, each)) continue;
         ++all;
         by_those_up += down.contains(each.node) ? 0 : 1;
     }
-    for (const auto& [node, known] : common::last_notes<knows_of>(seen.trace)) {
-        const std::string those = node.name() + " knows of " + std::to_string(known.total) +
-                                  " impressions in the end, where there were " +
-                                  std::to_string(all);
-        if (known.total < by_those_up) return finding{"impressions lost", those};
-        if (known.total > all + crashes) return finding{"impressions counted twice", those};
+    for (const auto& [node, note] : common::last_notes<knows_of>(trial.trace)) {
+        const std::string detail = node.name() + " knows of " + std::to_string(note.total) +
+                                   " impressions in the end, where there were " +
+                                   std::to_string(all);
+        if (note.total < by_those_up) return finding{"impressions lost", detail};
+        if (note.total > all + crashes) return finding{"impressions counted twice", detail};
     }
     return std::nullopt;
 }
 
-/// What a client shows is known to another one before it shows the next: so an impression counts
-/// for two of those that stop at the threshold, and groups that lost each other get there by
-/// themselves.
-std::optional<finding> is_enough(const evidence& seen) {
-    const std::size_t times = seen.trace.notes<shown>().size();
-    const bool apart = !seen.trace.notes<neighbour_lost>().empty();
-    const std::uint64_t groups = apart ? std::max<std::uint64_t>(seen.nodes.size() / 2, 1) : 1;
-    const std::uint64_t paid = groups * seen.settings.number("threshold");
-    const auto& events = seen.trace.events();
-    const auto lives =
-        seen.nodes.size() + static_cast<std::size_t>(std::count_if(
-                                events.begin(), events.end(), [](const traced_event& each) {
-                                    return each.kind == event_kind::crash;
-                                }));
-    if (times <= paid + lives) return std::nullopt;
+/// A client needs a neighbour's acknowledgement before its next impression, so only groups of at
+/// least two make progress. Each disconnected group may reach the threshold.
+std::optional<finding> is_enough(const evidence& trial) {
+    const std::size_t times = trial.trace.notes<shown>().size();
+    const bool apart = !trial.trace.notes<neighbour_lost>().empty();
+    const std::uint64_t groups = apart ? std::max<std::uint64_t>(trial.nodes.size() / 2, 1) : 1;
+    const std::uint64_t paid = groups * trial.settings.number("threshold");
+    const auto& events = trial.trace.events();
+    const auto starts =
+        trial.nodes.size() + static_cast<std::size_t>(std::count_if(
+                                 events.begin(), events.end(), [](const traced_event& each) {
+                                     return each.kind == event_kind::crash;
+                                 }));
+    if (times <= paid + starts) return std::nullopt;
     return finding{"shown too often", std::to_string(times) + " times, where " +
                                           std::to_string(paid) + " were paid for, and " +
-                                          std::to_string(lives) + " clients, each life for one"};
+                                          std::to_string(starts) + " clients, each life for one"};
 }
 
 }  // namespace

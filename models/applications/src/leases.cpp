@@ -50,8 +50,8 @@ struct ask {
 };
 PARTITA_MESSAGE(ask)
 struct lease {
-    std::uint64_t number = 0;  ///< 0: somebody else has it
-    std::int64_t until = 0;    ///< by n1's clock; 0: the store looks after it
+    std::uint64_t number = 0;  ///< 0: another client holds the lock
+    std::int64_t until = 0;    ///< by n1's clock; 0: rely on fencing
 };
 PARTITA_MESSAGE(lease, number, until)
 struct give_back {
@@ -85,7 +85,7 @@ void keep(context& self, std::string_view key, std::uint64_t number) {
     self.storage().sync();
 }
 
-/// Who may write, on the first node.
+/// The lock service, on the first node.
 class locker {
    public:
     using accepts = messages<ask, give_back>;
@@ -93,18 +93,19 @@ class locker {
 
     void on_start(context& self) {
         if (bug_ != "forgets-number") last_ = kept(self, "lease");
-        // One of the life before may last.
+        // A lease from the previous incarnation may still be valid.
         if (last_ != 0) until_ = self.now() + lease_time;
     }
     void on_message(context& self, const ask&) {
         if (self.now() < until_) return self.reply(self.caller(), lease{});
         keep(self, "lease", ++last_);
         until_ = self.now() + lease_time;
-        const bool told = bug_ == "trusts-clock";
-        self.reply(self.caller(), lease{last_, told ? until_.time_since_epoch().count() : 0});
+        const bool sends_expiry = bug_ == "trusts-clock";
+        self.reply(self.caller(),
+                   lease{last_, sends_expiry ? until_.time_since_epoch().count() : 0});
     }
-    void on_message(context&, const give_back& done) {
-        if (done.number == last_) until_ = {};
+    void on_message(context&, const give_back& release) {
+        if (release.number == last_) until_ = {};
     }
 
    private:
@@ -113,24 +114,24 @@ class locker {
     time_point until_;
 };
 
-/// The number, on the second.
+/// Stores the number, on the second node.
 class guarded_store {
    public:
     using accepts = messages<read_number, write_number>;
     explicit guarded_store(bug mistake) : bug_(mistake) {}
 
-    void on_message(context& self, const read_number& asked) {
-        if (bug_ != "late-fence" && !admit(self, asked.lease)) return;
+    void on_message(context& self, const read_number& request) {
+        if (bug_ != "late-fence" && !admit(self, request.lease)) return;
         self.reply(self.caller(), number_is{kept(self, "number")});
     }
-    void on_message(context& self, const write_number& asked) {
-        const bool done = admit(self, asked.lease);
-        if (done) keep(self, "number", asked.number);
+    void on_message(context& self, const write_number& request) {
+        const bool done = admit(self, request.lease);
+        if (done) keep(self, "number", request.number);
         self.reply(self.caller(), written{done});
     }
 
    private:
-    /// Whether that is the newest lease it ever saw.
+    /// Returns true unless the store has seen a newer lease.
     bool admit(context& self, std::uint64_t number) {
         if (bug_ == "no-fence" || bug_ == "trusts-clock") return true;
         const std::uint64_t newest = kept(self, "newest");
@@ -141,7 +142,7 @@ class guarded_store {
     bug bug_;
 };
 
-/// Where lock and number are. Real nodes may bear any names: there an actor knows.
+/// Locates the lock and the store. Real nodes can have any names, so a local actor answers.
 struct ask_places {};
 PARTITA_MESSAGE(ask_places)
 struct places {
@@ -152,52 +153,52 @@ PARTITA_MESSAGE(places, lock, store)
 class guide {
    public:
     using accepts = messages<ask_places>;
-    explicit guide(const places& known) : known_(known) {}
-    void on_message(context& self, const ask_places&) { self.reply(self.caller(), known_); }
+    explicit guide(const places& nodes) : nodes_(nodes) {}
+    void on_message(context& self, const ask_places&) { self.reply(self.caller(), nodes_); }
 
    private:
-    places known_;
+    places nodes_;
 };
 
 void start_node(node& here, const settings& settings) {
     const std::vector<node_id> all = nodes_of(settings);
-    const places known{all[0], all[1]};
-    if (here.id() == known.lock) here.spawn<locker>("lock", bug(settings));
-    if (here.id() == known.store) here.spawn<guarded_store>("store", bug(settings));
-    if (known.lock != places{}.lock || known.store != places{}.store)
-        here.spawn<guide>("guide", known);
+    const places nodes{all[0], all[1]};
+    if (here.id() == nodes.lock) here.spawn<locker>("lock", bug(settings));
+    if (here.id() == nodes.store) here.spawn<guarded_store>("store", bug(settings));
+    if (nodes.lock != places{}.lock || nodes.store != places{}.store)
+        here.spawn<guide>("guide", nodes);
 }
 
 response run_add(fiber_context& self, const command&) {
-    places where;
+    places nodes;
     if (self.whereis("guide").valid())
-        where = self.call<places>(self.local("guide"), ask_places{}, seconds(1)).value_or(where);
-    const actor_id lock = actor_id::named(where.lock, "lock");
-    const actor_id store = actor_id::named(where.store, "store");
+        nodes = self.call<places>(self.local("guide"), ask_places{}, seconds(1)).value_or(nodes);
+    const actor_id lock = actor_id::named(nodes.lock, "lock");
+    const actor_id store = actor_id::named(nodes.store, "store");
     const time_point deadline = self.now() + patience;
-    lease mine;
-    while (mine.number == 0) {
+    lease grant;
+    while (grant.number == 0) {
         if (self.now() > deadline) return response::fail("no lock");
-        if (const auto given = self.call<lease>(lock, ask{}, seconds(1))) mine = *given;
-        if (mine.number == 0) self.sleep(milliseconds(100));
+        if (const auto reply = self.call<lease>(lock, ask{}, seconds(1))) grant = *reply;
+        if (grant.number == 0) self.sleep(milliseconds(100));
     }
-    const auto now = self.call<number_is>(store, read_number{mine.number}, seconds(1));
-    if (!now) return response::fail("no number");
+    const auto value = self.call<number_is>(store, read_number{grant.number}, seconds(1));
+    if (!value) return response::fail("no number");
     self.sleep(work_time);
-    if (mine.until != 0 && self.now().time_since_epoch().count() >= mine.until)
+    if (grant.until != 0 && self.now().time_since_epoch().count() >= grant.until)
         return response::fail("too late");
-    const auto done =
-        self.call<written>(store, write_number{mine.number, now->number + 1}, seconds(1));
-    self.send(lock, give_back{mine.number});
-    if (!done) return response::unknown("timeout");
-    return done->done ? response::ok(std::to_string(now->number + 1)) : response::fail("too late");
+    const auto ack =
+        self.call<written>(store, write_number{grant.number, value->number + 1}, seconds(1));
+    self.send(lock, give_back{grant.number});
+    if (!ack) return response::unknown("timeout");
+    return ack->done ? response::ok(std::to_string(value->number + 1)) : response::fail("too late");
 }
 
-std::optional<finding> counted_once(const evidence& seen) {
-    std::map<std::string, command> given;
-    for (const operation& each : seen.history) {
+std::optional<finding> counted_once(const evidence& trial) {
+    std::map<std::string, command> results;
+    for (const operation& each : trial.history) {
         if (each.response.kind != response_kind::ok) continue;
-        const auto [first, is_new] = given.emplace(each.response.value, each.command);
+        const auto [first, is_new] = results.emplace(each.response.value, each.command);
         if (!is_new) {
             return finding{"counted twice", first->second.node + " and " + each.command.node +
                                                 " both made it " + each.response.value};

@@ -56,25 +56,24 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// A node that a deviation crashes comes back after that time; 0: never.
+/// A node crashed by a deviation restarts after `restart_after`; 0: never.
 fault_plan usual_faults(duration restart_after = {}) {
     return fault_plan::usual().sized(fault_kind::crash, restart_after);
 }
 
-/// Without pauses and reordering, which break nothing that these do not, so that each of them comes
-/// more often.
+/// Omits pauses and reordering, which find no additional bugs, to make other faults more frequent.
 fault_plan commit_faults() {
     return usual_faults().allow(fault_kind::pause, 0).allow(fault_kind::reordering, 0);
 }
 
-/// Any two servers may fail. A process that crashes is often back before anybody notices.
+/// Any two servers may fail. A crashed process often restarts before its peers notice.
 fault_plan raft_faults() {
     fault_plan plan = usual_faults(milliseconds(5));
     plan.tolerance = 2;
     return plan;
 }
 
-/// What overlays make of lost messages takes them a while to mend, and is not looked for here.
+/// Omits message loss, from which overlays recover only slowly.
 fault_plan late_messages() {
     return fault_plan::of(fault_kind::delay).allow(fault_kind::reordering);
 }
@@ -165,19 +164,19 @@ const std::vector<bug_family>& zoo() {
     return all;
 }
 
-fault_plan plan_of(const bug_family& family, const application_reference& with) {
+fault_plan plan_of(const bug_family& family, const application_reference& reference) {
     fault_plan plan = family.plan;
-    const settings known = settings_of(family.application, with).value();
-    if (known.value("overlay") != "client-server") return plan;
-    plan.nodes = nodes_of(known);
+    const settings config = settings_of(family.application, reference).value();
+    if (config.value("overlay") != "client-server") return plan;
+    plan.nodes = nodes_of(config);
     plan.nodes.erase(plan.nodes.begin());
     return plan;
 }
 
 schedule least_schedule(const planted_bug& bug) {
-    auto read = parse_schedule(bug.schedule, std::string(bug.id) + " " + std::string(bug.name));
-    if (!read) throw std::invalid_argument(read.error().message);
-    return canonical(std::move(*read));
+    auto result = parse_schedule(bug.schedule, std::string(bug.id) + " " + std::string(bug.name));
+    if (!result) throw std::invalid_argument(result.error().message);
+    return canonical(std::move(*result));
 }
 
 std::size_t size_of(const schedule& schedule) {

@@ -11,7 +11,7 @@
 namespace partita::libraft {
 namespace {
 
-// ---- what clients ask, and are told ------------------------------------------------------------
+// ---- client messages ---------------------------------------------------------------------------
 
 struct write {
     std::string value;
@@ -30,18 +30,18 @@ struct assign {
 PARTITA_MESSAGE(assign, server, role)
 
 struct answer {
-    int error = 0;       // the library's; 0: done
-    bool begun = false;  // with an error: it may be done all the same
-    node_id leader;      // that the server knows of
+    int error = 0;       // libraft error code; 0 on success
+    bool begun = false;  // the request may take effect despite the error
+    node_id leader;      // as known to the server
     std::string text;
 };
 PARTITA_MESSAGE(answer, error, begun, leader, text)
 
-// ---- what properties read ----------------------------------------------------------------------
+// ---- notes for properties ----------------------------------------------------------------------
 
-struct leads {  // from now on
+struct leads {  // on becoming leader
     raft_term term = 0;
-    raft_index last = 0;  // that its log has
+    raft_index last = 0;  // last log index
 };
 PARTITA_MESSAGE(leads, term, last)
 struct accepted {  // by a leader, into its log
@@ -52,7 +52,7 @@ PARTITA_MESSAGE(accepted, term, value)
 struct applied {
     raft_index index = 0;
     std::string value;
-    std::string list;  // with it
+    std::string list;  // including `value`
     raft_term term = 0;
     bool leads = false;
 };
@@ -60,9 +60,9 @@ PARTITA_MESSAGE(applied, index, value, list, term, leads)
 
 // ---- the state machine -------------------------------------------------------------------------
 
-/// The library's usual one; it takes up to twice that.
+/// The library's default; the randomized timeout is up to twice as long.
 constexpr auto election_timeout = std::chrono::milliseconds(1000);
-/// Less often than usual, so that trials are short: also how often the library looks at the time.
+/// Longer than the default, to keep trials short. Also the library's tick interval.
 constexpr auto heartbeat = std::chrono::milliseconds(500);
 
 struct options {
@@ -74,7 +74,7 @@ struct options {
     std::vector<node_id> nodes{};
 };
 
-/// A request of the library's, and who waits for it. It goes with the server's memory.
+/// A library request and its caller. Freed with the server's memory.
 template <typename Request>
 struct waiting {
     Request request;
@@ -86,62 +86,63 @@ class server final : public port {
     using accepts = messages_and<write, read, transfer, assign>;
     using port::on_message;
 
-    explicit server(const options& with) : port(machine_, with.disk), options_(with) {
+    explicit server(const options& config) : port(machine_, config.disk), options_(config) {
         machine_.version = 1;
         machine_.apply = callback<&server::apply>;
         machine_.snapshot = callback<&server::save>;
         machine_.restore = callback<&server::restore>;
     }
-    void on_start(context& now) {
-        enter(now, [this] {
-            begin(options_.nodes, options_.voters, [this](struct raft* it) {
-                raft_set_heartbeat_timeout(it, heartbeat.count());
-                raft_set_snapshot_threshold(it, options_.snapshot);
-                raft_set_snapshot_trailing(it, options_.trailing);
-                raft_set_pre_vote(it, options_.pre_vote);
+    void on_start(context& ctx) {
+        enter(ctx, [this] {
+            begin(options_.nodes, options_.voters, [this](struct raft* instance) {
+                raft_set_heartbeat_timeout(instance, heartbeat.count());
+                raft_set_snapshot_threshold(instance, options_.snapshot);
+                raft_set_snapshot_trailing(instance, options_.trailing);
+                raft_set_pre_vote(instance, options_.pre_vote);
             });
         });
     }
-    void on_message(context& now, const write& it) {
-        ask<struct raft_apply>(now, [&](struct raft_apply* request) {
-            const raft_buffer entry = buffer_of(it.value);
+    void on_message(context& ctx, const write& message) {
+        ask<struct raft_apply>(ctx, [&](struct raft_apply* request) {
+            const raft_buffer entry = buffer_of(message.value);
             const int error = raft_apply(&raft_, request, &entry, 1,
-                                         [](struct raft_apply* asked, int status, void*) {
-                                             done(asked, status, std::to_string(asked->index));
+                                         [](struct raft_apply* pending, int status, void*) {
+                                             done(pending, status, std::to_string(pending->index));
                                          });
-            if (error == 0) now.note(accepted{raft_.current_term, it.value});
+            if (error == 0) ctx.note(accepted{raft_.current_term, message.value});
             return error;
         });
     }
-    void on_message(context& now, const read&) {
-        enter(now, [&, this] { tell(now.caller(), 0, false, "[" + list_ + "]"); });
+    void on_message(context& ctx, const read&) {
+        enter(ctx, [&, this] { tell(ctx.caller(), 0, false, "[" + list_ + "]"); });
     }
-    void on_message(context& now, const transfer& it) {
-        ask<struct raft_transfer>(now, [&](struct raft_transfer* request) {
-            return raft_transfer(&raft_, request, id_of(it.to), transfer_ended);
+    void on_message(context& ctx, const transfer& message) {
+        ask<struct raft_transfer>(ctx, [&](struct raft_transfer* request) {
+            return raft_transfer(&raft_, request, id_of(message.to), transfer_ended);
         });
     }
-    void on_message(context& now, const assign& it) {
-        ask<struct raft_change>(now, [&](struct raft_change* request) {
-            return raft_assign(&raft_, request, id_of(it.server), it.role,
-                               [](struct raft_change* asked, int status) { done(asked, status); });
+    void on_message(context& ctx, const assign& message) {
+        ask<struct raft_change>(ctx, [&](struct raft_change* request) {
+            return raft_assign(
+                &raft_, request, id_of(message.server), message.role,
+                [](struct raft_change* pending, int status) { done(pending, status); });
         });
     }
 
    private:
     template <typename Request, typename Ask>
-    void ask(context& now, Ask ask) {
-        enter(now, [&, this] {
-            auto* const asked =
-                new (allocate(sizeof(waiting<Request>))) waiting<Request>{{}, now.caller()};
-            asked->request.data = asked;
-            if (const int error = ask(&asked->request)) tell(asked->who, error, false);
+    void ask(context& ctx, Ask ask) {
+        enter(ctx, [&, this] {
+            auto* const pending =
+                new (allocate(sizeof(waiting<Request>))) waiting<Request>{{}, ctx.caller()};
+            pending->request.data = pending;
+            if (const int error = ask(&pending->request)) tell(pending->who, error, false);
         });
     }
     template <typename Request>
     static void done(Request* request, int error, const std::string& text = {}) {
-        auto* const asked = static_cast<waiting<Request>*>(request->data);
-        entered<server>().tell(asked->who, error, true, text);
+        auto* const pending = static_cast<waiting<Request>*>(request->data);
+        entered<server>().tell(pending->who, error, true, text);
     }
     /// The library also calls this after the election timeout.
     static void transfer_ended(struct raft_transfer* request) {
@@ -150,12 +151,12 @@ class server final : public port {
         raft_leader(&entered<server>().raft_, &leader, &address);
         done(request, leader == request->id ? 0 : RAFT_CANCELED);
     }
-    void tell(const caller& who, int error, bool begun, const std::string& text = {}) {
+    void tell(const caller& client, int error, bool begun, const std::string& text = {}) {
         raft_id id = 0;
         const char* leader = nullptr;
         raft_leader(&raft_, &id, &leader);
-        self().reply(who, answer{error, begun, leader == nullptr ? node_id{} : node_id(leader),
-                                 error == 0 ? text : raft_strerror(error)});
+        self().reply(client, answer{error, begun, leader == nullptr ? node_id{} : node_id(leader),
+                                    error == 0 ? text : raft_strerror(error)});
     }
 
     void returned() override {
@@ -176,9 +177,9 @@ class server final : public port {
         *count = 1;
         return 0;
     }
-    int restore(raft_buffer* saved) {
-        list_ = text_of(*saved);
-        release(saved->base);
+    int restore(raft_buffer* buffer) {
+        list_ = text_of(*buffer);
+        release(buffer->base);
         return 0;
     }
 
@@ -190,78 +191,79 @@ class server final : public port {
 
 // ---- clients -----------------------------------------------------------------------------------
 
-/// Asks the server on the client's own node, then whoever that says leads, until one takes it. Only
-/// what was refused is sent again, so that nothing is done twice.
+/// Tries the local server, then follows leader hints until one accepts the request. Retries only
+/// rejected requests, so that none is applied twice.
 template <described Request>
-response ask_leader(fiber_context& self, const Request& wanted) {
+response ask_leader(fiber_context& self, const Request& request) {
     constexpr duration patience = std::chrono::seconds(5);
     constexpr duration pause = std::chrono::milliseconds(100);
     const time_point end = later(self.now(), patience);
     for (node_id target = self.node(); self.now() < end;) {
-        const auto told = self.call<answer>(actor_id::named(target, "raft"), wanted, patience);
-        if (!told) return response::unknown("timeout");
-        if (told->error == 0) return response::ok(told->text);
-        if (told->begun) return response::unknown(told->text);
-        if (told->error != RAFT_NOTLEADER) return response::fail(told->text);
-        const bool elsewhere = told->leader != node_id{} && told->leader != target;
-        target = elsewhere ? told->leader : self.node();
+        const auto reply = self.call<answer>(actor_id::named(target, "raft"), request, patience);
+        if (!reply) return response::unknown("timeout");
+        if (reply->error == 0) return response::ok(reply->text);
+        if (reply->begun) return response::unknown(reply->text);
+        if (reply->error != RAFT_NOTLEADER) return response::fail(reply->text);
+        const bool elsewhere = reply->leader != node_id{} && reply->leader != target;
+        target = elsewhere ? reply->leader : self.node();
         if (!elsewhere) self.sleep(pause);
     }
     return response::fail("nobody leads");
 }
 
-response run_write(fiber_context& self, const command& asked) {
-    return ask_leader(self, write{asked.arguments[0]});
+response run_write(fiber_context& self, const command& request) {
+    return ask_leader(self, write{request.arguments[0]});
 }
-response run_transfer(fiber_context& self, const command& asked) {
-    return ask_leader(self, transfer{node_id(asked.arguments[0])});
+response run_transfer(fiber_context& self, const command& request) {
+    return ask_leader(self, transfer{node_id(request.arguments[0])});
 }
-response run_assign(fiber_context& self, const command& asked) {
-    const std::string& role = asked.choice(1, {"voter", "standby", "spare", "idle"});
-    return ask_leader(self, assign{node_id(asked.arguments[0]), role == "voter"     ? RAFT_VOTER
-                                                                : role == "standby" ? RAFT_STANDBY
-                                                                                    : RAFT_SPARE});
+response run_assign(fiber_context& self, const command& request) {
+    const std::string& role = request.choice(1, {"voter", "standby", "spare", "idle"});
+    return ask_leader(self,
+                      assign{node_id(request.arguments[0]), role == "voter"     ? RAFT_VOTER
+                                                            : role == "standby" ? RAFT_STANDBY
+                                                                                : RAFT_SPARE});
 }
 response run_read(fiber_context& self, const command&) {
-    const auto told = self.call<answer>(self.local("raft"), read{}, std::chrono::seconds(1));
-    return told ? response::ok(told->text) : response::unknown("timeout");
+    const auto reply = self.call<answer>(self.local("raft"), read{}, std::chrono::seconds(1));
+    return reply ? response::ok(reply->text) : response::unknown("timeout");
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
-std::optional<finding> state_machines_agree(const evidence& seen) {
-    std::map<raft_index, std::pair<node_id, applied>> known;
-    for (const auto& [node, at, now] : seen.trace.notes<applied>()) {
-        const auto& [first, before] = known.try_emplace(now.index, node, now).first->second;
-        if (before.list == now.list) continue;
-        const bool same = before.value == now.value;
+std::optional<finding> state_machines_agree(const evidence& trial) {
+    std::map<raft_index, std::pair<node_id, applied>> entries;
+    for (const auto& [node, time, note] : trial.trace.notes<applied>()) {
+        const auto& [first, before] = entries.try_emplace(note.index, node, note).first->second;
+        if (before.list == note.list) continue;
+        const bool same = before.value == note.value;
         return finding{
             "replicas diverge",
-            "at index " + std::to_string(now.index) + " " + first.name() +
+            "at index " + std::to_string(note.index) + " " + first.name() +
                 (same ? " has [" + before.list + "], " : " applied " + before.value + ", ") +
-                node.name() + (same ? " [" + now.list + "]" : " applied " + now.value)};
+                node.name() + (same ? " [" + note.list + "]" : " applied " + note.value)};
     }
     return std::nullopt;
 }
 
-std::optional<finding> one_leader_a_term(const evidence& seen) {
+std::optional<finding> one_leader_a_term(const evidence& trial) {
     std::map<raft_term, node_id> leaders;
-    for (const auto& [node, at, now] : seen.trace.notes<leads>()) {
-        const node_id first = leaders.try_emplace(now.term, node).first->second;
+    for (const auto& [node, time, note] : trial.trace.notes<leads>()) {
+        const node_id first = leaders.try_emplace(note.term, node).first->second;
         if (first == node) continue;
         return finding{"two leaders", first.name() + " and " + node.name() + " both lead in term " +
-                                          std::to_string(now.term)};
+                                          std::to_string(note.term)};
     }
     return std::nullopt;
 }
 
 /// What a leader applied in a term is in the log of every later one (Raft, figure 3).
-std::optional<finding> acknowledged_writes_stay(const evidence& seen) {
+std::optional<finding> acknowledged_writes_stay(const evidence& trial) {
     applied last;
-    for (const traced_event& event : seen.trace.events()) {
-        const auto done = common::note_in<applied>(seen.trace, event);
+    for (const traced_event& event : trial.trace.events()) {
+        const auto done = common::note_in<applied>(trial.trace, event);
         if (done && done->leads && done->index > last.index) last = *done;
-        const auto leader = common::note_in<leads>(seen.trace, event);
+        const auto leader = common::note_in<leads>(trial.trace, event);
         if (!leader || leader->term <= last.term || leader->last >= last.index) continue;
         return finding{"write lost", event.node.name() + " leads without " + last.value +
                                          ", which was written at index " +
@@ -270,47 +272,47 @@ std::optional<finding> acknowledged_writes_stay(const evidence& seen) {
     return std::nullopt;
 }
 
-std::optional<finding> sends_have_addresses(const evidence& seen) {
-    const auto all = seen.trace.notes<sent_to_nobody>();
+std::optional<finding> sends_have_addresses(const evidence& trial) {
+    const auto all = trial.trace.notes<sent_to_nobody>();
     if (all.empty()) return std::nullopt;
     return finding{"null address", all.front().node.name() + " sends a message of type " +
                                        std::to_string(all.front().value.type) + " to no address"};
 }
 
-// ---- how near a search comes -------------------------------------------------------------------
+// ---- coverage goals ----------------------------------------------------------------------------
 
-bool is_committed(const evidence& seen) { return !seen.trace.notes<applied>().empty(); }
-bool has_two_terms(const evidence& seen) {
-    const auto all = seen.trace.notes<accepted>();
+bool is_committed(const evidence& trial) { return !trial.trace.notes<applied>().empty(); }
+bool has_two_terms(const evidence& trial) {
+    const auto all = trial.trace.notes<accepted>();
     return !all.empty() && all.front().value.term != all.back().value.term;
 }
-bool is_old_committed(const evidence& seen) {
+bool is_old_committed(const evidence& trial) {
     std::map<std::string, raft_term> since;
-    for (const auto& each : seen.trace.notes<accepted>()) since[each.value.value] = each.value.term;
-    const auto all = seen.trace.notes<applied>();
+    for (const auto& each : trial.trace.notes<accepted>())
+        since[each.value.value] = each.value.term;
+    const auto all = trial.trace.notes<applied>();
     return std::any_of(all.begin(), all.end(), [&](const auto& each) {
         return each.value.leads && each.value.term > since[each.value.value];
     });
 }
 
-/// Now and then, some server loses its vote or gets it back, if that of this node leads. Not for
-/// ever, so that trials end.
+/// Randomly promotes or demotes servers if this node leads. Bounded, so that trials end.
 void change_roles(fiber_context& self) {
     for (int attempts = 0; attempts < 8; ++attempts) {
         self.sleep(std::chrono::milliseconds(self.random().between(250, 2000)));
-        const node_id some = self.members()[self.random().below(self.members().size())];
+        const node_id target = self.members()[self.random().below(self.members().size())];
         const int role = self.random().chance(1, 2) ? RAFT_VOTER : RAFT_STANDBY;
-        self.send(self.local("raft"), assign{some, role});
+        self.send(self.local("raft"), assign{target, role});
     }
 }
 
-void start_node(node& here, const settings& with) {
-    const std::size_t voters = with.is("voters", "all") ? SIZE_MAX : with.number("voters");
-    here.spawn<server>("raft", options{std::chrono::milliseconds(with.number("disk")), voters,
-                                       static_cast<unsigned>(with.number("snapshot")),
-                                       static_cast<unsigned>(with.number("trailing")),
-                                       with.is("pre_vote", "yes"), nodes_of(with)});
-    if (with.is("roles", "change")) here.spawn_fiber("operator", change_roles);
+void start_node(node& here, const settings& config) {
+    const std::size_t voters = config.is("voters", "all") ? SIZE_MAX : config.number("voters");
+    here.spawn<server>("raft", options{std::chrono::milliseconds(config.number("disk")), voters,
+                                       static_cast<unsigned>(config.number("snapshot")),
+                                       static_cast<unsigned>(config.number("trailing")),
+                                       config.is("pre_vote", "yes"), nodes_of(config)});
+    if (config.is("roles", "change")) here.spawn_fiber("operator", change_roles);
 }
 
 }  // namespace

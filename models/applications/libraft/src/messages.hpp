@@ -15,7 +15,7 @@ extern "C" {
 
 #include <partita/runtime/foreign.hpp>
 
-// What holds no pointers travels as the library has it: field by field, so without padding.
+// Pointer-free library structs are encoded field by field, without padding.
 PARTITA_MESSAGE(raft_request_vote, term, candidate_id, last_log_index, last_log_term,
                 disrupt_leader, pre_vote)
 PARTITA_MESSAGE(raft_request_vote_result, term, vote_granted, pre_vote)
@@ -52,7 +52,7 @@ struct install_snapshot {
     libraft::snapshot snapshot;
 };
 PARTITA_MESSAGE(install_snapshot, term, snapshot)
-/// What a node has on disk: what must be there when a call returns, and what is written meanwhile.
+/// Persistent state: `ballot` is written synchronously, `stored_log` asynchronously.
 struct ballot {
     raft_term term = 0;
     raft_id vote = 0;
@@ -64,13 +64,13 @@ struct stored_log {
     libraft::snapshot snapshot;
 };
 PARTITA_MESSAGE(stored_log, first, entries, snapshot)
-/// A note: the library sends a message of that type to no address.
+/// Note: the library sent a message of this type to a null address.
 struct sent_to_nobody {
     int type = 0;
 };
 PARTITA_MESSAGE(sent_to_nobody, type)
 
-/// What travels as it is, and where the library has it.
+/// An RPC that needs no conversion, and its member of raft_message.
 template <typename Message>
 struct plain_rpc {
     unsigned short type;
@@ -84,53 +84,56 @@ inline constexpr std::tuple plain_rpcs{
                                           &raft_message::append_entries_result},
     plain_rpc<raft_timeout_now>{RAFT_IO_TIMEOUT_NOW, &raft_message::timeout_now}};
 
-// ---- between the library's structs and ours: it frees what it is given -------------------------
+// ---- conversions; the library frees the memory that it receives --------------------------------
 
 inline void check(int error) {
     if (error != 0) throw std::runtime_error(raft_strerror(error));
 }
-inline std::string text_of(const raft_buffer& from) {
-    return {static_cast<const char*>(from.base), from.len};
+inline std::string text_of(const raft_buffer& buffer) {
+    return {static_cast<const char*>(buffer.base), buffer.len};
 }
-inline member_list members_in(const raft_configuration& from) {
-    member_list made;
-    for (const raft_server& each : std::span(from.servers, from.n))
-        made.emplace_back(node_id(each.address), each.role);
-    return made;
+inline member_list members_in(const raft_configuration& config) {
+    member_list result;
+    for (const raft_server& each : std::span(config.servers, config.n))
+        result.emplace_back(node_id(each.address), each.role);
+    return result;
 }
-/// For the library, which frees it.
+/// Returns a copy that the library frees.
 inline raft_buffer buffer_of(const std::string& text) {
     return {std::memcpy(foreign_actor::allocate(text.size()), text.data(), text.size()),
             text.size()};
 }
 
 inline std::vector<log_entry> entries_of(const raft_entry* entries, std::size_t count) {
-    std::vector<log_entry> made;
+    std::vector<log_entry> result;
     for (const raft_entry& each : std::span(entries, count))
-        made.push_back({each.term, each.type, text_of(each.buf)});
-    return made;
+        result.push_back({each.term, each.type, text_of(each.buf)});
+    return result;
 }
-/// All data in one block, the batch, which is freed with the last of them.
-inline raft_entry* entries_of(const std::vector<log_entry>& from) {
-    if (from.empty()) return nullptr;
+/// Copies all data into one block (the batch), which is freed with the last entry.
+inline raft_entry* entries_of(const std::vector<log_entry>& entries) {
+    if (entries.empty()) return nullptr;
     std::string all;
-    for (const log_entry& each : from) all += each.data;
-    auto* at = static_cast<char*>(buffer_of(all).base);
-    auto* const made =
-        static_cast<raft_entry*>(foreign_actor::allocate(from.size() * sizeof(raft_entry)));
-    for (std::size_t i = 0; i < from.size(); at += from[i++].data.size())
-        made[i] = {
-            from[i].term, from[i].type, {at, from[i].data.size()}, i == 0 ? at : made->batch};
-    return made;
+    for (const log_entry& each : entries) all += each.data;
+    auto* data = static_cast<char*>(buffer_of(all).base);
+    auto* const result =
+        static_cast<raft_entry*>(foreign_actor::allocate(entries.size() * sizeof(raft_entry)));
+    for (std::size_t i = 0; i < entries.size(); data += entries[i++].data.size())
+        result[i] = {entries[i].term,
+                     entries[i].type,
+                     {data, entries[i].data.size()},
+                     i == 0 ? data : result->batch};
+    return result;
 }
 
-inline append_entries message_of(const raft_append_entries& it) {
-    return {it.term, it.prev_log_index, it.prev_log_term, it.leader_commit,
-            entries_of(it.entries, it.n_entries)};
+inline append_entries message_of(const raft_append_entries& rpc) {
+    return {rpc.term, rpc.prev_log_index, rpc.prev_log_term, rpc.leader_commit,
+            entries_of(rpc.entries, rpc.n_entries)};
 }
-inline install_snapshot message_of(const raft_install_snapshot& it) {
-    return {it.term,
-            {it.last_index, it.last_term, members_in(it.conf), it.conf_index, text_of(it.data)}};
+inline install_snapshot message_of(const raft_install_snapshot& rpc) {
+    return {
+        rpc.term,
+        {rpc.last_index, rpc.last_term, members_in(rpc.conf), rpc.conf_index, text_of(rpc.data)}};
 }
 
 }  // namespace partita::libraft

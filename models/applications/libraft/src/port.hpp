@@ -13,8 +13,8 @@
 
 namespace partita::libraft {
 
-/// A node's `struct raft`, with all of `struct raft_io` on Partita. Whoever derives from it has the
-/// state machine.
+/// Owns a node's `struct raft` and implements `struct raft_io` on Partita. The derived class
+/// supplies the state machine.
 class port : public foreign_actor {
    public:
     template <typename... More>
@@ -24,27 +24,27 @@ class port : public foreign_actor {
     using foreign_actor::on_message;
 
     template <typename Plain>
-    void on_message(context& now, const Plain& it) {
+    void on_message(context& ctx, const Plain& rpc) {
         const auto& row = std::get<plain_rpc<Plain>>(plain_rpcs);
-        receive(now, row.type, [&](raft_message& to) { to.*row.place = it; });
+        receive(ctx, row.type, [&](raft_message& message) { message.*row.place = rpc; });
     }
-    void on_message(context& now, const append_entries& it) {
-        receive(now, RAFT_IO_APPEND_ENTRIES, [&](raft_message& to) {
-            const auto count = static_cast<unsigned>(it.entries.size());
-            to.append_entries = {it.term,          it.prev_log_index,      it.prev_log_term,
-                                 it.leader_commit, entries_of(it.entries), count};
+    void on_message(context& ctx, const append_entries& rpc) {
+        receive(ctx, RAFT_IO_APPEND_ENTRIES, [&](raft_message& message) {
+            const auto count = static_cast<unsigned>(rpc.entries.size());
+            message.append_entries = {rpc.term,          rpc.prev_log_index,      rpc.prev_log_term,
+                                      rpc.leader_commit, entries_of(rpc.entries), count};
         });
     }
-    void on_message(context& now, const install_snapshot& it) {
-        receive(now, RAFT_IO_INSTALL_SNAPSHOT, [&](raft_message& to) {
-            const auto& [index, term, members, members_index, data] = it.snapshot;
-            to.install_snapshot = {it.term,       index,          term, members_of(members),
-                                   members_index, buffer_of(data)};
+    void on_message(context& ctx, const install_snapshot& rpc) {
+        receive(ctx, RAFT_IO_INSTALL_SNAPSHOT, [&](raft_message& message) {
+            const auto& [index, term, members, members_index, data] = rpc.snapshot;
+            message.install_snapshot = {rpc.term,      index,          term, members_of(members),
+                                        members_index, buffer_of(data)};
         });
     }
 
    protected:
-    /// `write_time`: how much longer the disk takes for each write than the node's does.
+    /// `write_time` is added to the disk latency of each write.
     port(raft_fsm& machine, duration write_time) : machine_(machine), write_time_(write_time) {
         static raft_heap heap{nullptr,
                               callback<&allocate>,
@@ -70,16 +70,16 @@ class port : public foreign_actor {
         io_.random = callback<&port::random>;
     }
 
-    /// To be called within enter(). At first, so many nodes are voters, and the others stand by;
-    /// `configure` may call the library's setters. Requires: all nodes are given the same `nodes`,
-    /// for the library knows a server by its place among them. What the overlay knows at the start
-    /// is no such list: a node that is alone then would lead itself.
+    /// Must be called within enter(). The first `voters` nodes start as voters, the rest as
+    /// standbys. `configure` may call the library's setters. Requires: `nodes` is the same on all
+    /// nodes, because server ids are indexes into it. The overlay's initial view is unsuitable: a
+    /// node that starts alone would elect itself.
     template <typename Configure>
     void begin(std::vector<node_id> nodes, std::size_t voters, Configure configure) {
         std::sort(nodes.begin(), nodes.end());
         nodes_ = std::move(nodes);
-        const auto kept = common::kept_at<stored_log>(self().storage(), "log");
-        disk_ = kept.value_or(stored_log{});
+        const auto log = common::kept_at<stored_log>(self().storage(), "log");
+        disk_ = log.value_or(stored_log{});
         ballot_ = common::kept_at<ballot>(self().storage(), "ballot").value_or(ballot{});
         const std::string name = self().node().name();
         check(raft_init(&raft_, &io_, &machine_, id_of(self().node()), name.c_str()));
@@ -88,7 +88,7 @@ class port : public foreign_actor {
         for (const node_id each : nodes_)
             all.emplace_back(each, all.size() < voters ? RAFT_VOTER : RAFT_STANDBY);
         const raft_configuration first = members_of(all);
-        if (!kept) check(raft_bootstrap(&raft_, &first));
+        if (!log) check(raft_bootstrap(&raft_, &first));
         check(raft_start(&raft_));
     }
     [[nodiscard]] raft_id id_of(node_id node) const {
@@ -99,20 +99,20 @@ class port : public foreign_actor {
     struct raft raft_ {};
 
    private:
-    [[nodiscard]] raft_configuration members_of(const member_list& from) const {
-        raft_configuration made{nullptr, 0};
-        for (const auto& [node, role] : from)
-            check(raft_configuration_add(&made, id_of(node), node.name().c_str(), role));
-        return made;
+    [[nodiscard]] raft_configuration members_of(const member_list& members) const {
+        raft_configuration result{nullptr, 0};
+        for (const auto& [node, role] : members)
+            check(raft_configuration_add(&result, id_of(node), node.name().c_str(), role));
+        return result;
     }
 
-    // ---- time, chance and the network ----
+    // ---- time, randomness and the network ----
 
     int start(unsigned period_ms, raft_io_tick_cb tick, raft_io_recv_cb receive_function) {
         receive_ = receive_function;
         const duration period = std::chrono::milliseconds(period_ms);
         tick_ = [=, this] { after(period, tick_), tick(&io_); };
-        after(duration(self().random().between(0, period.count())), tick_);  // not all at once
+        after(duration(self().random().between(0, period.count())), tick_);  // stagger the nodes
         return 0;
     }
     raft_time time() {
@@ -123,34 +123,35 @@ class port : public foreign_actor {
         return static_cast<int>(self().random().between(least, end - 1));
     }
     template <typename Fill>
-    void receive(context& now, unsigned short type, Fill fill) {
-        enter(now, [&, this] {
-            const std::string address = now.sender().node.name();
-            raft_message message{type, id_of(now.sender().node), address.c_str(), {}};
+    void receive(context& ctx, unsigned short type, Fill fill) {
+        enter(ctx, [&, this] {
+            const std::string address = ctx.sender().node.name();
+            raft_message message{type, id_of(ctx.sender().node), address.c_str(), {}};
             fill(message);
             receive_(&io_, &message);
         });
     }
-    int send(raft_io_send* request, const raft_message* it, raft_io_send_cb done) {
-        if (it->server_address == nullptr) {
-            self().note(sent_to_nobody{it->type});
+    int send(raft_io_send* request, const raft_message* rpc, raft_io_send_cb done) {
+        if (rpc->server_address == nullptr) {
+            self().note(sent_to_nobody{rpc->type});
             return RAFT_NOCONNECTION;
         }
         if (done != nullptr) put_off([=] { done(request, 0); });  // null for TimeoutNow
-        const actor_id to = self().peer(node_id(it->server_address));
+        const actor_id peer = self().peer(node_id(rpc->server_address));
         const auto send_plain = [&](const auto& row) {
-            if (it->type == row.type) self().send(to, it->*row.place);
+            if (rpc->type == row.type) self().send(peer, rpc->*row.place);
         };
         std::apply([&](const auto&... rows) { (send_plain(rows), ...); }, plain_rpcs);
-        if (it->type == RAFT_IO_APPEND_ENTRIES) self().send(to, message_of(it->append_entries));
-        if (it->type == RAFT_IO_INSTALL_SNAPSHOT) self().send(to, message_of(it->install_snapshot));
+        if (rpc->type == RAFT_IO_APPEND_ENTRIES) self().send(peer, message_of(rpc->append_entries));
+        if (rpc->type == RAFT_IO_INSTALL_SNAPSHOT)
+            self().send(peer, message_of(rpc->install_snapshot));
         return 0;
     }
 
     // ---- the disk ----
 
-    /// Changes reach the disk one after the other, unless one fails; what nobody waits for, then
-    /// with the next.
+    /// Writes changes in order. A failed change is dropped, unless it has no callback; then it is
+    /// included in the next write.
     int change_disk(std::function<void(stored_log&)> change, std::function<void(int error)> done) {
         changes_.push_back({std::move(change), std::move(done)});
         if (changes_.size() == 1) write_next();
@@ -200,30 +201,30 @@ class port : public foreign_actor {
     }
     int append(raft_io_append* request, const raft_entry* entries, unsigned count,
                raft_io_append_cb done) {
-        const auto add = [more = entries_of(entries, count)](stored_log& to) {
-            to.entries.insert(to.entries.end(), more.begin(), more.end());
+        const auto add = [more = entries_of(entries, count)](stored_log& log) {
+            log.entries.insert(log.entries.end(), more.begin(), more.end());
         };
         return change_disk(add, [=](int error) {
             if (done != nullptr) done(request, error);
         });
     }
-    int truncate(raft_index from) {
+    int truncate(raft_index index) {
         return change_disk(
-            [=](stored_log& of) {
-                of.entries.resize(std::min<std::size_t>(of.entries.size(), from - of.first));
+            [=](stored_log& log) {
+                log.entries.resize(std::min<std::size_t>(log.entries.size(), index - log.first));
             },
             nullptr);
     }
-    /// `trailing`: how many entries before it the log keeps; 0: it replaces the whole log.
-    int put_snapshot(unsigned trailing, raft_io_snapshot_put* request, const raft_snapshot* taken,
+    /// The log keeps `trailing` entries before the snapshot; 0 discards the whole log.
+    int put_snapshot(unsigned trailing, raft_io_snapshot_put* request, const raft_snapshot* source,
                      raft_io_snapshot_put_cb done) {
-        const snapshot made{taken->index, taken->term, members_in(taken->configuration),
-                            taken->configuration_index, text_of(*taken->bufs)};
-        const auto replace = [=](stored_log& in) {
-            in.snapshot = made;
-            if (trailing == 0) in.entries.clear(), in.first = made.index + 1;
-            for (; in.first + trailing <= made.index; ++in.first)
-                in.entries.erase(in.entries.begin());
+        const snapshot copy{source->index, source->term, members_in(source->configuration),
+                            source->configuration_index, text_of(*source->bufs)};
+        const auto replace = [=](stored_log& log) {
+            log.snapshot = copy;
+            if (trailing == 0) log.entries.clear(), log.first = copy.index + 1;
+            for (; log.first + trailing <= copy.index; ++log.first)
+                log.entries.erase(log.entries.begin());
         };
         return change_disk(replace, [=](int error) {
             if (done != nullptr) done(request, error);
@@ -251,7 +252,7 @@ class port : public foreign_actor {
     ballot ballot_;
     stored_log disk_;
     duration write_time_;
-    // Not on the disk yet, and who waits for it:
+    // Pending changes and their callbacks.
     std::deque<std::pair<std::function<void(stored_log&)>, std::function<void(int error)>>>
         changes_;
 };

@@ -17,25 +17,25 @@
 namespace partita::broadcast {
 namespace {
 
-/// Leaves it to the runtime.
+/// Delegates broadcasts to the runtime.
 class speaker {
    public:
     using accepts = messages<client_broadcast, client_read, value, node_up, node_down>;
     explicit speaker(node& home) : home_(&home), delivered_(home.incarnation()) {}
 
     void on_start(context& self) { self.monitor_nodes(); }
-    void on_message(context& self, const client_broadcast& asked) {
+    void on_message(context& self, const client_broadcast& request) {
         const bool to_each = home_->overlay().knows_all();
         self.broadcast(
-            delivered_.make(self, asked.text, to_each ? self.members() : std::vector<node_id>()),
+            delivered_.make(self, request.text, to_each ? self.members() : std::vector<node_id>()),
             {.reliable = true});
         self.reply(self.caller(), client_done{});
     }
     void on_message(context& self, const client_read&) {
         self.reply(self.caller(), client_values{delivered_.texts()});
     }
-    void on_message(context& self, const value& heard) {
-        delivered_.add(self, heard, self.sender().node);
+    void on_message(context& self, const value& message) {
+        delivered_.add(self, message, self.sender().node);
     }
     void on_message(context& self, const node_up& up) { self.note(link_changed{up.node, true}); }
     void on_message(context& self, const node_down& down) {
@@ -55,14 +55,14 @@ void start(node& here, const settings& settings) {
     }
 }
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-/// The own node answers at once, unless it is paused or down.
+/// The local node replies immediately unless it is paused or down.
 constexpr duration patience = std::chrono::seconds(20);
 
-response run_broadcast(fiber_context& self, const command& asked) {
+response run_broadcast(fiber_context& self, const command& request) {
     return common::ok_or_timeout(self.call<client_done>(self.local(speaker_name),
-                                                        client_broadcast{asked.arguments[0]},
+                                                        client_broadcast{request.arguments[0]},
                                                         patience)
                                      .has_value());
 }
@@ -73,31 +73,31 @@ response run_delivered(fiber_context& self, const command&) {
                  : response::unknown("timeout");
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
-std::optional<finding> nothing_is_created(const evidence& seen) {
-    std::map<broadcast_id, std::string> made;
-    for (auto& [node, at, each] : seen.trace.notes<value_made>()) made[each.id] = each.text;
-    for (const auto& [node, at, each] : seen.trace.notes<value_delivered>()) {
-        const auto known = made.find(each.id);
-        if (known != made.end() && known->second == each.text) continue;
+std::optional<finding> nothing_is_created(const evidence& trial) {
+    std::map<broadcast_id, std::string> texts;
+    for (auto& [node, time, each] : trial.trace.notes<value_made>()) texts[each.id] = each.text;
+    for (const auto& [node, time, each] : trial.trace.notes<value_delivered>()) {
+        const auto entry = texts.find(each.id);
+        if (entry != texts.end() && entry->second == each.text) continue;
         return finding{"delivered what nobody broadcast", node.name() + " delivered " + each.text};
     }
     return std::nullopt;
 }
 
-std::optional<finding> nothing_comes_twice(const evidence& seen) {
-    std::map<node_id, std::set<broadcast_id>> delivered;  // in this life
-    for (const traced_event& each : seen.trace.events()) {
+std::optional<finding> nothing_comes_twice(const evidence& trial) {
+    std::map<node_id, std::set<broadcast_id>> delivered;  // in this incarnation
+    for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) delivered.erase(each.node);
-        const auto one = common::note_in<value_delivered>(seen.trace, each);
-        if (!one || delivered[each.node].insert(one->id).second) continue;
-        return finding{"delivered twice", each.node.name() + " delivered " + one->text + " twice"};
+        const auto note = common::note_in<value_delivered>(trial.trace, each);
+        if (!note || delivered[each.node].insert(note->id).second) continue;
+        return finding{"delivered twice", each.node.name() + " delivered " + note->text + " twice"};
     }
     return std::nullopt;
 }
 
-/// Something went wrong, or has just been mended: a fault, a lost message, or a new connection.
+/// Returns true for a fault, a recovery, a lost message or a connection change.
 bool is_trouble(const trace& trace, const traced_event& event) {
     switch (event.kind) {
         case event_kind::fault:
@@ -111,21 +111,21 @@ bool is_trouble(const trace& trace, const traced_event& event) {
     }
 }
 
-/// What the notes of a trial come to in the end.
+/// The final state of a trial, derived from its notes.
 struct last_notes {
     struct broadcast {
         value_made what;
         time_point at;
-        std::set<node_id> since;  ///< up ever since
+        std::set<node_id> since;  ///< nodes that have been up since `at`
     };
     std::vector<broadcast> made;
     std::map<node_id, std::set<broadcast_id>> delivered;
     std::map<node_id, std::set<node_id>> links;
-    time_point trouble;  ///< the last
+    time_point trouble;  ///< time of the last disturbance
 
-    explicit last_notes(const evidence& seen) {
-        const trace& trace = seen.trace;
-        std::set<node_id> up(seen.nodes.begin(), seen.nodes.end());
+    explicit last_notes(const evidence& trial) {
+        const trace& trace = trial.trace;
+        std::set<node_id> up(trial.nodes.begin(), trial.nodes.end());
         for (const traced_event& each : trace.events()) {
             if (is_trouble(trace, each)) trouble = each.at;
             if (each.kind == event_kind::restart) up.insert(each.node);
@@ -135,17 +135,17 @@ struct last_notes {
                 links.erase(each.node);
                 for (broadcast& before : made) before.since.erase(each.node);
             }
-            if (auto one = common::note_in<value_made>(trace, each))
-                made.push_back({std::move(*one), each.at, up});
-            if (const auto one = common::note_in<value_delivered>(trace, each))
-                delivered[each.node].insert(one->id);
-            if (const auto one = common::note_in<link_changed>(trace, each)) {
-                if (one->is_up) links[each.node].insert(one->with);
-                if (!one->is_up) links[each.node].erase(one->with);
+            if (auto note = common::note_in<value_made>(trace, each))
+                made.push_back({std::move(*note), each.at, up});
+            if (const auto note = common::note_in<value_delivered>(trace, each))
+                delivered[each.node].insert(note->id);
+            if (const auto note = common::note_in<link_changed>(trace, each)) {
+                if (note->is_up) links[each.node].insert(note->with);
+                if (!note->is_up) links[each.node].erase(note->with);
             }
         }
     }
-    /// Where connections lead to from there.
+    /// Returns the nodes reachable from `first`.
     [[nodiscard]] std::set<node_id> around(node_id first) const {
         std::set<node_id> reached{first};
         std::vector<node_id> left{first};
@@ -161,27 +161,27 @@ struct last_notes {
     }
 };
 
-/// How long after a broadcast something may still go wrong. Trees keep a message for a minute, in
-/// which each node tells its neighbours of it in turn, one in 10 s.
-duration patience_of(const evidence& seen, bool to_each) {
+/// Returns how long after a broadcast faults are tolerated. Trees retain a message for a minute and
+/// announce it to one neighbour every 10 s.
+duration patience_of(const evidence& trial, bool to_each) {
     if (to_each) return std::chrono::seconds(45);
-    const auto neighbours = static_cast<std::int64_t>(seen.nodes.size()) - 1;
+    const auto neighbours = static_cast<std::int64_t>(trial.nodes.size()) - 1;
     return std::chrono::seconds(55 - 10 * neighbours);
 }
 
-std::optional<finding> all_deliver(const evidence& seen) {
-    last_notes notes(seen);
+std::optional<finding> all_deliver(const evidence& trial) {
+    last_notes notes(trial);
     for (const last_notes::broadcast& each : notes.made) {
         const bool to_each = !each.what.known.empty();
-        if (notes.trouble - each.at > patience_of(seen, to_each)) continue;
+        if (notes.trouble - each.at > patience_of(trial, to_each)) continue;
         const auto has = [&](node_id node) { return notes.delivered[node].contains(each.what.id); };
         for (const node_id witness : each.since) {
             if (to_each ? witness != each.what.id.root : !has(witness)) continue;
             const std::set<node_id> near = notes.around(witness);
             for (const node_id other : each.since) {
-                const auto& known = each.what.known;
+                const auto& targets = each.what.known;
                 const bool is_meant =
-                    !to_each || std::find(known.begin(), known.end(), other) != known.end();
+                    !to_each || std::find(targets.begin(), targets.end(), other) != targets.end();
                 if (!is_meant || !near.contains(other) || has(other)) continue;
                 return finding{"not delivered by all", witness.name() + " has " + each.what.text +
                                                            ", and " + other.name() +
@@ -194,17 +194,17 @@ std::optional<finding> all_deliver(const evidence& seen) {
 
 bool by_actor(const settings& settings) { return settings.is("by", "actor"); }
 
-std::optional<finding> only_the_living_are_asked(const evidence& seen) {
-    std::map<node_id, std::set<node_id>> gone;
-    for (const traced_event& each : seen.trace.events()) {
-        if (each.kind == event_kind::crash) gone.erase(each.node);
-        if (const auto link = common::note_in<link_changed>(seen.trace, each)) {
-            if (link->is_up) gone[each.node].erase(link->with);
-            if (!link->is_up) gone[each.node].insert(link->with);
+std::optional<finding> only_the_living_are_asked(const evidence& trial) {
+    std::map<node_id, std::set<node_id>> down;
+    for (const traced_event& each : trial.trace.events()) {
+        if (each.kind == event_kind::crash) down.erase(each.node);
+        if (const auto link = common::note_in<link_changed>(trial.trace, each)) {
+            if (link->is_up) down[each.node].erase(link->with);
+            if (!link->is_up) down[each.node].insert(link->with);
         }
-        const auto asked = common::note_in<asks>(seen.trace, each);
-        if (!asked || !gone[each.node].contains(asked->whom)) continue;
-        return finding{"asks who is gone", each.node.name() + " asked " + asked->whom.name() +
+        const auto request = common::note_in<asks>(trial.trace, each);
+        if (!request || !down[each.node].contains(request->whom)) continue;
+        return finding{"asks who is gone", each.node.name() + " asked " + request->whom.name() +
                                                " for a message after it lost it"};
     }
     return std::nullopt;
@@ -214,30 +214,29 @@ std::optional<finding> only_the_living_are_asked(const evidence& seen) {
 struct round_trip {
     broadcast_id id;
     time_point at;
-    bool in_peace = true;                    ///< nothing else happened, and nobody had to ask
-    std::map<node_id, node_id> delivered{};  ///< by whom
-    std::set<std::pair<node_id, node_id>> in_vain{};  ///< who handed it on, to whom
-    std::set<std::pair<node_id, node_id>> told{};     ///< to hand on no more, by whom
+    bool in_peace = true;                             ///< no other activity, no graft needed
+    std::map<node_id, node_id> delivered{};           ///< receiver to sender
+    std::set<std::pair<node_id, node_id>> in_vain{};  ///< duplicates: sender, receiver
+    std::set<std::pair<node_id, node_id>> told{};     ///< prunes: receiver, sender
 
     void add(const trace& trace, const traced_event& event) {
-        constexpr duration quick = std::chrono::milliseconds(50);  // nobody asks so soon
-        if (const auto one = common::note_in<value_delivered>(trace, event)) {
-            in_peace = in_peace && one->id == id && event.at - at < quick;
-            delivered[event.node] = one->by;
+        constexpr duration quick = std::chrono::milliseconds(50);  // below the graft timeout
+        if (const auto note = common::note_in<value_delivered>(trace, event)) {
+            in_peace = in_peace && note->id == id && event.at - at < quick;
+            delivered[event.node] = note->by;
         } else if (const auto again = common::note_in<came_again>(trace, event)) {
             in_peace = in_peace && again->id == id;
-            // What the network repeats costs nobody.
+            // Duplicates created by the network do not count.
             if (delivered[event.node] != again->by) in_vain.emplace(again->by, event.node);
         } else if (const auto stop = common::note_in<told_to_stop>(trace, event)) {
             told.emplace(event.node, stop->by);
-        } else if (const auto asked = common::note_in<asked_for>(trace, event)) {
-            in_peace = in_peace && asked->wanted == id;
+        } else if (const auto request = common::note_in<asked_for>(trace, event)) {
+            in_peace = in_peace && request->wanted == id;
         } else if (is_trouble(trace, event)) {
             in_peace = false;
         }
     }
-    /// All have it, and every link over which it came in vain is known to both ends: what is left
-    /// is a tree.
+    /// Returns true if all nodes delivered and every redundant link was pruned at both ends.
     [[nodiscard]] bool makes_a_tree(std::size_t nodes) const {
         return in_peace && delivered.size() == nodes && in_vain == told;
     }
@@ -253,23 +252,23 @@ bool is_under_way(const trace& trace, const broadcast_id& id, event_id event) {
     });
 }
 
-std::optional<finding> one_message_a_node(const evidence& seen) {
+std::optional<finding> one_message_a_node(const evidence& trial) {
     round_trip last;
-    bool is_tree = false;  // since the one before
-    for (const traced_event& each : seen.trace.events()) {
-        if (const auto made = common::note_in<value_made>(seen.trace, each)) {
-            is_tree =
-                last.makes_a_tree(seen.nodes.size()) && !is_under_way(seen.trace, last.id, each.id);
-            last = {made->id, each.at};
+    bool is_tree = false;  // after the previous broadcast
+    for (const traced_event& each : trial.trace.events()) {
+        if (const auto note = common::note_in<value_made>(trial.trace, each)) {
+            is_tree = last.makes_a_tree(trial.nodes.size()) &&
+                      !is_under_way(trial.trace, last.id, each.id);
+            last = {note->id, each.at};
             continue;
         }
-        last.add(seen.trace, each);
+        last.add(trial.trace, each);
         if (!is_tree || !last.in_peace || last.in_vain.empty() ||
-            last.delivered.size() != seen.nodes.size())
+            last.delivered.size() != trial.nodes.size())
             continue;
-        const auto& [by, to] = *last.in_vain.begin();
+        const auto& [sender, receiver] = *last.in_vain.begin();
         return finding{"a tree with a link too many",
-                       by.name() + " handed a value on to " + to.name() +
+                       sender.name() + " handed a value on to " + receiver.name() +
                            ", which had it, though all had the one before in peace"};
     }
     return std::nullopt;
@@ -279,7 +278,7 @@ std::optional<finding> one_message_a_node(const evidence& seen) {
 
 application to_all() {
     trial_bounds bounds;
-    bounds.settle_max = std::chrono::minutes(2);  // trees compare for a minute what they have
+    bounds.settle_max = std::chrono::minutes(2);  // trees exchange summaries for a minute
     return define_application("broadcast")
         .about("values to all nodes over any overlay, by broadcast trees (Plumtree) or directly")
         .nodes({.least = 2, .most = 1'000, .usual = 3})

@@ -4,7 +4,7 @@
 
 namespace partita::broadcast {
 
-/// Those of to_all().
+/// The planted bugs of to_all().
 inline constexpr planted_bug bugs[] = {
     {"B1", "asks-once", "who heard of a message asks for it once, and never again",
      "n0-computer/iroh-gossip b65cdce: a graft timer that is not cleared",

@@ -12,7 +12,7 @@
 
 namespace partita::broadcast {
 
-/// Whoever broadcasts and delivers on a node bears this name.
+/// The name of the broadcasting actor on each node.
 constexpr std::string_view speaker_name = "speaker";
 
 // ---- between nodes -----------------------------------------------------------------------------
@@ -20,13 +20,13 @@ constexpr std::string_view speaker_name = "speaker";
 struct value {
     broadcast_id id;
     std::string text;
-    // Where actors hand it on:
+    // Used only with by=actor:
     std::uint32_t round = 0;          ///< hops
     std::chrono::milliseconds age{};  ///< see plumtree::push
 };
 PARTITA_MESSAGE(value, id, text, round, age)
 
-// ---- what clients say --------------------------------------------------------------------------
+// ---- client messages ---------------------------------------------------------------------------
 
 struct client_broadcast {
     std::string text;
@@ -47,13 +47,13 @@ PARTITA_MESSAGE(client_values, values)
 struct value_made {
     broadcast_id id;
     std::string text;
-    std::vector<node_id> known;  ///< whom it goes to, where it goes to each; else nobody
+    std::vector<node_id> known;  ///< recipients of a direct broadcast; otherwise empty
 };
 PARTITA_MESSAGE(value_made, id, text, known)
 struct value_delivered {
     broadcast_id id;
     std::string text;
-    node_id by;  ///< who handed it on
+    node_id by;  ///< the previous hop
 };
 PARTITA_MESSAGE(value_delivered, id, text, by)
 
@@ -64,45 +64,45 @@ struct link_changed {
 };
 PARTITA_MESSAGE(link_changed, with, is_up)
 
-/// A value came that was here before.
+/// Received a duplicate.
 struct came_again {
     broadcast_id id;
     node_id by;
 };
 PARTITA_MESSAGE(came_again, id, by)
-/// Heard a prune.
+/// Received a prune.
 struct told_to_stop {
     node_id by;
 };
 PARTITA_MESSAGE(told_to_stop, by)
-/// Heard a graft.
+/// Received a graft.
 struct asked_for {
     std::optional<broadcast_id> wanted;
 };
 PARTITA_MESSAGE(asked_for, wanted)
-/// Said a graft.
+/// Sent a graft.
 struct asks {
     node_id whom;
 };
 PARTITA_MESSAGE(asks, whom)
 
-// ---- what every speaker does -------------------------------------------------------------------
+// ---- shared by both implementations ------------------------------------------------------------
 
-/// The values of one life of a node, and its names for them.
+/// Records the values delivered in one incarnation and assigns broadcast ids.
 class deliveries {
    public:
-    /// Lives are in the upper half, so that no number comes again.
-    explicit deliveries(std::uint64_t life) : last_(life << 32) {}
+    /// The upper 32 bits hold the incarnation, so ids are never reused.
+    explicit deliveries(std::uint64_t incarnation) : last_(incarnation << 32) {}
 
-    value make(context& self, const std::string& text, const std::vector<node_id>& known) {
-        value made{.id = {self.node(), ++last_}, .text = text};
-        self.note(value_made{made.id, text, known});
-        add(self, made, self.node());
-        return made;
+    value make(context& self, const std::string& text, const std::vector<node_id>& targets) {
+        value result{.id = {self.node(), ++last_}, .text = text};
+        self.note(value_made{result.id, text, targets});
+        add(self, result, self.node());
+        return result;
     }
-    void add(context& self, const value& fresh, node_id by) {
-        texts_.push_back(fresh.text);
-        self.note(value_delivered{fresh.id, fresh.text, by});
+    void add(context& self, const value& message, node_id sender) {
+        texts_.push_back(message.text);
+        self.note(value_delivered{message.id, message.text, sender});
     }
     [[nodiscard]] const std::vector<std::string>& texts() const { return texts_; }
 

@@ -9,15 +9,15 @@ namespace partita::broadcast {
 namespace {
 
 broadcast_options options_with(bug planted) {
-    broadcast_options made;
-    if (planted == "forgets-early") made.kept_for = 2 * made.graft_after;
-    if (planted == "asks-at-once") made.graft_after = duration{0};
-    return made;
+    broadcast_options result;
+    if (planted == "forgets-early") result.kept_for = 2 * result.graft_after;
+    if (planted == "asks-at-once") result.graft_after = duration{0};
+    return result;
 }
 
 }  // namespace
 
-// ---- the tree, and what may be wrong with it ---------------------------------------------------
+// ---- the tree with planted bugs ----------------------------------------------------------------
 
 flawed_tree::flawed_tree(bug planted, std::uint64_t seed)
     : planted_(planted), tree_(options_with(planted), seed) {}
@@ -27,28 +27,29 @@ void flawed_tree::lost(node_id neighbour, time_point now) {
     for (const i_have& each : announced_[neighbour]) tree_.hear(neighbour, each, now);
 }
 
-void flawed_tree::hear(node_id from, const i_have& said, time_point now) {
-    if (planted_ == "asks-the-dead") announced_[from].push_back(said);
-    tree_.hear(from, said, now);
+void flawed_tree::hear(node_id sender, const i_have& message, time_point now) {
+    if (planted_ == "asks-the-dead") announced_[sender].push_back(message);
+    tree_.hear(sender, message, now);
 }
 
-void flawed_tree::hear(node_id from, const summary& said, time_point now) {
+void flawed_tree::hear(node_id sender, const summary& message, time_point now) {
     if (planted_ == "asks-the-dead") {
-        for (const broadcast_id& each : said.kept) announced_[from].push_back({each, UINT32_MAX});
+        for (const broadcast_id& each : message.kept)
+            announced_[sender].push_back({each, UINT32_MAX});
     }
-    tree_.hear(from, said, now);
+    tree_.hear(sender, message, now);
 }
 
-void flawed_tree::hear(node_id from, const prune& said, time_point now) {
-    if (planted_ != "deaf-to-prune") tree_.hear(from, said, now);
+void flawed_tree::hear(node_id sender, const prune& message, time_point now) {
+    if (planted_ != "deaf-to-prune") tree_.hear(sender, message, now);
 }
 
 std::vector<plumtree::answer> flawed_tree::take_answers() {
     std::vector<plumtree::answer> all = tree_.take_answers();
     if (planted_ != "asks-once") return all;
     std::erase_if(all, [this](const plumtree::answer& each) {
-        const graft* const asked = std::get_if<graft>(&each.what);
-        return asked != nullptr && asked->wanted && !asked_for_.insert(*asked->wanted).second;
+        const graft* const request = std::get_if<graft>(&each.what);
+        return request != nullptr && request->wanted && !asked_for_.insert(*request->wanted).second;
     });
     return all;
 }
@@ -57,17 +58,17 @@ std::vector<plumtree::answer> flawed_tree::take_answers() {
 
 namespace {
 
-broadcast_content_ptr content_of(const value& said) {
-    auto made = std::make_shared<broadcast_content>();
-    encode(made->payload, said);
-    return made;
+broadcast_content_ptr content_of(const value& message) {
+    auto result = std::make_shared<broadcast_content>();
+    encode(result->payload, message);
+    return result;
 }
 
 }  // namespace
 
-void tree_keeper::on_message(context& self, const client_broadcast& asked) {
-    const value made = delivered_.make(self, asked.text, {});
-    tree_->start(made.id, content_of(made), self.now());
+void tree_keeper::on_message(context& self, const client_broadcast& request) {
+    const value message = delivered_.make(self, request.text, {});
+    tree_->start(message.id, content_of(message), self.now());
     self.reply(self.caller(), client_done{});
     proceed(self);
 }
@@ -76,36 +77,37 @@ void tree_keeper::on_message(context& self, const client_read&) {
     self.reply(self.caller(), client_values{delivered_.texts()});
 }
 
-void tree_keeper::on_message(context& self, const value& handed) {
-    const node_id from = self.sender().node;
-    if (gone_.contains(from)) return;
-    if (tree_->take(from, {handed.id, handed.round, content_of(handed), handed.age}, self.now())) {
-        delivered_.add(self, handed, from);
+void tree_keeper::on_message(context& self, const value& message) {
+    const node_id sender = self.sender().node;
+    if (gone_.contains(sender)) return;
+    if (tree_->take(sender, {message.id, message.round, content_of(message), message.age},
+                    self.now())) {
+        delivered_.add(self, message, sender);
     } else {
-        self.note(came_again{handed.id, from});
+        self.note(came_again{message.id, sender});
     }
     proceed(self);
 }
 
-void tree_keeper::on_message(context& self, const graft& said) {
-    self.note(asked_for{said.wanted});
-    hear(self, said);
+void tree_keeper::on_message(context& self, const graft& message) {
+    self.note(asked_for{message.wanted});
+    hear(self, message);
 }
 
-void tree_keeper::on_message(context& self, const prune& said) {
+void tree_keeper::on_message(context& self, const prune& message) {
     self.note(told_to_stop{self.sender().node});
-    hear(self, said);
+    hear(self, message);
 }
 
-void tree_keeper::on_message(context& self, const i_have& said) { hear(self, said); }
-void tree_keeper::on_message(context& self, const summary& said) { hear(self, said); }
+void tree_keeper::on_message(context& self, const i_have& message) { hear(self, message); }
+void tree_keeper::on_message(context& self, const summary& message) { hear(self, message); }
 
-/// The first words of a neighbour may come before the news that it is connected; those of a
-/// connection that is gone would make a neighbour of who is none.
+/// A neighbour's first messages may arrive before node_up, so unknown senders are accepted.
+/// Disconnected senders are ignored, or they would become neighbours again.
 template <typename Word>
-void tree_keeper::hear(context& self, const Word& said) {
+void tree_keeper::hear(context& self, const Word& message) {
     if (gone_.contains(self.sender().node)) return;
-    tree_->hear(self.sender().node, said, self.now());
+    tree_->hear(self.sender().node, message, self.now());
     proceed(self);
 }
 
@@ -117,9 +119,9 @@ void tree_keeper::on_message(context& self, const tree_due&) {
 
 void tree_keeper::on_message(context& self, const node_up& up) {
     self.note(link_changed{up.node, true});
-    const auto [known, fresh] = connected_.try_emplace(up.node, up.incarnation);
-    if (!fresh && known->second != up.incarnation) tree_->lost(up.node, self.now());
-    known->second = up.incarnation;
+    const auto [entry, fresh] = connected_.try_emplace(up.node, up.incarnation);
+    if (!fresh && entry->second != up.incarnation) tree_->lost(up.node, self.now());
+    entry->second = up.incarnation;
     gone_.erase(up.node);
     tree_->found(up.node);
     proceed(self);
@@ -135,20 +137,20 @@ void tree_keeper::on_message(context& self, const node_down& down) {
 
 void tree_keeper::proceed(context& self) {
     for (const plumtree::answer& each : tree_->take_answers()) {
-        const actor_id to = self.peer(each.to);
-        if (const auto* const handed = std::get_if<plumtree::push>(&each.what)) {
+        const actor_id peer = self.peer(each.to);
+        if (const auto* const push = std::get_if<plumtree::push>(&each.what)) {
             value copy;
-            (void)decode(handed->content->payload, copy);
-            copy.round = handed->round;
-            copy.age = handed->age;
-            self.send(to, copy);
+            (void)decode(push->content->payload, copy);
+            copy.round = push->round;
+            copy.age = push->age;
+            self.send(peer, copy);
             continue;
         }
         if (std::holds_alternative<graft>(each.what)) self.note(asks{each.to});
         std::visit(
-            [&](const auto& said) {
-                if constexpr (!std::is_same_v<std::decay_t<decltype(said)>, plumtree::push>)
-                    self.send(to, said);
+            [&](const auto& message) {
+                if constexpr (!std::is_same_v<std::decay_t<decltype(message)>, plumtree::push>)
+                    self.send(peer, message);
             },
             each.what);
     }

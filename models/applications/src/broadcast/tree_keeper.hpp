@@ -13,8 +13,7 @@
 
 namespace partita::broadcast {
 
-/// The runtime's state machine of broadcast trees. A planted mistake is made here, in what it is
-/// told and what it says.
+/// Wraps the runtime's plumtree and plants bugs by altering its inputs and outputs.
 class flawed_tree {
    public:
     flawed_tree(bug planted, std::uint64_t seed);
@@ -24,13 +23,15 @@ class flawed_tree {
     void start(const broadcast_id& id, broadcast_content_ptr content, time_point now) {
         tree_.start(id, std::move(content), now);
     }
-    [[nodiscard]] bool take(node_id from, const plumtree::push& handed, time_point now) {
-        return tree_.take(from, handed, now);
+    [[nodiscard]] bool take(node_id sender, const plumtree::push& push, time_point now) {
+        return tree_.take(sender, push, now);
     }
-    void hear(node_id from, const i_have&, time_point now);
-    void hear(node_id from, const graft& said, time_point now) { tree_.hear(from, said, now); }
-    void hear(node_id from, const prune&, time_point now);
-    void hear(node_id from, const summary&, time_point now);
+    void hear(node_id sender, const i_have&, time_point now);
+    void hear(node_id sender, const graft& message, time_point now) {
+        tree_.hear(sender, message, now);
+    }
+    void hear(node_id sender, const prune&, time_point now);
+    void hear(node_id sender, const summary&, time_point now);
     void tick(time_point now) { tree_.tick(now); }
     [[nodiscard]] std::optional<time_point> next_due() const { return tree_.next_due(); }
     [[nodiscard]] std::vector<plumtree::answer> take_answers();
@@ -42,7 +43,7 @@ class flawed_tree {
     std::map<node_id, std::vector<i_have>> announced_;  // of asks-the-dead
 };
 
-/// Its timer.
+/// The timer message of tree_keeper.
 struct tree_due {};
 PARTITA_MESSAGE(tree_due)
 
@@ -51,7 +52,8 @@ class tree_keeper {
    public:
     using accepts = messages<client_broadcast, client_read, value, i_have, graft, prune, summary,
                              tree_due, node_up, node_down>;
-    tree_keeper(bug planted, std::uint64_t life) : planted_(planted), delivered_(life) {}
+    tree_keeper(bug planted, std::uint64_t incarnation)
+        : planted_(planted), delivered_(incarnation) {}
 
     void on_start(context& self) {
         tree_.emplace(planted_, self.random().next());
@@ -71,14 +73,14 @@ class tree_keeper {
    private:
     template <typename Word>
     void hear(context&, const Word&);
-    /// Says what the tree has to say, and sets the timer anew.
+    /// Sends the tree's pending messages and resets the timer.
     void proceed(context&);
 
     bug planted_;
     std::optional<flawed_tree> tree_;
     deliveries delivered_;
-    std::map<node_id, std::uint64_t> connected_;  // in that life
-    std::set<node_id> gone_;                      // was connected, and is no more
+    std::map<node_id, std::uint64_t> connected_;  // peer to incarnation
+    std::set<node_id> gone_;                      // disconnected peers
     timer_id timer_;
     std::optional<time_point> timer_due_;
 };

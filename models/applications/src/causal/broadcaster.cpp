@@ -7,9 +7,9 @@ namespace partita::causal_broadcast {
 // ---- the order ---------------------------------------------------------------------------------
 
 common::vector_clock causal_order::next(node_id self) const {
-    common::vector_clock made = clock_;
-    ++made[self];
-    return made;
+    common::vector_clock result = clock_;
+    ++result[self];
+    return result;
 }
 
 void causal_order::receive(const text& message) {
@@ -21,7 +21,7 @@ void causal_order::receive(const text& message) {
     }
 }
 
-/// The next of its sender, and all that its sender had delivered is delivered here.
+/// Returns true if this is the sender's next message and its dependencies are delivered.
 bool causal_order::is_due(const text& message) const {
     const std::uint64_t next = common::count_of(clock_, message.from) + 1;
     const bool is_next =
@@ -60,9 +60,9 @@ std::string key_of(std::size_t position) { return "causal/" + std::to_string(pos
 }  // namespace
 
 void broadcaster::on_start(context& self) {
-    while (auto saved = common::kept_at<text>(self.storage(), key_of(delivered_.size() + 1))) {
-        if (planted_ != "clock-forgotten") order_.deliver(*saved);
-        delivered_.push_back(std::move(*saved));
+    while (auto message = common::kept_at<text>(self.storage(), key_of(delivered_.size() + 1))) {
+        if (planted_ != "clock-forgotten") order_.deliver(*message);
+        delivered_.push_back(std::move(*message));
     }
     self.note(node_started{});
     arm_unless_told(self);
@@ -78,19 +78,20 @@ void broadcaster::deliver(context& self, const text& message) {
 }
 
 void broadcaster::broadcast(context& self, const std::string& value) {
-    const text message{self.node(), order_.next(self.node()), value, {self.node(), life_, ++made_}};
+    const text message{
+        self.node(), order_.next(self.node()), value, {self.node(), incarnation_, ++broadcasts_}};
     self.note(message_made{message.id, value});
     order_.deliver(message);
     deliver(self, message);
     self.send_peers(others_, message);
 }
 
-void broadcaster::on_message(context& self, const client_broadcast& wanted) {
-    if (wanted.replies && !unanswered_) {
-        replies_.push_back({self.caller(), wanted.value});
+void broadcaster::on_message(context& self, const client_broadcast& request) {
+    if (request.replies && !unanswered_) {
+        replies_.push_back({self.caller(), request.value});
         return;
     }
-    broadcast(self, wanted.value);
+    broadcast(self, request.value);
     self.reply(self.caller(), client_done{});
     arm_unless_told(self);
 }
@@ -110,8 +111,8 @@ void broadcaster::on_message(context& self, const client_read&) {
 }
 
 void broadcaster::on_message(context& self, const text& message) {
-    std::uint64_t& theirs = known_[self.sender().node][message.from];
-    theirs = std::max(theirs, message.number());
+    std::uint64_t& count = peer_clocks_[self.sender().node][message.from];
+    count = std::max(count, message.number());
     order_.receive(message);
     while (const auto due = order_.take()) {
         deliver(self, *due);
@@ -121,18 +122,18 @@ void broadcaster::on_message(context& self, const text& message) {
     arm_unless_told(self);
 }
 
-void broadcaster::on_message(context& self, const delivered_so_far& theirs) {
-    common::join(known_[self.sender().node], theirs.clock);
+void broadcaster::on_message(context& self, const delivered_so_far& ack) {
+    common::join(peer_clocks_[self.sender().node], ack.clock);
     arm_unless_told(self);
 }
 
-/// What that node is not known to have delivered, in the order in which it may.
+/// Returns the messages that `peer` is not known to have delivered, in causal order.
 std::vector<text> broadcaster::lacking(node_id peer) const {
-    const auto known = known_.find(peer);
+    const auto entry = peer_clocks_.find(peer);
     std::vector<text> all = delivered_;
-    if (known == known_.end()) return all;
+    if (entry == peer_clocks_.end()) return all;
     std::erase_if(all, [&](const text& each) {
-        return each.number() <= common::count_of(known->second, each.from);
+        return each.number() <= common::count_of(entry->second, each.from);
     });
     return all;
 }
@@ -147,16 +148,16 @@ void broadcaster::arm_unless_told(context& self) {
 void broadcaster::on_message(context& self, const tell_again&) {
     if (planted_ != "told-once") timer_.fired();
     for (const node_id each : others_) {
-        for (const text& lacks : lacking(each)) self.send(self.peer(each), lacks);
+        for (const text& message : lacking(each)) self.send(self.peer(each), message);
     }
     arm_unless_told(self);
 }
 
-/// Only where members come and go.
-void broadcaster::on_message(context& self, const common::others_are& now) {
-    others_ = now.near;
-    for (const node_id each : now.fresh) known_.erase(each);
-    if (!now.fresh.empty()) timer_.arm_soon(self);
+/// Received only with dynamic membership.
+void broadcaster::on_message(context& self, const common::others_are& peers) {
+    others_ = peers.near;
+    for (const node_id each : peers.fresh) peer_clocks_.erase(each);
+    if (!peers.fresh.empty()) timer_.arm_soon(self);
 }
 
 }  // namespace partita::causal_broadcast

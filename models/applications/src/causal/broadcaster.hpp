@@ -17,7 +17,7 @@ inline constexpr std::string_view broadcaster_name = "causal";
 
 using message_id = common::deed;
 
-/// A message with the clock of its sender, that counts it.
+/// A message with its sender's vector clock, which includes the message itself.
 struct text {
     node_id from;
     common::vector_clock clock;
@@ -28,7 +28,7 @@ struct text {
 };
 PARTITA_MESSAGE(text, from, clock, value, id)
 
-/// What I have delivered.
+/// Acknowledges all messages up to `clock`.
 struct delivered_so_far {
     common::vector_clock clock;
 };
@@ -37,7 +37,7 @@ PARTITA_MESSAGE(delivered_so_far, clock)
 // Between a client and its node.
 struct client_broadcast {
     std::string value;
-    bool replies = false;  ///< to a message of another
+    bool replies = false;  ///< wait for a message from another node
 };
 PARTITA_MESSAGE(client_broadcast, value, replies)
 struct client_read {};
@@ -49,7 +49,7 @@ struct client_values {
 };
 PARTITA_MESSAGE(client_values, values)
 
-// A timer: tell those again who lack something.
+// The retransmission timer.
 struct tell_again {};
 PARTITA_MESSAGE(tell_again)
 
@@ -67,24 +67,23 @@ PARTITA_MESSAGE(message_delivered, id, value)
 struct node_started {};
 PARTITA_MESSAGE(node_started)
 
-/// The order of one node: which messages it has delivered, as a vector clock, and which wait. Pure:
-/// no network, no disk.
+/// One node's vector clock of delivered messages, and its buffer of waiting ones. Does no I/O.
 class causal_order {
    public:
     explicit causal_order(bug planted = {}) : planted_(planted) {}
 
     [[nodiscard]] const common::vector_clock& clock() const { return clock_; }
-    /// Whether it has delivered that message, or takes it to be.
+    /// Returns true if the clock covers the message.
     [[nodiscard]] bool has(const text& message) const {
         return message.number() <= common::count_of(clock_, message.from);
     }
     /// The clock of the next message of `self`.
     [[nodiscard]] common::vector_clock next(node_id self) const;
-    /// Takes in what was received. What it has already is dropped.
+    /// Buffers a message. Duplicates are dropped.
     void receive(const text&);
-    /// One that waits no longer; nothing when all do. It counts as delivered from now on.
+    /// Returns a deliverable message, if any, and marks it as delivered.
     [[nodiscard]] std::optional<text> take();
-    /// This one is delivered, whatever it is.
+    /// Marks a message as delivered without checking its dependencies.
     void deliver(const text&);
 
    private:
@@ -95,15 +94,18 @@ class causal_order {
     std::map<std::pair<node_id, std::uint64_t>, text> waiting_;
 };
 
-/// One node: broadcasts for its clients, delivers in causal order, and passes on what it delivered
-/// to who lacks it. What it delivered is on disk before anybody hears of it.
+/// Broadcasts for local clients, delivers in causal order, and forwards delivered messages to peers
+/// that lack them. A delivery is synced before it is announced.
 class broadcaster {
    public:
     using accepts = messages<client_broadcast, client_read, text, delivered_so_far, tell_again,
                              common::others_are>;
 
-    broadcaster(bug planted, std::uint64_t life, std::vector<node_id> others)
-        : planted_(planted), life_(life), others_(std::move(others)), order_(planted) {}
+    broadcaster(bug planted, std::uint64_t incarnation, std::vector<node_id> others)
+        : planted_(planted),
+          incarnation_(incarnation),
+          others_(std::move(others)),
+          order_(planted) {}
 
     void on_start(context&);
     void on_message(context&, const client_broadcast&);
@@ -125,13 +127,13 @@ class broadcaster {
     void arm_unless_told(context&);
 
     bug planted_;
-    std::uint64_t life_;
+    std::uint64_t incarnation_;
     std::vector<node_id> others_;
-    std::uint64_t made_ = 0;  // in this life
+    std::uint64_t broadcasts_ = 0;  // in this incarnation
     causal_order order_;
-    std::vector<text> delivered_;                    // in this order; all on disk
-    std::map<node_id, common::vector_clock> known_;  // what others have delivered, as far as known
-    bool unanswered_ = false;  // a message of another came after the last one from here
+    std::vector<text> delivered_;                          // in this order; all on disk
+    std::map<node_id, common::vector_clock> peer_clocks_;  // last known
+    bool unanswered_ = false;  // the last delivered message came from another node
     std::vector<waiting_reply> replies_;
     common::slowing_timer<tell_again> timer_{std::chrono::milliseconds(500)};
 };

@@ -4,7 +4,7 @@
 
 namespace partita::causal_broadcast {
 
-/// Those of bss().
+/// The planted bugs of bss().
 inline constexpr planted_bug bugs[] = {
     {"K1", "fifo-only", "a message does not wait for those of third nodes",
      "Partisan, partisan_causality_backend: the received order buffer is discarded",

@@ -14,17 +14,17 @@
 namespace partita::causal_broadcast {
 namespace {
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-/// The own node answers at once, unless it is paused or down.
+/// The local node replies immediately unless it is paused or down.
 constexpr duration patience = std::chrono::seconds(20);
 /// How long a reply waits for something to answer.
 constexpr duration reply_patience = std::chrono::seconds(3);
 
-response run_broadcast(fiber_context& self, const command& asked) {
-    const bool replies = asked.name == "reply";
-    const client_broadcast wanted{asked.arguments[0], replies};
-    return common::ok_or_timeout(self.call<client_done>(self.local(broadcaster_name), wanted,
+response run_broadcast(fiber_context& self, const command& request) {
+    const bool replies = request.name == "reply";
+    const client_broadcast message{request.arguments[0], replies};
+    return common::ok_or_timeout(self.call<client_done>(self.local(broadcaster_name), message,
                                                         replies ? reply_patience : patience)
                                      .has_value());
 }
@@ -36,7 +36,7 @@ response run_read(fiber_context& self, const command&) {
                  : response::unknown("timeout");
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
 using ids = std::set<message_id>;
 
@@ -48,8 +48,8 @@ struct delivery {
     const ids& past;
 };
 
-/// The notes of a trial, in order, as happens-before makes of them: what a node delivered or made
-/// is in the past of all it makes later. No clock of the protocol is looked at.
+/// Derives happens-before from the notes of a trial, without using the protocol's clocks. All that
+/// a node has delivered or broadcast precedes its later broadcasts.
 class happens_before {
    public:
     using visit = std::function<std::optional<finding>(const delivery&)>;
@@ -60,23 +60,23 @@ class happens_before {
         for (const traced_event& each : trace_.events()) {
             if (each.kind == event_kind::crash) up_.erase(each.node);
             if (common::note_in<node_started>(trace_, each)) up_.insert(each.node);
-            if (const auto made = common::note_in<message_made>(trace_, each)) {
-                past_[made->id] = known_[each.node];
-                values_[made->id] = made->value;
+            if (const auto note = common::note_in<message_made>(trace_, each)) {
+                past_[note->id] = node_past_[each.node];
+                values_[note->id] = note->value;
             }
             const auto message = common::note_in<message_delivered>(trace_, each);
             if (!message) continue;
             const ids& past = past_[message->id];
-            if (auto wrong = each_delivery({each.node, *message, delivered_[each.node], past}))
-                return wrong;
-            known_[each.node].insert(past.begin(), past.end());
-            known_[each.node].insert(message->id);
+            if (auto violation = each_delivery({each.node, *message, delivered_[each.node], past}))
+                return violation;
+            node_past_[each.node].insert(past.begin(), past.end());
+            node_past_[each.node].insert(message->id);
             delivered_[each.node].insert(message->id);
         }
         return std::nullopt;
     }
     [[nodiscard]] const std::set<node_id>& up() const { return up_; }
-    [[nodiscard]] const ids& delivered(node_id at) { return delivered_[at]; }
+    [[nodiscard]] const ids& delivered(node_id node) { return delivered_[node]; }
     [[nodiscard]] const std::map<message_id, std::string>& values() const { return values_; }
     [[nodiscard]] std::string value_of(const message_id& id) const {
         const auto found = values_.find(id);
@@ -88,12 +88,12 @@ class happens_before {
     std::set<node_id> up_;
     std::map<message_id, ids> past_;
     std::map<message_id, std::string> values_;
-    std::map<node_id, ids> known_;  // all that happened before the present moment there
+    std::map<node_id, ids> node_past_;  // the causal past of each node
     std::map<node_id, ids> delivered_;
 };
 
-std::optional<finding> delivers_in_causal_order(const evidence& seen) {
-    happens_before order(seen.trace);
+std::optional<finding> delivers_in_causal_order(const evidence& trial) {
+    happens_before order(trial.trace);
     return order.check([&](const delivery& delivery) -> std::optional<finding> {
         for (const message_id& each : delivery.past) {
             if (delivery.before.contains(each)) continue;
@@ -106,8 +106,8 @@ std::optional<finding> delivers_in_causal_order(const evidence& seen) {
     });
 }
 
-std::optional<finding> delivers_once(const evidence& seen) {
-    happens_before order(seen.trace);
+std::optional<finding> delivers_once(const evidence& trial) {
+    happens_before order(trial.trace);
     return order.check([](const delivery& delivery) -> std::optional<finding> {
         if (!delivery.before.contains(delivery.what.id)) return std::nullopt;
         return finding{"delivered twice",
@@ -115,11 +115,11 @@ std::optional<finding> delivers_once(const evidence& seen) {
     });
 }
 
-std::optional<finding> delivers_what_was_made(const evidence& seen) {
-    happens_before order(seen.trace);
+std::optional<finding> delivers_what_was_made(const evidence& trial) {
+    happens_before order(trial.trace);
     return order.check([&](const delivery& delivery) -> std::optional<finding> {
-        const auto made = order.values().find(delivery.what.id);
-        if (made != order.values().end() && made->second == delivery.what.value)
+        const auto entry = order.values().find(delivery.what.id);
+        if (entry != order.values().end() && entry->second == delivery.what.value)
             return std::nullopt;
         return finding{
             "delivered what nobody sent",
@@ -127,33 +127,34 @@ std::optional<finding> delivers_what_was_made(const evidence& seen) {
     });
 }
 
-std::optional<finding> all_deliver_the_same(const evidence& seen) {
-    happens_before order(seen.trace);
+std::optional<finding> all_deliver_the_same(const evidence& trial) {
+    happens_before order(trial.trace);
     (void)order.check([](const delivery&) { return std::nullopt; });
     for (const auto& each : order.values()) {
-        const auto has = [&](node_id at) { return order.delivered(at).contains(each.first); };
-        const auto by = std::find_if(order.up().begin(), order.up().end(), has);
-        if (by == order.up().end()) continue;
-        const auto without = std::find_if_not(order.up().begin(), order.up().end(), has);
-        if (without == order.up().end()) continue;
-        return finding{"not delivered by all", by->name() + " delivered " + each.second + ", and " +
-                                                   without->name() + " never did"};
+        const auto has = [&](node_id node) { return order.delivered(node).contains(each.first); };
+        const auto witness = std::find_if(order.up().begin(), order.up().end(), has);
+        if (witness == order.up().end()) continue;
+        const auto laggard = std::find_if_not(order.up().begin(), order.up().end(), has);
+        if (laggard == order.up().end()) continue;
+        return finding{"not delivered by all", witness->name() + " delivered " + each.second +
+                                                   ", and " + laggard->name() + " never did"};
     }
     return std::nullopt;
 }
 
-std::optional<finding> keeps_what_it_acknowledged(const evidence& seen) {
-    happens_before order(seen.trace);
+std::optional<finding> keeps_what_it_acknowledged(const evidence& trial) {
+    happens_before order(trial.trace);
     (void)order.check([](const delivery&) { return std::nullopt; });
-    for (const operation& each : seen.history) {
+    for (const operation& each : trial.history) {
         const bool sends = each.command.name == "broadcast" || each.command.name == "reply";
-        const node_id by(each.command.node);
-        if (!sends || each.response.kind != response_kind::ok || !order.up().contains(by)) continue;
-        const ids& there = order.delivered(by);
-        const auto is_it = [&](const message_id& id) {
+        const node_id sender(each.command.node);
+        if (!sends || each.response.kind != response_kind::ok || !order.up().contains(sender))
+            continue;
+        const ids& deliveries = order.delivered(sender);
+        const auto matches = [&](const message_id& id) {
             return order.value_of(id) == each.command.arguments[0];
         };
-        if (std::any_of(there.begin(), there.end(), is_it)) continue;
+        if (std::any_of(deliveries.begin(), deliveries.end(), matches)) continue;
         return finding{"acknowledged message lost",
                        "'" + to_text(each.command) + "' was acknowledged, and never delivered"};
     }

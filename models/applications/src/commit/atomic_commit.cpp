@@ -14,9 +14,9 @@ namespace partita::commit {
 namespace atomic {
 namespace {
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
-/// What one node said about one transaction.
+/// One node's vote and decisions on one transaction.
 struct said_by_node {
     std::optional<bool> vote;
     time_point voted_at;
@@ -28,14 +28,14 @@ struct said_by_node {
 using name = std::pair<transaction, std::string>;
 using said = std::map<name, std::map<node_id, said_by_node>>;
 
-said said_in(const evidence& seen) {
+said said_in(const evidence& trial) {
     said all;
-    for (const auto& each : seen.trace.notes<voted>()) {
-        said_by_node& one = all[{each.value.id, each.value.value}][each.node];
-        one.vote = each.value.yes;
-        one.voted_at = each.at;
+    for (const auto& each : trial.trace.notes<voted>()) {
+        said_by_node& record = all[{each.value.id, each.value.value}][each.node];
+        record.vote = each.value.yes;
+        record.voted_at = each.at;
     }
-    for (const auto& each : seen.trace.notes<decided>()) {
+    for (const auto& each : trial.trace.notes<decided>()) {
         all[{each.value.id, each.value.value}][each.node].decisions.emplace_back(
             each.at, each.value.committed);
     }
@@ -44,31 +44,31 @@ said said_in(const evidence& seen) {
 
 std::string word(bool committed) { return committed ? "committed" : "aborted"; }
 
-/// The caller of a transaction is one of those that decide.
-std::optional<finding> agreement(const evidence& seen) {
-    for (const auto& [which, by_node] : said_in(seen)) {
+/// The caller's result counts as a decision.
+std::optional<finding> agreement(const evidence& trial) {
+    for (const auto& [key, by_node] : said_in(trial)) {
         std::optional<std::pair<std::string, bool>> first;
-        for (const operation& each : seen.history) {
-            if (each.command.arguments[0] == which.second &&
+        for (const operation& each : trial.history) {
+            if (each.command.arguments[0] == key.second &&
                 each.response.kind != response_kind::unknown)
                 first.emplace("the caller", each.response.kind == response_kind::ok);
         }
-        for (const auto& [node, one] : by_node) {
-            if (one.decisions.empty()) continue;
-            const bool now = one.decisions.back().second;
-            if (!first) first.emplace(node.name(), now);
-            if (first->second != now)
-                return finding{"mixed decisions", first->first + " has " + which.second + " " +
+        for (const auto& [node, record] : by_node) {
+            if (record.decisions.empty()) continue;
+            const bool commits = record.decisions.back().second;
+            if (!first) first.emplace(node.name(), commits);
+            if (first->second != commits)
+                return finding{"mixed decisions", first->first + " has " + key.second + " " +
                                                       word(first->second) + ", and " + node.name() +
-                                                      " " + word(now)};
+                                                      " " + word(commits)};
         }
     }
     return std::nullopt;
 }
 
-std::optional<finding> no_reversal(const evidence& seen) {
+std::optional<finding> no_reversal(const evidence& trial) {
     std::map<std::pair<node_id, transaction>, bool> decisions;
-    for (const auto& each : seen.trace.notes<decided>()) {
+    for (const auto& each : trial.trace.notes<decided>()) {
         const auto [first, is_new] =
             decisions.try_emplace({each.node, each.value.id}, each.value.committed);
         if (!is_new && first->second != each.value.committed)
@@ -79,59 +79,59 @@ std::optional<finding> no_reversal(const evidence& seen) {
     return std::nullopt;
 }
 
-std::optional<finding> unanimity(const evidence& seen) {
-    for (const auto& [which, by_node] : said_in(seen)) {
+std::optional<finding> unanimity(const evidence& trial) {
+    for (const auto& [key, by_node] : said_in(trial)) {
         const auto commits = std::find_if(by_node.begin(), by_node.end(), [](const auto& each) {
             const auto& decisions = each.second.decisions;
             return std::any_of(decisions.begin(), decisions.end(),
-                               [](const auto& one) { return one.second; });
+                               [](const auto& record) { return record.second; });
         });
         if (commits == by_node.end()) continue;
-        for (const node_id node : seen.nodes) {
+        for (const node_id node : trial.nodes) {
             const auto found = by_node.find(node);
             if (found == by_node.end() || found->second.vote != true)
                 return finding{"committed without everybody's yes",
-                               commits->first.name() + " committed " + which.second + ", but " +
+                               commits->first.name() + " committed " + key.second + ", but " +
                                    node.name() + " did not vote yes"};
         }
     }
     return std::nullopt;
 }
 
-/// A coordinator may give up for want of votes, but not before their time is over.
-std::optional<finding> no_idle_abort(const evidence& seen) {
-    for (const auto& [which, by_node] : said_in(seen)) {
-        const node_id at = which.first.coordinator;
-        const auto mine = by_node.find(at);
+/// A coordinator may abort for missing votes only after the vote timeout.
+std::optional<finding> no_idle_abort(const evidence& trial) {
+    for (const auto& [key, by_node] : said_in(trial)) {
+        const node_id origin = key.first.coordinator;
+        const auto entry = by_node.find(origin);
         const bool crashed =
-            std::find(seen.crashed.begin(), seen.crashed.end(), at) != seen.crashed.end();
-        const bool all = by_node.size() == seen.nodes.size() &&
+            std::find(trial.crashed.begin(), trial.crashed.end(), origin) != trial.crashed.end();
+        const bool all = by_node.size() == trial.nodes.size() &&
                          std::all_of(by_node.begin(), by_node.end(),
                                      [](const auto& each) { return each.second.vote == true; });
-        if (crashed || !all || mine == by_node.end() || mine->second.decisions.empty()) continue;
-        const auto& [when, committed] = mine->second.decisions.front();
-        if (!committed && when < later(mine->second.voted_at, votes_time))
-            return finding{"aborted for no reason", "all voted yes, and " + at.name() +
-                                                        " aborted " + which.second +
+        if (crashed || !all || entry == by_node.end() || entry->second.decisions.empty()) continue;
+        const auto& [time, committed] = entry->second.decisions.front();
+        if (!committed && time < later(entry->second.voted_at, votes_time))
+            return finding{"aborted for no reason", "all voted yes, and " + origin.name() +
+                                                        " aborted " + key.second +
                                                         " before the votes were due"};
     }
     return std::nullopt;
 }
 
-/// Blocking is no violation of this: in doubt may stay who is up while all others that are up are.
-std::optional<finding> termination(const evidence& seen) {
-    const std::set<node_id> up = common::up_in(seen);
-    for (const auto& [which, by_node] : said_in(seen)) {
-        for (const auto& [node, one] : by_node) {
-            if (!one.doubts() || !up.contains(node)) continue;
-            if (up.size() == seen.nodes.size())
+/// Allows blocking: a live node may stay in doubt if all live nodes are in doubt.
+std::optional<finding> termination(const evidence& trial) {
+    const std::set<node_id> up = common::up_in(trial);
+    for (const auto& [key, by_node] : said_in(trial)) {
+        for (const auto& [node, record] : by_node) {
+            if (!record.doubts() || !up.contains(node)) continue;
+            if (up.size() == trial.nodes.size())
                 return finding{"in doubt though all are up",
-                               node.name() + " voted on " + which.second + " and never decided"};
+                               node.name() + " voted on " + key.second + " and never decided"};
             for (const node_id other : up) {
                 const auto found = by_node.find(other);
                 if (found == by_node.end() || !found->second.doubts())
                     return finding{"in doubt though another could tell",
-                                   node.name() + " never decided on " + which.second + ", and " +
+                                   node.name() + " never decided on " + key.second + ", and " +
                                        other.name() + " is up and not in doubt"};
             }
         }
@@ -139,13 +139,13 @@ std::optional<finding> termination(const evidence& seen) {
     return std::nullopt;
 }
 
-std::optional<finding> nonblocking(const evidence& seen) {
-    const std::set<node_id> up = common::up_in(seen);
-    for (const auto& [which, by_node] : said_in(seen)) {
-        for (const auto& [node, one] : by_node) {
-            if (one.doubts() && up.contains(node))
-                return finding{"blocked", node.name() + " is in doubt about " + which.second +
-                                              " for as long as " + which.first.coordinator.name() +
+std::optional<finding> nonblocking(const evidence& trial) {
+    const std::set<node_id> up = common::up_in(trial);
+    for (const auto& [key, by_node] : said_in(trial)) {
+        for (const auto& [node, record] : by_node) {
+            if (record.doubts() && up.contains(node))
+                return finding{"blocked", node.name() + " is in doubt about " + key.second +
+                                              " for as long as " + key.first.coordinator.name() +
                                               " is down"};
         }
     }
@@ -164,27 +164,27 @@ std::vector<property> commitment_properties() {
          [](const settings& settings) { return settings.is("require", "nonblocking"); }}};
 }
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-response run_commit(fiber_context& self, const command& asked) {
-    commit_all wanted{asked.arguments[0], {}};
-    for (std::size_t at = 1; at < asked.arguments.size(); ++at) {
-        if (!asked.arguments[at].starts_with("no=")) return response::fail("expected no=NODE");
-        wanted.against.insert(node_id(asked.arguments[at].substr(3)));
+response run_commit(fiber_context& self, const command& request) {
+    commit_all message{request.arguments[0], {}};
+    for (std::size_t i = 1; i < request.arguments.size(); ++i) {
+        if (!request.arguments[i].starts_with("no=")) return response::fail("expected no=NODE");
+        message.against.insert(node_id(request.arguments[i].substr(3)));
     }
-    const auto told = self.call<outcome_told>(self.local(actor_name), wanted, caller_time);
-    if (!told) return response::unknown("timeout");
-    return told->committed ? response::ok() : response::fail("aborted");
+    const auto reply = self.call<outcome_told>(self.local(actor_name), message, caller_time);
+    if (!reply) return response::unknown("timeout");
+    return reply->committed ? response::ok() : response::fail("aborted");
 }
 
-/// One in four has somebody against it.
+/// One transaction in four has a no vote.
 argument_generator a_value_and_votes() {
     return made_from(each_of(one_integer(0, 999), one_integer(0, 11)),
-                     [](std::vector<std::string> drawn) {
-                         const int vote = std::stoi(drawn[1]);
-                         drawn.pop_back();
-                         if (vote >= 9) drawn.push_back("no=n" + std::to_string(vote - 8));
-                         return drawn;
+                     [](std::vector<std::string> arguments) {
+                         const int vote = std::stoi(arguments[1]);
+                         arguments.pop_back();
+                         if (vote >= 9) arguments.push_back("no=n" + std::to_string(vote - 8));
+                         return arguments;
                      });
 }
 

@@ -15,7 +15,7 @@ namespace partita::commit::atomic {
 
 enum class standing : std::uint8_t { prepared, aborted, committed };
 
-/// What a node has on disk of a transaction: it exists from the node's vote on.
+/// A node's persistent record of a transaction, created when it votes.
 struct transaction_record {
     transaction id;
     std::string value;
@@ -40,7 +40,7 @@ struct vote_request {
     transaction id;
     std::string value;
     std::set<node_id> participants;
-    std::set<node_id> against;  ///< who is to vote no
+    std::set<node_id> against;  ///< nodes that must vote no
 };
 PARTITA_MESSAGE(vote_request, id, value, participants, against)
 struct vote_cast {
@@ -101,8 +101,8 @@ PARTITA_MESSAGE(decided, id, value, committed)
 
 struct commit_options {
     bug planted;
-    bool resends = true;        ///< a decision until it is acknowledged, not once
-    std::set<node_id> nodes{};  ///< who takes part: a node that comes back has no members() yet
+    bool resends = true;        ///< resend decisions until acknowledged
+    std::set<node_id> nodes{};  ///< participants; a restarted node has no members() yet
 };
 
 inline constexpr std::string_view actor_name = "atomic-commit";
@@ -141,7 +141,7 @@ class committer {
         std::vector<node_id> yes;
     };
 
-    [[nodiscard]] bool has(bug which) const { return options_.planted == which; }
+    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
     [[nodiscard]] transaction_record* find(const transaction&);
     static std::set<node_id> others(const context&, const transaction_record&);
     void keep(context&, const transaction_record&, bool forced = true);
@@ -155,7 +155,7 @@ class committer {
     std::uint32_t last_number_ = 0;
     std::map<transaction, transaction_record> records_;
 
-    // Of a coordinator.
+    // Coordinator state.
     std::map<transaction, collection> collecting_;
     std::map<transaction, std::set<node_id>> unacknowledged_;
     bool resending_ = false;

@@ -7,7 +7,7 @@
 namespace partita::commit {
 namespace {
 
-/// A participant in doubt after its time asks all others, once, and passes on what it is told.
+/// On timeout, a participant in doubt queries all others once and forwards the decision.
 class bernstein : public coordinator {
    public:
     using accepts =
@@ -36,36 +36,36 @@ class bernstein : public coordinator {
     }
 
     void on_message(context& self, const participant_timeout& timeout) {
-        if (const participation* const mine = in_doubt(timeout.id))
-            self.send_peers(mine->participants, decision_request{timeout.id});
+        if (const participation* const record = in_doubt(timeout.id))
+            self.send_peers(record->participants, decision_request{timeout.id});
     }
 
     void on_message(context& self, const decision_request& request) {
         const auto found = taking_part_.find(request.id);
-        const answer known =
+        const answer status =
             found == taking_part_.end() ? answer::uncertain : found->second.decided;
-        self.send(self.sender(), decision{request.id, known});
+        self.send(self.sender(), decision{request.id, status});
     }
 
-    void on_message(context& self, const decision& told) {
-        participation* const mine = in_doubt(told.id);
-        if (mine == nullptr) return;
-        if (told.what == answer::uncertain) {
-            mine->uncertain.insert(self.sender().node);
+    void on_message(context& self, const decision& reply) {
+        participation* const record = in_doubt(reply.id);
+        if (record == nullptr) return;
+        if (reply.what == answer::uncertain) {
+            record->uncertain.insert(self.sender().node);
             return;
         }
-        mine->decided = told.what;
-        if (told.what == answer::abort) has_aborted(told.id);
-        if (told.what == answer::commit) (void)deliver(self, told.id);
-        self.send_peers(mine->uncertain, decision{told.id, told.what});
-        mine->uncertain.clear();
+        record->decided = reply.what;
+        if (reply.what == answer::abort) has_aborted(reply.id);
+        if (reply.what == answer::commit) (void)deliver(self, reply.id);
+        self.send_peers(record->uncertain, decision{reply.id, reply.what});
+        record->uncertain.clear();
     }
 
    private:
     struct participation {
         answer decided = answer::uncertain;
         std::set<node_id> participants;
-        std::set<node_id> uncertain;  // who told me that they are in doubt, too
+        std::set<node_id> uncertain;  // peers that are also in doubt
     };
 
     [[nodiscard]] participation* in_doubt(const transaction& id) {
@@ -78,7 +78,7 @@ class bernstein : public coordinator {
     std::map<transaction, participation> taking_part_;
 };
 
-/// As those of two-phase commit (lampson_2pc.cpp), with the questions of participants in doubt.
+/// The annotations of lampson_2pc.cpp, plus decision requests.
 worklist_notes notes_on_bernstein() {
     return {.protocol = {.annotations = {{"prepared", {{"prepare", 1}}},
                                          {"commit", {{"prepared", 3}}},

@@ -4,7 +4,7 @@
 
 namespace partita::commit {
 
-/// Those of atomic_commit().
+/// The planted bugs of atomic_commit().
 inline constexpr planted_bug bugs[] = {
     {"T3", "late-vote", "a vote that comes after the abort still counts",
      "Partisan protocols/lampson_2pc.erl, bernstein_ctp.erl, skeen_3pc.erl",
@@ -79,8 +79,7 @@ delay n3 -> n1 vote_cast #2 by 1s
 };
 using bug = common::planted_in<bugs>;
 
-/// That atomic_commit() blocks, which is no mistake of it: found where `require=nonblocking` asks
-/// for what two-phase commit cannot do.
+/// Blocking is inherent in two-phase commit. It is reported only with `require=nonblocking`.
 inline constexpr planted_bug blocking[] = {
     {"T1", "blocking", "not a mistake: two-phase commit blocks when its coordinator stays down",
      "Skeen, Nonblocking Commit Protocols, 1981; atomix/atomix#360",
@@ -90,7 +89,7 @@ crash n1 at receive n3 -> n1 vote_cast #1
 )"},
 };
 
-/// What Partisan's lampson_2pc and skeen_3pc are as they stand, without a parameter `bug`.
+/// Bugs that Partisan's lampson_2pc and skeen_3pc have without a `bug` parameter.
 inline constexpr planted_bug lampson_bugs[] = {
     {"T2", "commit-sent-once", "the caller is told ok, and no commit is sent again",
      "Partisan protocols/lampson_2pc.erl", R"(app lampson-2pc nodes=4

@@ -8,14 +8,14 @@ namespace partita::commit {
 
 void coordinator::on_message(context& self, const broadcast& request) {
     const transaction id{self.node(), ++last_number_};
-    coordination& mine = open_[id];
-    mine.caller = self.caller();
-    mine.participants = self.members();
-    const std::uint64_t all = (std::uint64_t{1} << mine.participants.size()) - 1;
-    mine.votes = mine.commits = mine.aborts = all;
-    mine.precommits = rules_.three_phases ? all : 0;
+    coordination& record = open_[id];
+    record.caller = self.caller();
+    record.participants = self.members();
+    const std::uint64_t all = (std::uint64_t{1} << record.participants.size()) - 1;
+    record.votes = record.commits = record.aborts = all;
+    record.precommits = rules_.three_phases ? all : 0;
     self.send_after(coordinator_time, coordinator_timeout{id});
-    self.send_peers(mine.participants, prepare{id, request.value});
+    self.send_peers(record.participants, prepare{id, request.value});
 }
 
 coordinator::coordinations::iterator coordinator::complete(context& self, const transaction& id,
@@ -23,9 +23,9 @@ coordinator::coordinations::iterator coordinator::complete(context& self, const 
     const auto found = open_.find(id);
     if (found == open_.end()) return found;
     const std::vector<node_id>& all = found->second.participants;
-    const auto place = std::find(all.begin(), all.end(), self.sender().node) - all.begin();
+    const auto index = std::find(all.begin(), all.end(), self.sender().node) - all.begin();
     std::uint64_t& left = found->second.*missing;
-    left &= ~(std::uint64_t{1} << place);  // of a node that does not take part: a bit not in use
+    left &= ~(std::uint64_t{1} << index);  // a non-participant maps to an unused bit
     return left == 0 ? found : open_.end();
 }
 
@@ -42,10 +42,10 @@ void coordinator::on_message(context& self, const precommit_ack& ack) {
     if (found != open_.end()) order_commit(self, ack.id, found->second);
 }
 
-void coordinator::order_commit(context& self, const transaction& id, coordination& mine) {
-    mine.now = phase::committing;
-    self.reply(mine.caller, ok{});
-    self.send_peers(mine.participants, commit{id});
+void coordinator::order_commit(context& self, const transaction& id, coordination& record) {
+    record.now = phase::committing;
+    self.reply(record.caller, ok{});
+    self.send_peers(record.participants, commit{id});
 }
 
 void coordinator::on_message(context& self, const commit_ack& ack) {
@@ -61,13 +61,13 @@ void coordinator::on_message(context& self, const abort_ack& ack) {
 void coordinator::on_message(context& self, const coordinator_timeout& timeout) {
     const auto found = open_.find(timeout.id);
     if (found == open_.end()) return;
-    coordination& mine = found->second;
-    const bool gives_up = mine.now == phase::preparing ||
-                          (mine.now == phase::precommitting && !rules_.waits_for_precommits);
+    coordination& record = found->second;
+    const bool gives_up = record.now == phase::preparing ||
+                          (record.now == phase::precommitting && !rules_.waits_for_precommits);
     if (!gives_up) return;
-    mine.now = phase::aborting;
-    self.reply(mine.caller, error{});
-    self.send_peers(mine.participants, abort{timeout.id});
+    record.now = phase::aborting;
+    self.reply(record.caller, error{});
+    self.send_peers(record.participants, abort{timeout.id});
 }
 
 const std::vector<node_id>* coordinator::participants_of(const transaction& id) const {
@@ -90,18 +90,18 @@ void coordinator::has_aborted(const transaction& id) {
 
 namespace {
 
-response run_broadcast(fiber_context& self, const command& asked) {
-    const auto told =
-        self.call<ok, error>(self.local("commit"), broadcast{asked.arguments[0]}, caller_time);
-    if (!told) return response::unknown("timeout");
-    return std::holds_alternative<ok>(*told) ? response::ok() : response::fail("error");
+response run_broadcast(fiber_context& self, const command& request) {
+    const auto reply =
+        self.call<ok, error>(self.local("commit"), broadcast{request.arguments[0]}, caller_time);
+    if (!reply) return response::unknown("timeout");
+    return std::holds_alternative<ok>(*reply) ? response::ok() : response::fail("error");
 }
 
 }  // namespace
 
-application_builder commit_application(std::string_view name, std::string_view about) {
+application_builder commit_application(std::string_view name, std::string_view summary) {
     return define_application(name)
-        .about(about)
+        .about(summary)
         .nodes({.least = 2, .most = 16, .usual = 4})
         .option({"late-commit",
                  "delivered",

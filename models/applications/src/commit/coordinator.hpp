@@ -49,7 +49,7 @@ struct abort {
 };
 PARTITA_MESSAGE(abort, id)
 
-// And back.
+// From the participants to the coordinator.
 struct prepared {
     transaction id;
 };
@@ -89,19 +89,19 @@ struct participant_timeout {
 };
 PARTITA_MESSAGE(participant_timeout, id)
 
-// Partisan's times; they decide outcomes.
+// Partisan's timeouts. Outcomes depend on these values.
 inline constexpr std::chrono::milliseconds coordinator_time{1'000};
 inline constexpr std::chrono::milliseconds participant_time{2'000};
 inline constexpr std::chrono::milliseconds caller_time{4'000};
 
 enum class phase : std::uint8_t { preparing, precommitting, committing, aborting };
 
-/// A transaction as its coordinator has it.
+/// The coordinator's state of a transaction.
 struct coordination {
     phase now = phase::preparing;
     partita::caller caller;
     std::vector<node_id> participants;  ///< sorted; at most 16
-    // Who has not answered yet: a bit for each place in `participants`.
+    // Missing replies: one bit per index of `participants`.
     std::uint64_t votes = 0;
     std::uint64_t precommits = 0;
     std::uint64_t commits = 0;
@@ -109,24 +109,23 @@ struct coordination {
 };
 PARTITA_MESSAGE(coordination, now, caller, participants, votes, precommits, commits, aborts)
 
-/// The coordinator as in protocols/{lampson_2pc,bernstein_ctp,skeen_3pc}.erl, where it is one and
-/// the same: all are asked to prepare, in three phases then to precommit, and to commit; each once
-/// all have answered what came before. A protocol derives from it and adds the participant: both
-/// are one actor.
+/// The coordinator shared by protocols/{lampson_2pc,bernstein_ctp,skeen_3pc}.erl. It sends prepare,
+/// precommit (three phases only) and commit, each after all replies to the previous phase. A
+/// protocol derives from it and adds the participant to the same actor.
 ///
-/// Three defects of Partisan's are kept. The caller is told ok before the commits are out, votes
-/// count whenever they come, also after the abort, and a commit is obeyed after an abort.
+/// Three of Partisan's defects are preserved: the caller receives ok before the commits are sent,
+/// votes count even after an abort, and a commit is obeyed after an abort.
 class coordinator {
    public:
     struct rules {
         bool three_phases = false;
-        bool waits_for_precommits = false;  ///< for ever: it blocks. Else it gives up in time
+        bool waits_for_precommits = false;  ///< block instead of timing out
         bool ignores_late_commits = false;  ///< as a participant that has aborted
     };
     coordinator() = default;
-    explicit coordinator(const rules& chosen) : rules_(chosen) {}
+    explicit coordinator(const rules& config) : rules_(config) {}
 
-    /// For searches that leave out orders which make no difference.
+    /// Used by searches that skip equivalent orders.
     [[nodiscard]] auto state() const { return std::tie(last_number_, open_, staged_); }
 
     void on_message(context&, const broadcast&);
@@ -137,22 +136,22 @@ class coordinator {
     void on_message(context&, const coordinator_timeout&);
 
    protected:
-    /// Those asked; null: no such transaction is open here.
+    /// Returns null if the transaction is not open on this node.
     [[nodiscard]] const std::vector<node_id>* participants_of(const transaction&) const;
 
-    // Of a participant.
-    /// What a commit delivers from now on.
+    // For participants.
+    /// Stores the value that a commit will deliver.
     void stage(const prepare& request) { staged_[request.id] = request.value; }
-    /// False: nothing is known of that transaction, or it is to be ignored.
+    /// Returns false if the transaction is unknown or must be ignored.
     bool deliver(context&, const transaction&);
-    /// It has aborted. In the original commits carry the value, so that this keeps none of them
-    /// from being delivered.
+    /// Records an abort. In Partisan a commit carries the value, so by default this does not
+    /// prevent a later delivery.
     void has_aborted(const transaction&);
 
    private:
     using coordinations = std::map<transaction, coordination>;
 
-    /// Takes an answer down. Where that was, or had been, the last one missing: the transaction.
+    /// Records a reply. Returns the transaction if no reply is missing, otherwise end().
     [[nodiscard]] coordinations::iterator complete(context&, const transaction&,
                                                    std::uint64_t coordination::*missing);
     static void order_commit(context&, const transaction&, coordination&);
@@ -163,10 +162,11 @@ class coordinator {
     std::map<transaction, std::string> staged_;
 };
 
-/// An application whose nodes run the actor `commit`: nodes, `NODE broadcast VALUE`, workload and
-/// property of the three.
-[[nodiscard]] application_builder commit_application(std::string_view name, std::string_view about);
-/// What its parameter `late-commit` says.
+/// Returns the definition shared by the three protocols: nodes, `NODE broadcast VALUE`, workload
+/// and property. Each node must run an actor named `commit`.
+[[nodiscard]] application_builder commit_application(std::string_view name,
+                                                     std::string_view summary);
+/// Returns true for `late-commit=ignored`.
 [[nodiscard]] bool ignores_late_commits(const settings&);
 
 }  // namespace partita::commit

@@ -5,7 +5,7 @@
 namespace partita::commit {
 namespace {
 
-/// A participant has no timer: one that misses the decision waits for ever.
+/// A participant has no timer: one that misses the decision waits indefinitely.
 class lampson : public coordinator {
    public:
     using accepts = messages<broadcast, prepare, prepared, precommit_ack, commit, commit_ack, abort,
@@ -27,9 +27,9 @@ class lampson : public coordinator {
     }
 };
 
-/// What partisan-annotations-lampson_2pc and partisan-causality-lampson_2pc say in Filibuster's
-/// repository, the causality in the order of that file: its last entry is the only one that the
-/// original enforces. Three is one of three remote participants, so the notes are for four nodes.
+/// Filibuster's partisan-annotations-lampson_2pc and partisan-causality-lampson_2pc. The causality
+/// entries keep their order, because Filibuster enforces only the last. The count 3 is the number
+/// of remote participants, so this assumes four nodes.
 worklist_notes notes_on_lampson() {
     return {.protocol = {.annotations = {{"prepared", {{"prepare", 1}}},
                                          {"commit", {{"prepared", 3}}},

@@ -14,33 +14,33 @@ bool contains(const std::vector<node_id>& ids, node_id id) {
 
 }  // namespace
 
-std::optional<finding> reliable_broadcast(const evidence& seen) {
-    const auto deliveries = seen.trace.notes<delivered>();
-    for (const operation& each : seen.history) {
+std::optional<finding> reliable_broadcast(const evidence& trial) {
+    const auto deliveries = trial.trace.notes<delivered>();
+    for (const operation& each : trial.history) {
         if (each.command.name != "broadcast" || each.command.arguments.empty()) continue;
         const std::string& value = each.command.arguments.front();
-        std::vector<node_id> have;
-        std::vector<node_id> lack;
-        lack.reserve(seen.nodes.size());
-        for (const node_id id : seen.nodes) {
+        std::vector<node_id> receivers;
+        std::vector<node_id> laggards;
+        laggards.reserve(trial.nodes.size());
+        for (const node_id id : trial.nodes) {
             const bool has = std::any_of(
                 deliveries.begin(), deliveries.end(),
                 [&](const auto& note) { return note.node == id && note.value.value == value; });
-            if (has) have.push_back(id);
-            if (!has && !contains(seen.crashed, id)) lack.push_back(id);
+            if (has) receivers.push_back(id);
+            if (!has && !contains(trial.crashed, id)) laggards.push_back(id);
         }
-        const response& told = each.response;
-        if (told.kind == response_kind::ok && !lack.empty()) {
-            return finding{"ok but not delivered by all", "the caller was told ok, but " +
-                                                              joined_names(lack, &node_id::name) +
-                                                              " never delivered " + value};
+        const response& reply = each.response;
+        if (reply.kind == response_kind::ok && !laggards.empty()) {
+            return finding{"ok but not delivered by all",
+                           "the caller was told ok, but " + joined_names(laggards, &node_id::name) +
+                               " never delivered " + value};
         }
-        if (told.kind == response_kind::fail && !have.empty()) {
+        if (reply.kind == response_kind::fail && !receivers.empty()) {
             return finding{"failed but delivered", "the caller was told that it failed, but " +
-                                                       joined_names(have, &node_id::name) +
+                                                       joined_names(receivers, &node_id::name) +
                                                        " delivered " + value};
         }
-        if (told.kind == response_kind::unknown && told.value == "timeout") {
+        if (reply.kind == response_kind::unknown && reply.value == "timeout") {
             return finding{"no answer in time",
                            "the caller of 'broadcast " + value + "' got no answer"};
         }

@@ -10,19 +10,18 @@ namespace {
 /// coordinator's table, so that only the coordinating node ever asked the others, to no effect.
 enum class variant { master, february_2019 };
 
-/// A participant whose time is over decides by itself: prepared it aborts, told to precommit it
-/// commits.
+/// On timeout, a participant aborts if it is prepared and commits if it is precommitted.
 class skeen : public coordinator {
    public:
     using accepts =
         messages<broadcast, prepare, prepared, precommit, precommit_ack, commit, commit_ack, abort,
                  abort_ack, decision_request, decision, coordinator_timeout, participant_timeout>;
     using coordinator::on_message;
-    skeen(variant which, bool ignores_late_commits)
+    skeen(variant version, bool ignores_late_commits)
         : coordinator({.three_phases = true,
-                       .waits_for_precommits = which == variant::february_2019,
+                       .waits_for_precommits = version == variant::february_2019,
                        .ignores_late_commits = ignores_late_commits}),
-          variant_(which) {}
+          variant_(version) {}
 
     void on_message(context& self, const prepare& request) {
         stage(request);
@@ -68,14 +67,14 @@ class skeen : public coordinator {
 
     void on_message(context& self, const decision_request& request) {
         const auto found = taking_part_.find(request.id);
-        const state now = found == taking_part_.end() ? state::prepared : found->second;
-        const answer known = now == state::committed ? answer::commit
-                             : now == state::aborted ? answer::abort
-                                                     : answer::uncertain;
-        self.send(self.sender(), decision{request.id, known});
+        const state status = found == taking_part_.end() ? state::prepared : found->second;
+        const answer reply = status == state::committed ? answer::commit
+                             : status == state::aborted ? answer::abort
+                                                        : answer::uncertain;
+        self.send(self.sender(), decision{request.id, reply});
     }
 
-    void on_message(context&, const decision&) {}  // nobody who asks has a record to decide
+    void on_message(context&, const decision&) {}  // the requester has no record to update
 
    private:
     enum class state { prepared, precommitted, committed, aborted };
@@ -84,7 +83,7 @@ class skeen : public coordinator {
     std::map<transaction, state> taking_part_;
 };
 
-/// As those of two-phase commit (lampson_2pc.cpp), with the phase in between.
+/// The annotations of lampson_2pc.cpp, plus the precommit phase.
 worklist_notes notes_on_skeen() {
     return {.protocol = {.annotations = {{"prepared", {{"prepare", 1}}},
                                          {"commit", {{"precommit_ack", 3}}},

@@ -10,24 +10,24 @@ response ok_or_timeout(bool answered) {
     return answered ? response::ok() : response::unknown("timeout");
 }
 
-command_definition with_new_value(std::size_t argument, command_definition made) {
-    made.precondition =
-        when<used_values>([argument](const used_values& used, const command& asked) {
-            return !used.contains(asked.arguments[argument]);
+command_definition with_new_value(std::size_t argument, command_definition definition) {
+    definition.precondition =
+        when<used_values>([argument](const used_values& values, const command& request) {
+            return !values.contains(request.arguments[argument]);
         });
-    made.next_state =
-        then<used_values>([argument](used_values& used, const command& asked, const response&) {
-            used.insert(asked.arguments[argument]);
+    definition.next_state =
+        then<used_values>([argument](used_values& values, const command& request, const response&) {
+            values.insert(request.arguments[argument]);
         });
-    return made;
+    return definition;
 }
 
 command_definition idle_command(std::vector<std::string> durations) {
     return {.usage = "idle DURATION",
             .about = "nothing for so long, so that news can spread",
             .run =
-                [](fiber_context& self, const command& asked) {
-                    const auto time = parse_duration(asked.arguments[0]);
+                [](fiber_context& self, const command& request) {
+                    const auto time = parse_duration(request.arguments[0]);
                     if (!time) return response::fail("expected a duration, such as 20ms");
                     self.sleep(*time);
                     return response::ok();
@@ -35,15 +35,15 @@ command_definition idle_command(std::vector<std::string> durations) {
             .arguments = one_of(std::move(durations))};
 }
 
-client_history registers_of(const history& seen) {
-    history told;
-    for (const operation& each : seen) {
+client_history registers_of(const history& operations) {
+    history accesses;
+    for (const operation& each : operations) {
         const std::string& name = each.command.name;
         const bool writes = name == "write" || name == "append" || name == "delete";
         const bool has_read = name == "read" && each.response.kind == response_kind::ok;
-        if (writes || has_read) told.push_back(each);
+        if (writes || has_read) accesses.push_back(each);
     }
-    client_history all = clients_of(told);
+    client_history all = clients_of(accesses);
     for (client_operation& each : all) {
         if (each.function == "delete" || each.function == "read") each.argument = {};
         if (each.function == "delete") each.function = "write";

@@ -9,10 +9,10 @@
 #include <partita/checkers/client_history.hpp>
 #include <partita/trials/application.hpp>
 
-/// What the clients of several families do alike.
+/// Client helpers shared by several applications.
 namespace partita::common {
 
-/// What a read gives of a key that was never written, or was deleted.
+/// The result of reading a key that was never written or was deleted.
 inline constexpr std::string_view not_found = "NOT FOUND";
 
 /// The value of a parameter as an enumeration in the order of its choices.
@@ -23,23 +23,22 @@ template <typename Choice>
     return static_cast<Choice>(found - choices.begin());
 }
 
-/// The response of a command that was answered, or not within its time.
+/// Returns ok if `answered`, otherwise unknown ("timeout").
 [[nodiscard]] response ok_or_timeout(bool answered);
 
-/// Keys for random workloads: few, so that operations meet; `x` most of all.
+/// Keys for random workloads. Mostly `x`, so that operations conflict.
 [[nodiscard]] inline argument_generator few_keys() { return one_of({"x", "x", "x", "x", "y"}); }
 
-/// The model of an application whose values are told apart by equality alone: those written so far.
+/// Model state for applications that need unique values: the values written so far.
 using used_values = std::set<std::string>;
-/// That command, with a value that was not used before as the argument of that number, from 0.
+/// Adds the precondition that the argument at index `argument` was not used before.
 [[nodiscard]] command_definition with_new_value(std::size_t argument, command_definition);
 
-/// `NODE idle DURATION`: a client that does nothing for so long, so that news can spread.
+/// `NODE idle DURATION`: the client waits, so that updates can spread.
 [[nodiscard]] command_definition idle_command(std::vector<std::string> durations);
 
-/// What clients did to registers, for checkers: `write`, `append` and `read` by key. A delete
-/// writes nothing, and who reads NOT FOUND reads nothing. A read without an answer says nothing,
-/// and is left out.
+/// Extracts `write`, `append` and `read` operations by key for the register checkers. A delete
+/// writes the empty value, and NOT FOUND reads it. Unanswered reads are omitted.
 [[nodiscard]] client_history registers_of(const history&);
 
 }  // namespace partita::common

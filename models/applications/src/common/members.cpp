@@ -10,12 +10,13 @@
 namespace partita::common {
 namespace {
 
-/// Both in order.
-std::vector<node_id> without(const std::vector<node_id>& all, const std::vector<node_id>& those) {
-    std::vector<node_id> left;
-    std::set_difference(all.begin(), all.end(), those.begin(), those.end(),
-                        std::back_inserter(left));
-    return left;
+/// Requires: both lists are sorted.
+std::vector<node_id> without(const std::vector<node_id>& all,
+                             const std::vector<node_id>& exclusions) {
+    std::vector<node_id> rest;
+    std::set_difference(all.begin(), all.end(), exclusions.begin(), exclusions.end(),
+                        std::back_inserter(rest));
+    return rest;
 }
 
 }  // namespace
@@ -35,24 +36,25 @@ void member_watch::on_start(context& self) {
 }
 
 void member_watch::on_message(context& self, const node_up& up) {
-    const auto [known, is_new] = lives_.try_emplace(up.node, up.incarnation);
-    if (!is_new && std::exchange(known->second, up.incarnation) != up.incarnation)
+    const auto [entry, is_new] = incarnations_.try_emplace(up.node, up.incarnation);
+    if (!is_new && std::exchange(entry->second, up.incarnation) != up.incarnation)
         tell(self, up.node);
 }
 
 void member_watch::tell(context& self, node_id restarted) {
-    others_are now;
-    now.all = without(self.members(), {self.node()});
-    // Who knows a few has no others to choose from.
-    now.near = here_.overlay().knows_all() ? neighbours_of(self.node(), self.members()) : now.all;
-    now.fresh = without(now.near, last_.near);
-    if (std::binary_search(now.near.begin(), now.near.end(), restarted) &&
-        !std::binary_search(now.fresh.begin(), now.fresh.end(), restarted))
-        now.fresh.push_back(restarted);
-    now.gone = without(last_.all, now.all);
-    if (now.fresh.empty() && now.gone.empty() && now.near == last_.near) return;
-    self.send(self.local(client_), now);
-    last_ = std::move(now);
+    others_are peers;
+    peers.all = without(self.members(), {self.node()});
+    // With a partial view, all known members are neighbours.
+    peers.near =
+        here_.overlay().knows_all() ? neighbours_of(self.node(), self.members()) : peers.all;
+    peers.fresh = without(peers.near, last_.near);
+    if (std::binary_search(peers.near.begin(), peers.near.end(), restarted) &&
+        !std::binary_search(peers.fresh.begin(), peers.fresh.end(), restarted))
+        peers.fresh.push_back(restarted);
+    peers.gone = without(last_.all, peers.all);
+    if (peers.fresh.empty() && peers.gone.empty() && peers.near == last_.near) return;
+    self.send(self.local(client_), peers);
+    last_ = std::move(peers);
 }
 
 }  // namespace partita::common

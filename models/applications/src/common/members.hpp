@@ -8,26 +8,25 @@
 #include <partita/runtime/node.hpp>
 #include <partita/trials/application.hpp>
 
-/// Replicas whose members come and go.
+/// Dynamic membership for replicas.
 namespace partita::common {
 
-/// The parameter `members`: the others are all nodes of the trial from the start, or whom the
-/// overlay finds. Real nodes that nobody named take the overlay's (deployed_settings_of).
+/// The parameter `members`: peers are all nodes of the trial, or those that the overlay discovers.
+/// Real nodes without a node list use the overlay (deployed_settings_of).
 [[nodiscard]] parameter members_option();
 [[nodiscard]] bool follows_overlay(const settings&);
 
-/// Who the others are from now on: told at the start and whenever it changes, to who is watched
-/// for.
+/// The current peers. member_watch sends this at start and on every change.
 struct others_are {
-    std::vector<node_id> all;    ///< members but this node
-    std::vector<node_id> near;   ///< to compare notes with, so that news get to all
-    std::vector<node_id> fresh;  ///< of these, who may lack what this node took for known there
-    std::vector<node_id> gone;   ///< who was among `all`, and is not any more
+    std::vector<node_id> all;    ///< members except this node
+    std::vector<node_id> near;   ///< gossip neighbours; updates reach all through them
+    std::vector<node_id> fresh;  ///< new or restarted neighbours, whose state is unknown
+    std::vector<node_id> gone;   ///< nodes just removed from `all`
 };
 PARTITA_MESSAGE(others_are, all, near, fresh, gone)
 
-/// Tells an actor of its node who the others are. A member that is down stays one; one that comes
-/// back in another life is fresh, for it may have lost its disk.
+/// Notifies a local actor of its peers. A member that is down remains a member. A restarted one is
+/// reported as fresh, because it may have lost its disk.
 class member_watch {
    public:
     using accepts = messages<node_up, node_down, member_joined, member_left>;
@@ -40,13 +39,13 @@ class member_watch {
     void on_message(context& self, const member_left&) { tell(self, {}); }
 
    private:
-    /// `restarted`: a node that is in another life; the default: none.
+    /// `restarted` is a node with a new incarnation, or node_id{} for none.
     void tell(context&, node_id restarted);
 
     node& here_;
     std::string client_;
     others_are last_;
-    std::map<node_id, std::uint64_t> lives_;
+    std::map<node_id, std::uint64_t> incarnations_;
 };
 
 }  // namespace partita::common

@@ -7,7 +7,7 @@
 #include <partita/sim/trace.hpp>
 #include <partita/trials/application.hpp>
 
-/// What properties of several families read in a trace.
+/// Trace helpers shared by the properties of several applications.
 namespace partita::common {
 
 /// The note, if the event is one of that type.
@@ -20,21 +20,21 @@ template <described T>
     return value;
 }
 
-/// What each node that is up in the end said last in such a note, since its last start.
+/// Returns the last note of type T from the current incarnation of each live node.
 template <described T>
 [[nodiscard]] std::map<node_id, T> last_notes(const trace& trace) {
     std::map<node_id, T> last;
     for (const traced_event& each : trace.events()) {
         if (each.kind == event_kind::crash) last.erase(each.node);
-        if (auto said = note_in<T>(trace, each)) last[each.node] = std::move(*said);
+        if (auto note = note_in<T>(trace, each)) last[each.node] = std::move(*note);
     }
     return last;
 }
 
 /// The nodes that are up in the end.
-[[nodiscard]] inline std::set<node_id> up_in(const evidence& seen) {
-    std::set<node_id> up(seen.nodes.begin(), seen.nodes.end());
-    for (const traced_event& each : seen.trace.events()) {
+[[nodiscard]] inline std::set<node_id> up_in(const evidence& trial) {
+    std::set<node_id> up(trial.nodes.begin(), trial.nodes.end());
+    for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) up.erase(each.node);
         if (each.kind == event_kind::restart) up.insert(each.node);
     }

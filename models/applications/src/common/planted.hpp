@@ -10,8 +10,7 @@
 
 namespace partita::common {
 
-/// Which of the mistakes in a family's tables a node is to make: none, or one by its name. A name
-/// that the tables do not have does not compile.
+/// Selects one bug from `tables` by name, or none. An unknown name does not compile.
 template <const auto&... tables>
 class planted_in {
    public:
@@ -19,25 +18,25 @@ class planted_in {
     consteval planted_in(const char* name) : place_(place_of(name)) {
         if (place_ == 0) throw "no such bug";
     }
-    /// As the parameter `bug` says.
+    /// Reads the parameter `bug`.
     explicit planted_in(const settings& settings) : place_(place_of(settings.value("bug"))) {}
     constexpr bool operator==(const planted_in&) const = default;
 
-    /// That parameter.
+    /// Returns the definition of the parameter `bug`.
     [[nodiscard]] static parameter option() {
-        parameter made{"bug", "none", "a mistake on purpose", {"none"}};
+        parameter result{"bug", "none", "a mistake on purpose", {"none"}};
         for (const std::span<const planted_bug> table : {std::span<const planted_bug>(tables)...})
-            for (const planted_bug& each : table) made.choices.emplace_back(each.name);
-        return made;
+            for (const planted_bug& each : table) result.choices.emplace_back(each.name);
+        return result;
     }
 
    private:
     [[nodiscard]] static constexpr std::uint32_t place_of(std::string_view name) {
-        std::uint32_t place = 0;
+        std::uint32_t index = 0;
         for (const std::span<const planted_bug> table : {std::span<const planted_bug>(tables)...}) {
             for (const planted_bug& each : table) {
-                ++place;
-                if (each.name == name) return place;
+                ++index;
+                if (each.name == name) return index;
             }
         }
         return 0;

@@ -4,7 +4,7 @@
 
 namespace partita::crdt {
 
-/// Those of replicated().
+/// The planted bugs of replicated().
 inline constexpr planted_bug bugs[] = {
     {"D1", "applied-twice", "an update that comes once more is applied once more",
      "sourcenetwork/defradb.rs#847, alex-shapiro/ditto#69",

@@ -25,32 +25,32 @@ object_options options_of(const settings& settings) {
             bug(settings)};
 }
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-/// The replica of the own node answers at once, unless it is paused or down.
+/// The local replica replies immediately unless it is paused or down.
 constexpr duration patience = std::chrono::seconds(20);
 
-response update(fiber_context& self, request wanted) {
-    const auto done = self.call<client_done, client_refused>(
-        self.local(replica_name), client_update{std::move(wanted)}, patience);
-    if (!done) return response::unknown("timeout");
-    if (const auto* refused = std::get_if<client_refused>(&*done))
+response update(fiber_context& self, request change) {
+    const auto reply = self.call<client_done, client_refused>(
+        self.local(replica_name), client_update{std::move(change)}, patience);
+    if (!reply) return response::unknown("timeout");
+    if (const auto* refused = std::get_if<client_refused>(&*reply))
         return response::fail(refused->why);
     return response::ok();
 }
 
-std::function<response(fiber_context&, const command&)> of_value(update_kind what) {
-    return [what](fiber_context& self, const command& asked) {
-        return update(self, {what, asked.arguments[0], 0});
+std::function<response(fiber_context&, const command&)> of_value(update_kind kind) {
+    return [kind](fiber_context& self, const command& input) {
+        return update(self, {kind, input.arguments[0], 0});
     };
 }
 
 /// Amounts are 1 to 1,000,000, so that no sum overflows.
-std::function<response(fiber_context&, const command&)> of_amount(update_kind what) {
-    return [what](fiber_context& self, const command& asked) {
-        const auto amount = parse_number<std::int64_t>(asked.arguments[0], 1, 1'000'000);
+std::function<response(fiber_context&, const command&)> of_amount(update_kind kind) {
+    return [kind](fiber_context& self, const command& input) {
+        const auto amount = parse_number<std::int64_t>(input.arguments[0], 1, 1'000'000);
         if (!amount) return response::fail("expected 1 to 1000000");
-        return update(self, {what, {}, *amount});
+        return update(self, {kind, {}, *amount});
     };
 }
 
@@ -91,7 +91,7 @@ std::vector<command_definition> object_commands() {
     };
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
 update_history updates_of(const trace& trace) {
     update_history all;
@@ -99,42 +99,43 @@ update_history updates_of(const trace& trace) {
     return all;
 }
 
-std::optional<finding> value_is_as_specified(const evidence& seen) {
-    const object_type type = options_of(seen.settings).type;
-    const update_history all = updates_of(seen.trace);
+std::optional<finding> value_is_as_specified(const evidence& trial) {
+    const object_type type = options_of(trial.settings).type;
+    const update_history all = updates_of(trial.trace);
     std::map<update_ids, std::pair<node_id, std::string>> equal;
-    for (const auto& [node, at, held] : seen.trace.notes<replica_holds>()) {
-        const auto [other, fresh] = equal.try_emplace(held.updates, node, held.value);
-        if (!fresh && other->second.second == held.value) continue;
-        const auto allowed = values_of(type, all, held.updates);
-        if (!allowed.contains(held.value)) {
-            return finding{"wrong value", node.name() + " held " + held.value +
+    for (const auto& [node, time, state] : trial.trace.notes<replica_holds>()) {
+        const auto [other, fresh] = equal.try_emplace(state.updates, node, state.value);
+        if (!fresh && other->second.second == state.value) continue;
+        const auto allowed = values_of(type, all, state.updates);
+        if (!allowed.contains(state.value)) {
+            return finding{"wrong value", node.name() + " held " + state.value +
                                               ", and what it knew of makes " +
                                               joined(allowed, " or ")};
         }
         if (!fresh) {
-            return finding{"equal updates, unequal values",
-                           node.name() + " held " + held.value + ", " + other->second.first.name() +
-                               " knew the same and held " + other->second.second};
+            return finding{"equal updates, unequal values", node.name() + " held " + state.value +
+                                                                ", " + other->second.first.name() +
+                                                                " knew the same and held " +
+                                                                other->second.second};
         }
     }
     return std::nullopt;
 }
 
-std::optional<finding> replicas_converge(const evidence& seen) {
-    const auto last = common::last_notes<replica_holds>(seen.trace);
-    update_ids known;
-    for (const auto& [node, held] : last) known.insert(held.updates.begin(), held.updates.end());
-    const update_history all = updates_of(seen.trace);
-    for (const auto& [id, made] : all) {
-        if (last.contains(id.node)) known.insert(id);  // it was on its disk
+std::optional<finding> replicas_converge(const evidence& trial) {
+    const auto last = common::last_notes<replica_holds>(trial.trace);
+    update_ids ids;
+    for (const auto& [node, state] : last) ids.insert(state.updates.begin(), state.updates.end());
+    const update_history all = updates_of(trial.trace);
+    for (const auto& [id, note] : all) {
+        if (last.contains(id.node)) ids.insert(id);  // it was on its disk
     }
-    const auto allowed = values_of(options_of(seen.settings).type, all, known);
-    for (const auto& [node, held] : last) {
+    const auto allowed = values_of(options_of(trial.settings).type, all, ids);
+    for (const auto& [node, state] : last) {
         const std::string& first = last.begin()->second.value;
-        if (allowed.contains(held.value) && held.value == first) continue;
+        if (allowed.contains(state.value) && state.value == first) continue;
         return finding{"replicas differ in the end",
-                       node.name() + " holds " + held.value + " in the end, " +
+                       node.name() + " holds " + state.value + " in the end, " +
                            last.begin()->first.name() + " " + first + "; all updates make " +
                            joined(allowed, " or ")};
     }
@@ -148,14 +149,14 @@ history_value word_of(const history_value& value) {
 /// `{a b}` as a list.
 history_value list_of(const std::string& braced) {
     history_values all;
-    std::istringstream words(braced.substr(1, braced.size() - 2));
-    for (std::string each; words >> each;) all.push_back({each});
+    std::istringstream stream(braced.substr(1, braced.size() - 2));
+    for (std::string each; stream >> each;) all.push_back({each});
     return {all};
 }
 
-/// Of each operation, what the counting checkers call it; nothing for what the type does not have.
-std::string counted_as(object_type type, const operation& done) {
-    const std::string& name = done.command.name;
+/// Returns the checker's name for an operation, or "" if the type does not support it.
+std::string counted_as(object_type type, const operation& call) {
+    const std::string& name = call.command.name;
     const bool adds =
         type == object_type::g_set
             ? name == "add"
@@ -163,34 +164,35 @@ std::string counted_as(object_type type, const operation& done) {
     return name == "read" ? name : adds ? "add" : "";
 }
 
-/// What clients did, and what each node that is up holds in the end as a read of one more client.
-client_history with_last_reads(const evidence& seen, object_type type) {
-    const auto last = common::last_notes<replica_holds>(seen.trace);
+/// Returns the client history, plus the final value of each live node as an extra read.
+client_history with_last_reads(const evidence& trial, object_type type) {
+    const auto last = common::last_notes<replica_holds>(trial.trace);
     std::uint64_t position = 0;
     std::uint64_t adds_end = 0;
-    for (const operation& each : seen.history) {
+    for (const operation& each : trial.history) {
         position = std::max({position, each.invoked_position, each.responded_position});
         if (counted_as(type, each) == "add") adds_end = std::max(adds_end, each.responded_position);
     }
-    history told;
-    for (operation each : seen.history) {
+    history operations;
+    for (operation each : trial.history) {
         const std::string name = counted_as(type, each);
         const bool stays_down = !last.contains(node_id(each.command.node));
-        // Updates that only the disk of a node that stays down has may never be seen, and a replica
-        // may be late with those that are over.
+        // Updates stored only on a node that stays down may never become visible, and a replica may
+        // lag behind completed updates.
         if (name.empty() || (name == "read" && stays_down)) continue;
         if (name == "read" && each.invoked_position > adds_end) continue;
         if (stays_down) each.response = response::unknown("node down");
         if (each.command.name == "decrement") each.command.arguments[0].insert(0, "-");
         each.command.name = name;
-        told.push_back(std::move(each));
+        operations.push_back(std::move(each));
     }
-    for (const auto& [node, held] : last) {
+    for (const auto& [node, state] : last) {
         const command reads{node.name(), "read", {}, true};
-        told.push_back({reads, {}, {}, response::ok(held.value), position + 1, position + 2});
+        operations.push_back(
+            {reads, {}, {}, response::ok(state.value), position + 1, position + 2});
         position += 2;
     }
-    client_history all = clients_of(told);
+    client_history all = clients_of(operations);
     for (client_operation& each : all) {
         if (each.function == "add") std::swap(each.argument, each.key);
         if (type != object_type::g_set) continue;
@@ -200,10 +202,10 @@ client_history with_last_reads(const evidence& seen, object_type type) {
     return all;
 }
 
-std::optional<finding> counts(const evidence& seen) {
-    const object_type type = options_of(seen.settings).type;
+std::optional<finding> counts(const evidence& trial) {
+    const object_type type = options_of(trial.settings).type;
     if (type == object_type::or_set || type == object_type::lww_register) return std::nullopt;
-    const client_history all = with_last_reads(seen, type);
+    const client_history all = with_last_reads(trial, type);
     return finding_of(type == object_type::g_set ? check_set(all, freshness::eventual)
                                                  : check_counter(all, counter_rules{}));
 }

@@ -13,28 +13,28 @@ bool later(const object_options& options, const written& one, const written& oth
     return std::tie(one.time, one.by) > std::tie(other.time, other.by);
 }
 
-void keep_later(const object_options& options, written& kept, const written& other) {
-    if (later(options, other, kept)) kept = other;
+void keep_later(const object_options& options, written& current, const written& other) {
+    if (later(options, other, current)) current = other;
 }
 
 /// Each entry is written by its own node alone, and grows.
-void merge_counts(const object_options& options, std::map<node_id, std::int64_t>& mine,
+void merge_counts(const object_options& options, std::map<node_id, std::int64_t>& local,
                   const std::map<node_id, std::int64_t>& other) {
     for (const auto& [node, count] : other) {
-        std::int64_t& own = mine[node];
+        std::int64_t& own = local[node];
         own = options.has("merge-by-sum") ? (own + count) % 1'000'000 : std::max(own, count);
     }
 }
 
-/// A tag that only one of them has is new to the other if it never saw it, and removed otherwise.
-void merge_tags(contents& mine, const contents& other) {
-    std::erase_if(mine.tagged, [&](const auto& each) {
+/// A tag on one side only is new if the other side has not seen it; otherwise it was removed.
+void merge_tags(contents& local, const contents& other) {
+    std::erase_if(local.tagged, [&](const auto& each) {
         return !other.tagged.contains(each.first) && covers(other.seen, each.first);
     });
     for (const auto& [tag, element] : other.tagged) {
-        if (!covers(mine.seen, tag)) mine.tagged[tag] = element;
+        if (!covers(local.seen, tag)) local.tagged[tag] = element;
     }
-    common::join(mine.seen, other.seen);
+    common::join(local.seen, other.seen);
 }
 
 std::int64_t sum_of(const std::map<node_id, std::int64_t>& counts) {
@@ -43,8 +43,8 @@ std::int64_t sum_of(const std::map<node_id, std::int64_t>& counts) {
     return sum;
 }
 
-bool has(object_type type, update_kind what) {
-    switch (what) {
+bool has(object_type type, update_kind kind) {
+    switch (kind) {
         case update_kind::increment:
             return type == object_type::g_counter || type == object_type::pn_counter;
         case update_kind::decrement:
@@ -60,8 +60,8 @@ bool has(object_type type, update_kind what) {
 }
 
 /// By the specification of counters.
-std::int64_t change_of(const request& asked) {
-    return asked.what == update_kind::decrement ? -asked.amount : asked.amount;
+std::int64_t change_of(const request& update) {
+    return update.what == update_kind::decrement ? -update.amount : update.amount;
 }
 
 }  // namespace
@@ -70,16 +70,17 @@ bool covers(const vector_clock& clock, const dot& one) {
     return one.number <= common::count_of(clock, one.node);
 }
 
-effect prepared(const object_options& options, const contents& held, const request& asked, dot by) {
-    effect made{by, asked};
-    if (asked.what == update_kind::remove) {
-        for (const auto& [tag, element] : held.tagged) {
-            if (element == asked.value) made.observed.push_back(tag);
+effect prepared(const object_options& options, const contents& state, const request& update,
+                dot id) {
+    effect result{id, update};
+    if (update.what == update_kind::remove) {
+        for (const auto& [tag, element] : state.tagged) {
+            if (element == update.value) result.observed.push_back(tag);
         }
     }
-    if (asked.what == update_kind::write)
-        made.time = options.has("local-clock") ? by.number : held.last.time + 1;
-    return made;
+    if (update.what == update_kind::write)
+        result.time = options.has("local-clock") ? id.number : state.last.time + 1;
+    return result;
 }
 
 std::optional<std::string> refusal(object_type type, const effect& effect) {
@@ -88,93 +89,93 @@ std::optional<std::string> refusal(object_type type, const effect& effect) {
     return std::nullopt;
 }
 
-void apply(const object_options& options, contents& held, const effect& effect) {
+void apply(const object_options& options, contents& state, const effect& effect) {
     switch (effect.asked.what) {
         case update_kind::increment:
-            held.up[effect.by.node] += effect.asked.amount;
+            state.up[effect.by.node] += effect.asked.amount;
             return;
         case update_kind::decrement:
             if (options.has("one-map")) {
-                held.up[effect.by.node] -= effect.asked.amount;
+                state.up[effect.by.node] -= effect.asked.amount;
             } else {
-                held.down[effect.by.node] += effect.asked.amount;
+                state.down[effect.by.node] += effect.asked.amount;
             }
             return;
         case update_kind::add:
             if (options.type == object_type::g_set) {
-                held.elements.insert(effect.asked.value);
+                state.elements.insert(effect.asked.value);
                 return;
             }
-            held.tagged[effect.by] = effect.asked.value;
-            held.seen[effect.by.node] = std::max(held.seen[effect.by.node], effect.by.number);
+            state.tagged[effect.by] = effect.asked.value;
+            state.seen[effect.by.node] = std::max(state.seen[effect.by.node], effect.by.number);
             return;
         case update_kind::remove:
-            for (const dot& tag : effect.observed) held.tagged.erase(tag);
+            for (const dot& tag : effect.observed) state.tagged.erase(tag);
             if (options.has("remove-all-tags")) {
-                std::erase_if(held.tagged,
+                std::erase_if(state.tagged,
                               [&](const auto& each) { return each.second == effect.asked.value; });
             }
             return;
         case update_kind::write:
-            keep_later(options, held.last, {effect.time, effect.by.node, effect.asked.value});
+            keep_later(options, state.last, {effect.time, effect.by.node, effect.asked.value});
             return;
     }
 }
 
-void merge(const object_options& options, contents& mine, const contents& other) {
-    merge_counts(options, mine.up, other.up);
-    merge_counts(options, mine.down, other.down);
-    mine.elements.insert(other.elements.begin(), other.elements.end());
-    merge_tags(mine, other);
-    keep_later(options, mine.last, other.last);
+void merge(const object_options& options, contents& local, const contents& other) {
+    merge_counts(options, local.up, other.up);
+    merge_counts(options, local.down, other.down);
+    local.elements.insert(other.elements.begin(), other.elements.end());
+    merge_tags(local, other);
+    keep_later(options, local.last, other.last);
 }
 
 std::string text_of(const std::set<std::string>& elements) {
     return "{" + joined(elements, " ") + "}";
 }
 
-std::string value_of(object_type type, const contents& held) {
+std::string value_of(object_type type, const contents& state) {
     switch (type) {
         case object_type::g_counter:
         case object_type::pn_counter:
-            return std::to_string(sum_of(held.up) - sum_of(held.down));
+            return std::to_string(sum_of(state.up) - sum_of(state.down));
         case object_type::g_set:
-            return text_of(held.elements);
+            return text_of(state.elements);
         case object_type::or_set: {
             std::set<std::string> elements;
-            for (const auto& [tag, element] : held.tagged) elements.insert(element);
+            for (const auto& [tag, element] : state.tagged) elements.insert(element);
             return text_of(elements);
         }
         case object_type::lww_register:
             break;
     }
-    return held.last.time == 0 ? std::string(nothing) : held.last.value;
+    return state.last.time == 0 ? std::string(nothing) : state.last.value;
 }
 
 // ---- the specification -------------------------------------------------------------------------
 
 std::set<std::string> values_of(object_type type, const update_history& all,
-                                const update_ids& known) {
-    std::vector<const update_made*> made;
-    for (const update_id& id : known) {
-        if (const auto found = all.find(id); found != all.end()) made.push_back(&found->second);
+                                const update_ids& ids) {
+    std::vector<const update_made*> updates;
+    for (const update_id& id : ids) {
+        if (const auto found = all.find(id); found != all.end()) updates.push_back(&found->second);
     }
     std::int64_t sum = 0;
     std::set<std::string> elements;
     std::set<std::string> latest;
-    for (const update_made* const each : made) {
-        const request& asked = each->asked;
-        const auto undone_by = [&](update_kind what) {
-            return std::any_of(made.begin(), made.end(), [&](const update_made* other) {
-                return other->asked.what == what && other->saw.contains(each->id) &&
-                       (what == update_kind::write || other->asked.value == asked.value);
+    for (const update_made* const each : updates) {
+        const request& update = each->asked;
+        const auto undone_by = [&](update_kind kind) {
+            return std::any_of(updates.begin(), updates.end(), [&](const update_made* other) {
+                return other->asked.what == kind && other->saw.contains(each->id) &&
+                       (kind == update_kind::write || other->asked.value == update.value);
             });
         };
-        sum += change_of(asked);
-        if (asked.what == update_kind::add && !undone_by(update_kind::remove))
-            elements.insert(asked.value);
-        if (asked.what == update_kind::write && !undone_by(update_kind::write))
-            latest.insert(asked.value);
+        sum += change_of(update);
+        if (update.what == update_kind::add && !undone_by(update_kind::remove))
+            elements.insert(update.value);
+        if (update.what == update_kind::write && !undone_by(update_kind::write))
+            latest.insert(update.value);
     }
     if (type == object_type::g_set || type == object_type::or_set) return {text_of(elements)};
     if (type == object_type::lww_register)

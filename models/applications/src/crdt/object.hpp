@@ -10,7 +10,7 @@
 #include "../common/replicas.hpp"
 #include "bugs.hpp"
 
-/// A replicated object without its replicas: what updates do to it, and what it must come to.
+/// The state, updates and specification of a replicated object, independent of transport.
 namespace partita::crdt {
 
 using common::vector_clock;
@@ -24,7 +24,7 @@ struct object_options {
     transport_kind transport = transport_kind::state;
     bug planted{};
 
-    [[nodiscard]] bool has(bug wanted) const { return planted == wanted; }
+    [[nodiscard]] bool has(bug defect) const { return planted == defect; }
 };
 
 enum class update_kind : std::uint8_t { increment, decrement, add, remove, write };
@@ -56,7 +56,7 @@ struct effect {
 };
 PARTITA_MESSAGE(effect, by, asked, observed, time)
 
-/// A written value; of two, the later stays.
+/// A register value; the later write wins.
 struct written {
     std::uint64_t time = 0;
     node_id by;
@@ -65,8 +65,8 @@ struct written {
 };
 PARTITA_MESSAGE(written, time, by, value)
 
-/// What a replica holds: a part for each type, of which an object uses those of its own. A product
-/// of semilattices is one, so one merge does for all.
+/// A replica's state, with fields for every type. A product of semilattices is a semilattice, so
+/// one merge serves all types.
 struct contents {
     std::map<node_id, std::int64_t> up;    ///< counters: the increments at each node
     std::map<node_id, std::int64_t> down;  ///< and the decrements
@@ -78,15 +78,15 @@ struct contents {
 };
 PARTITA_MESSAGE(contents, up, down, elements, tagged, seen, last)
 
-/// At its origin, with what is held there.
-[[nodiscard]] effect prepared(const object_options&, const contents&, const request&, dot by);
-/// Why that update cannot be: the type has none such, or there is nothing to remove.
+/// Computes the effect of a request from the state at its origin.
+[[nodiscard]] effect prepared(const object_options&, const contents&, const request&, dot id);
+/// Returns an error if the type does not support the update or there is nothing to remove.
 [[nodiscard]] std::optional<std::string> refusal(object_type, const effect&);
-/// At every replica, the origin included.
+/// Runs at every replica, including the origin.
 void apply(const object_options&, contents&, const effect&);
-/// The least that both are part of.
+/// Computes the least upper bound in place.
 void merge(const object_options&, contents&, const contents& other);
-/// As a read shows it: `7`, `{a b}`, `nothing`.
+/// Formats the value for a read: `7`, `{a b}`, `nothing`.
 [[nodiscard]] std::string value_of(object_type, const contents&);
 [[nodiscard]] std::string text_of(const std::set<std::string>& elements);
 /// What a register holds before it is written.
@@ -101,17 +101,16 @@ using update_ids = std::set<update_id>;
 struct update_made {
     update_id id;
     request asked;
-    update_ids saw;  ///< those that its origin knew of
+    update_ids saw;  ///< the updates visible at its origin
 };
 PARTITA_MESSAGE(update_made, id, asked, saw)
-/// All updates of a trial, and which of them saw which.
+/// All updates of a trial, with their visibility relation.
 using update_history = std::map<update_id, update_made>;
 
-/// The values that an object may have where exactly these updates are known, as its type is
-/// specified: from the updates and which saw which, and nothing of replicas, clocks or tags
-/// (Burckhardt, Gotsman, Yang, Zawirski, POPL 2014, section 2). The register may have that of any
-/// write that no other of them saw. What nobody made is left out.
+/// Returns the values allowed at a replica that has exactly the updates `ids`. Uses only updates
+/// and visibility, not replicas, clocks or tags (Burckhardt, Gotsman, Yang, Zawirski, POPL 2014,
+/// section 2). A register may hold any write that no other has observed. Unknown ids are ignored.
 [[nodiscard]] std::set<std::string> values_of(object_type, const update_history&,
-                                              const update_ids& known);
+                                              const update_ids& ids);
 
 }  // namespace partita::crdt

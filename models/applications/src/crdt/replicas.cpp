@@ -14,31 +14,32 @@ std::string key_of(std::size_t position) { return "crdt/op/" + std::to_string(po
 // ---- transport=state ---------------------------------------------------------------------------
 
 void state_replica::on_start(context& self) {
-    mine_ = common::kept_at<saved_state>(self.storage(), state_key).value_or(saved_state{});
-    if (options_.has("dots-forgotten")) mine_.dots_used = 0;
-    digest_ = common::digest_of(mine_.held);
-    self.note(replica_holds{value_of(options_.type, mine_.held), mine_.updates});
+    state_ = common::kept_at<saved_state>(self.storage(), state_key).value_or(saved_state{});
+    if (options_.has("dots-forgotten")) state_.dots_used = 0;
+    digest_ = common::digest_of(state_.held);
+    self.note(replica_holds{value_of(options_.type, state_.held), state_.updates});
     arm_unless_equal(self);
 }
 
 void state_replica::keep(context& self, const update_made* by_client) {
-    digest_ = common::digest_of(mine_.held);
-    self.storage().put(state_key, common::to_bytes(mine_));
+    digest_ = common::digest_of(state_.held);
+    self.storage().put(state_key, common::to_bytes(state_));
     self.storage().sync();
     if (by_client != nullptr) self.note(*by_client);
-    self.note(replica_holds{value_of(options_.type, mine_.held), mine_.updates});
+    self.note(replica_holds{value_of(options_.type, state_.held), state_.updates});
 }
 
-/// Nothing was heard of: then it holds nothing.
+/// A peer that has not reported a digest is assumed to be empty.
 bool state_replica::holds_the_same(node_id peer) const {
-    static const std::uint64_t of_nothing = common::digest_of(contents{});
-    const auto heard = digests_.find(peer);
-    return digest_ == (heard == digests_.end() ? of_nothing : heard->second);
+    static const std::uint64_t empty = common::digest_of(contents{});
+    const auto entry = digests_.find(peer);
+    return digest_ == (entry == digests_.end() ? empty : entry->second);
 }
 
 void state_replica::tell(context& self) {
     for (const node_id each : others_) {
-        if (!holds_the_same(each)) self.send(self.peer(each), state_is{mine_.held, mine_.updates});
+        if (!holds_the_same(each))
+            self.send(self.peer(each), state_is{state_.held, state_.updates});
     }
 }
 
@@ -48,16 +49,16 @@ void state_replica::arm_unless_equal(context& self) {
     }
 }
 
-void state_replica::on_message(context& self, const client_update& wanted) {
-    const effect made =
-        prepared(options_, mine_.held, wanted.asked, {self.node(), mine_.dots_used + 1});
-    if (const auto why = refusal(options_.type, made))
-        return self.reply(self.caller(), client_refused{*why});
-    ++mine_.dots_used;
-    const update_id id{self.node(), life_, ++updates_made_};
-    const update_made by_client{id, wanted.asked, mine_.updates};
-    apply(options_, mine_.held, made);
-    mine_.updates.insert(id);
+void state_replica::on_message(context& self, const client_update& message) {
+    const effect change =
+        prepared(options_, state_.held, message.asked, {self.node(), state_.dots_used + 1});
+    if (const auto reason = refusal(options_.type, change))
+        return self.reply(self.caller(), client_refused{*reason});
+    ++state_.dots_used;
+    const update_id id{self.node(), incarnation_, ++updates_made_};
+    const update_made by_client{id, message.asked, state_.updates};
+    apply(options_, state_.held, change);
+    state_.updates.insert(id);
     keep(self, &by_client);
     self.reply(self.caller(), client_done{});
     timer_.hurry();
@@ -66,22 +67,22 @@ void state_replica::on_message(context& self, const client_update& wanted) {
 }
 
 void state_replica::on_message(context& self, const client_read&) {
-    self.reply(self.caller(), client_value{value_of(options_.type, mine_.held)});
+    self.reply(self.caller(), client_value{value_of(options_.type, state_.held)});
 }
 
-void state_replica::on_message(context& self, const state_is& theirs) {
-    digests_[self.sender().node] = common::digest_of(theirs.held);
-    const saved_state before = mine_;
-    merge(options_, mine_.held, theirs.held);
-    mine_.updates.insert(theirs.updates.begin(), theirs.updates.end());
-    if (mine_.held != before.held) timer_.hurry();
-    if (mine_.held != before.held || mine_.updates != before.updates) keep(self);
+void state_replica::on_message(context& self, const state_is& remote) {
+    digests_[self.sender().node] = common::digest_of(remote.held);
+    const saved_state before = state_;
+    merge(options_, state_.held, remote.held);
+    state_.updates.insert(remote.updates.begin(), remote.updates.end());
+    if (state_.held != before.held) timer_.hurry();
+    if (state_.held != before.held || state_.updates != before.updates) keep(self);
     self.send(self.sender(), state_taken{digest_});
     arm_unless_equal(self);
 }
 
-void state_replica::on_message(context& self, const state_taken& theirs) {
-    digests_[self.sender().node] = theirs.digest;
+void state_replica::on_message(context& self, const state_taken& remote) {
+    digests_[self.sender().node] = remote.digest;
     arm_unless_equal(self);
 }
 
@@ -91,11 +92,11 @@ void state_replica::on_message(context& self, const tell_again&) {
     arm_unless_equal(self);
 }
 
-/// Only where members come and go.
-void state_replica::on_message(context& self, const common::others_are& now) {
-    others_ = now.near;
-    for (const node_id each : now.fresh) digests_.erase(each);
-    if (!now.fresh.empty()) timer_.arm_soon(self);
+/// Received only with dynamic membership.
+void state_replica::on_message(context& self, const common::others_are& peers) {
+    others_ = peers.near;
+    for (const node_id each : peers.fresh) digests_.erase(each);
+    if (!peers.fresh.empty()) timer_.arm_soon(self);
 }
 
 // ---- transport=op ------------------------------------------------------------------------------
@@ -131,13 +132,13 @@ void op_replica::carry_out(context& self, const operation_is& update,
     timer_.hurry();
 }
 
-void op_replica::on_message(context& self, const client_update& wanted) {
-    const effect made = prepared(options_, held_, wanted.asked, {self.node(), dots_used_ + 1});
-    if (const auto why = refusal(options_.type, made))
-        return self.reply(self.caller(), client_refused{*why});
+void op_replica::on_message(context& self, const client_update& message) {
+    const effect change = prepared(options_, held_, message.asked, {self.node(), dots_used_ + 1});
+    if (const auto reason = refusal(options_.type, change))
+        return self.reply(self.caller(), client_refused{*reason});
     ++dots_used_;
-    const operation_is update{made, clock_, {self.node(), life_, ++updates_made_}};
-    const update_made by_client{update.id, wanted.asked, updates_};
+    const operation_is update{change, clock_, {self.node(), incarnation_, ++updates_made_}};
+    const update_made by_client{update.id, message.asked, updates_};
     carry_out(self, update, &by_client);
     self.reply(self.caller(), client_done{});
     self.send_peers(others_, update);
@@ -148,7 +149,7 @@ void op_replica::on_message(context& self, const client_read&) {
     self.reply(self.caller(), client_value{value_of(options_.type, held_)});
 }
 
-/// All that its origin had applied is applied here.
+/// Returns true if all dependencies of the update have been applied.
 bool op_replica::is_due(const operation_is& update) const {
     if (update.what.by.number != common::count_of(clock_, update.what.by.node) + 1) return false;
     if (options_.has("no-causal-order")) return true;
@@ -168,8 +169,8 @@ void op_replica::carry_out_waiting(context& self) {
 }
 
 void op_replica::on_message(context& self, const operation_is& update) {
-    vector_clock& theirs = known_[self.sender().node];
-    theirs[update.what.by.node] = std::max(theirs[update.what.by.node], update.what.by.number);
+    vector_clock& remote = peer_clocks_[self.sender().node];
+    remote[update.what.by.node] = std::max(remote[update.what.by.node], update.what.by.number);
     if (!covers(clock_, update.what.by)) {
         waiting_[update.what.by] = update;
         carry_out_waiting(self);
@@ -180,23 +181,23 @@ void op_replica::on_message(context& self, const operation_is& update) {
     arm_unless_told(self);
 }
 
-void op_replica::on_message(context& self, const operations_taken& theirs) {
-    common::join(known_[self.sender().node], theirs.applied);
+void op_replica::on_message(context& self, const operations_taken& remote) {
+    common::join(peer_clocks_[self.sender().node], remote.applied);
     arm_unless_told(self);
 }
 
 void op_replica::tell(context& self, node_id peer) {
-    const vector_clock& theirs = known_[peer];
+    const vector_clock& remote = peer_clocks_[peer];
     for (const operation_is& each : applied_) {
-        if (!covers(theirs, each.what.by)) self.send(self.peer(peer), each);
+        if (!covers(remote, each.what.by)) self.send(self.peer(peer), each);
     }
 }
 
 void op_replica::arm_unless_told(context& self) {
     for (const node_id each : others_) {
-        const vector_clock& theirs = known_[each];
-        const bool lacks = std::any_of(clock_.begin(), clock_.end(), [&](const auto& mine) {
-            return !covers(theirs, {mine.first, mine.second});
+        const vector_clock& remote = peer_clocks_[each];
+        const bool lacks = std::any_of(clock_.begin(), clock_.end(), [&](const auto& entry) {
+            return !covers(remote, {entry.first, entry.second});
         });
         if (lacks) return timer_.arm(self);
     }
@@ -208,10 +209,10 @@ void op_replica::on_message(context& self, const tell_again&) {
     arm_unless_told(self);
 }
 
-void op_replica::on_message(context& self, const common::others_are& now) {
-    others_ = now.near;
-    for (const node_id each : now.fresh) known_.erase(each);
-    if (!now.fresh.empty()) timer_.arm_soon(self);
+void op_replica::on_message(context& self, const common::others_are& peers) {
+    others_ = peers.near;
+    for (const node_id each : peers.fresh) peer_clocks_.erase(each);
+    if (!peers.fresh.empty()) timer_.arm_soon(self);
 }
 
 }  // namespace partita::crdt

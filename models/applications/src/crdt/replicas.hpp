@@ -34,10 +34,10 @@ PARTITA_MESSAGE(client_value, value)
 // transport=state.
 struct state_is {
     contents held;
-    update_ids updates;  ///< those that are in it
+    update_ids updates;  ///< the updates included in `held`
 };
 PARTITA_MESSAGE(state_is, held, updates)
-/// What I hold, now that I have merged yours.
+/// Reply to state_is: the digest after the merge.
 struct state_taken {
     std::uint64_t digest = 0;
 };
@@ -50,13 +50,13 @@ struct operation_is {
     update_id id;
 };
 PARTITA_MESSAGE(operation_is, what, after, id)
-/// What I have applied, of each node.
+/// Acknowledges the applied updates of each node.
 struct operations_taken {
     vector_clock applied;
 };
 PARTITA_MESSAGE(operations_taken, applied)
 
-// A timer: tell those again who do not have what I have.
+// The retransmission timer.
 struct tell_again {};
 PARTITA_MESSAGE(tell_again)
 
@@ -75,16 +75,17 @@ struct saved_state {
 };
 PARTITA_MESSAGE(saved_state, held, dots_used, updates)
 
-/// A replica that sends its whole state (state-based, CvRDT). A state that was lost, late or
-/// repeated does no harm: merging is idempotent, commutative and associative, and who is not known
-/// to hold the same is told again.
+/// A replica that sends its whole state (state-based, CvRDT). It tolerates loss, delay and
+/// duplication: merging is idempotent, commutative and associative, and the state is resent until
+/// the peer reports an equal one.
 class state_replica {
    public:
     using accepts =
         messages<client_update, client_read, state_is, state_taken, tell_again, common::others_are>;
 
-    state_replica(const object_options& options, std::uint64_t life, std::vector<node_id> others)
-        : options_(options), life_(life), others_(std::move(others)) {}
+    state_replica(const object_options& options, std::uint64_t incarnation,
+                  std::vector<node_id> others)
+        : options_(options), incarnation_(incarnation), others_(std::move(others)) {}
 
     void on_start(context&);
     void on_message(context&, const client_update&);
@@ -95,32 +96,33 @@ class state_replica {
     void on_message(context&, const common::others_are&);
 
    private:
-    /// Notes what made it change, if a client did, once it is kept.
+    /// Persists the state, then notes the client's update, if any.
     void keep(context&, const update_made* by_client = nullptr);
     void tell(context&);
     [[nodiscard]] bool holds_the_same(node_id) const;
     void arm_unless_equal(context&);
 
     object_options options_;
-    std::uint64_t life_;
+    std::uint64_t incarnation_;
     std::vector<node_id> others_;
-    std::uint64_t updates_made_ = 0;  // in this life
-    saved_state mine_;
-    std::uint64_t digest_ = 0;                  // of what mine_ holds
+    std::uint64_t updates_made_ = 0;  // in this incarnation
+    saved_state state_;
+    std::uint64_t digest_ = 0;                  // of what state_ holds
     std::map<node_id, std::uint64_t> digests_;  // of what others hold, as last heard
     common::slowing_timer<tell_again> timer_{std::chrono::milliseconds(500)};
 };
 
-/// A replica that sends its updates (op-based, CmRDT): each is applied once, after all that its
-/// origin had applied before. Updates are kept for ever and passed on to who lacks them, so that
-/// one whose origin went down spreads all the same.
+/// A replica that sends its updates (op-based, CmRDT). Each is applied once, in causal order.
+/// Updates are never discarded and are forwarded to peers that lack them, so they spread even if
+/// their origin fails.
 class op_replica {
    public:
     using accepts = messages<client_update, client_read, operation_is, operations_taken, tell_again,
                              common::others_are>;
 
-    op_replica(const object_options& options, std::uint64_t life, std::vector<node_id> others)
-        : options_(options), life_(life), others_(std::move(others)) {}
+    op_replica(const object_options& options, std::uint64_t incarnation,
+               std::vector<node_id> others)
+        : options_(options), incarnation_(incarnation), others_(std::move(others)) {}
 
     void on_start(context&);
     void on_message(context&, const client_update&);
@@ -140,16 +142,16 @@ class op_replica {
     void arm_unless_told(context&);
 
     object_options options_;
-    std::uint64_t life_;
+    std::uint64_t incarnation_;
     std::vector<node_id> others_;
-    std::uint64_t updates_made_ = 0;  // in this life
+    std::uint64_t updates_made_ = 0;  // in this incarnation
     std::uint64_t dots_used_ = 0;
     contents held_;
     update_ids updates_;
     std::vector<operation_is> applied_;  // in this order; all on disk
     vector_clock clock_;                 // of applied_
     std::map<dot, operation_is> waiting_;
-    std::map<node_id, vector_clock> known_;  // what others have applied, as far as known
+    std::map<node_id, vector_clock> peer_clocks_;  // last known
     common::slowing_timer<tell_again> timer_{std::chrono::milliseconds(500)};
 };
 

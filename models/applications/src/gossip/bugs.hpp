@@ -4,7 +4,7 @@
 
 namespace partita::gossip {
 
-/// Those of demers().
+/// The planted bugs of demers().
 inline constexpr planted_bug bugs[] = {
     {"G1", "no-certificate", "a delete erases, and leaves no certificate",
      "Demers et al. 1987, section 2; andydunstall/piko#314, akkadotnet/akka.net#8484",

@@ -9,9 +9,9 @@ constexpr std::string_view item_prefix = "gossip/item/";
 
 std::string disk_key(const std::string& key) { return std::string(item_prefix) + key; }
 
-std::int64_t nanoseconds(time_point at) { return at.time_since_epoch().count(); }
+std::int64_t nanoseconds(time_point time) { return time.time_since_epoch().count(); }
 
-/// The two nodes with the greatest of these keep the certificates of a key dormant.
+/// The two nodes with the greatest weight keep a key's dormant certificates.
 std::uint64_t weight(const std::string& key, node_id node) {
     return mix_bits(name_hash(key) ^ mix_bits(node.bits()));
 }
@@ -36,15 +36,15 @@ bool database::later(const timestamp& one, const timestamp& other) const {
 }
 
 const std::vector<node_id>& database::keepers(const std::string& key) {
-    const auto [place, fresh] = keepers_.try_emplace(key);
+    const auto [entry, fresh] = keepers_.try_emplace(key);
     if (fresh) {
-        place->second.resize(std::min<std::size_t>(2, options_.nodes->size()));
+        entry->second.resize(std::min<std::size_t>(2, options_.nodes->size()));
         std::partial_sort_copy(
-            options_.nodes->begin(), options_.nodes->end(), place->second.begin(),
-            place->second.end(),
+            options_.nodes->begin(), options_.nodes->end(), entry->second.begin(),
+            entry->second.end(),
             [&](node_id one, node_id other) { return weight(key, one) > weight(key, other); });
     }
-    return place->second;
+    return entry->second;
 }
 
 bool database::is_keeper(node_id node, const std::string& key) {
@@ -66,8 +66,8 @@ items database::active(time_point now) const {
 
 timestamp database::stamp(const std::string& key, time_point now) const {
     const auto found = held_.find(key);
-    const std::int64_t known = found == held_.end() ? 0 : found->second.when.time;
-    return {std::max(nanoseconds(now), known + 1), self_};
+    const std::int64_t latest = found == held_.end() ? 0 : found->second.when.time;
+    return {std::max(nanoseconds(now), latest + 1), self_};
 }
 
 void database::keep(storage_port& disk, const std::string& key, const item& content) {
@@ -82,17 +82,17 @@ arrival database::merge(storage_port& disk, const std::string& key, const item& 
     if (found == held_.end()) {
         if (!is_active(other, now)) return arrival::known;
     } else if (!later(other.when, found->second.when)) {
-        item mine = found->second;
-        if (!mine.deleted) return arrival::known;
-        if (other.when == mine.when && other.activated > mine.activated) {
-            mine.activated = other.activated;
-            keep(disk, key, mine);
+        item local = found->second;
+        if (!local.deleted) return arrival::known;
+        if (other.when == local.when && other.activated > local.activated) {
+            local.activated = other.activated;
+            keep(disk, key, local);
             return arrival::known;
         }
-        if (other.deleted || is_active(mine, now)) return arrival::known;
-        mine.activated = nanoseconds(now);
-        if (options_.has("renewed-certificate")) mine.when = stamp(key, now);
-        keep(disk, key, mine);
+        if (other.deleted || is_active(local, now)) return arrival::known;
+        local.activated = nanoseconds(now);
+        if (options_.has("renewed-certificate")) local.when = stamp(key, now);
+        keep(disk, key, local);
         return arrival::awakened;
     }
     if (other.deleted && options_.has("no-certificate")) {
@@ -104,18 +104,18 @@ arrival database::merge(storage_port& disk, const std::string& key, const item& 
     return arrival::news;
 }
 
-void database::tend(storage_port& disk, time_point now, const std::vector<node_id>& behind) {
+void database::tend(storage_port& disk, time_point now, const std::vector<node_id>& laggards) {
     const bool careful = !options_.has("early-collection");
     const items before = held_;
     for (const auto& [key, content] : before) {
         if (is_active(content, now)) continue;
         const bool awaited =
-            std::any_of(behind.begin(), behind.end(),
+            std::any_of(laggards.begin(), laggards.end(),
                         [&, &wanted = key](node_id each) { return is_keeper(each, wanted); });
         if (careful && awaited) {
-            item anew = content;
-            anew.activated = nanoseconds(now);
-            keep(disk, key, anew);
+            item renewal = content;
+            renewal.activated = nanoseconds(now);
+            keep(disk, key, renewal);
         } else if (!careful || !is_keeper(self_, key)) {
             held_.erase(key);
             disk.erase(disk_key(key));

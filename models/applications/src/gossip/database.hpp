@@ -15,7 +15,7 @@ namespace partita::gossip {
 
 using update_id = common::deed;
 
-/// The ordinary timestamp of an update: which of two is the later.
+/// The ordinary timestamp, which orders updates.
 struct timestamp {
     std::int64_t time = 0;  ///< nanoseconds of the node's clock
     node_id node;
@@ -23,12 +23,12 @@ struct timestamp {
 };
 PARTITA_MESSAGE(timestamp, time, node)
 
-/// What a key holds: a value, or the certificate of its death.
+/// A value or a death certificate.
 struct item {
     std::string value;
     bool deleted = false;
     timestamp when;
-    std::int64_t activated = 0;  ///< of a certificate: when its life began, or began anew
+    std::int64_t activated = 0;  ///< the last activation time of a certificate
     update_id id;
     bool operator==(const item&) const = default;
 };
@@ -49,37 +49,38 @@ struct gossip_options {
     bug planted{};
     std::shared_ptr<const std::vector<node_id>> nodes{};
 
-    [[nodiscard]] bool has(bug wanted) const { return planted == wanted; }
+    [[nodiscard]] bool has(bug defect) const { return planted == defect; }
     [[nodiscard]] bool mails() const { return protocol <= protocol_kind::direct_mail_acked; }
 };
-/// What came of an item that arrived.
+/// The result of merging an item.
 enum class arrival : std::uint8_t {
-    known,     ///< what is here is as good; at most a certificate lives longer now
-    news,      ///< it is here now
-    awakened,  ///< it is obsolete, and the dormant certificate of that is active again
+    known,     ///< not newer; it may have extended a certificate
+    news,      ///< newer, and now stored
+    awakened,  ///< obsolete; it reactivated a dormant certificate
 };
 
-/// What one node holds, on its disk. Every change is on the disk when the function returns.
+/// One node's persistent items. Every change is synced before the function returns.
 class database {
    public:
     database(gossip_options options, node_id self) : options_(std::move(options)), self_(self) {}
 
     void recover(const storage_port&);
-    /// The value of a key, or the active certificate of its death.
+    /// Returns the key's value or active death certificate.
     [[nodiscard]] std::optional<item> at(const std::string& key, time_point now) const;
-    /// All that is told others: everything but dormant certificates.
+    /// Returns the items to gossip: all except dormant certificates.
     [[nodiscard]] items active(time_point now) const;
     [[nodiscard]] std::uint64_t digest(time_point now) const {
         return common::digest_of(active(now));
     }
 
-    /// An update that is later than all that is known of the key here.
+    /// Returns a timestamp later than any known for the key.
     [[nodiscard]] timestamp stamp(const std::string& key, time_point now) const;
     arrival merge(storage_port&, const std::string& key, const item&, time_point now);
-    /// Looks after certificates whose time is over: one that a keeper is not known to have is
-    /// activated anew; else it is forgotten, unless this node is one of the keepers.
-    void tend(storage_port&, time_point now, const std::vector<node_id>& behind);
-    /// The two nodes that keep a certificate of that key dormant; one, where there is no other.
+    /// Handles expired certificates: reactivates one if a keeper is among `laggards`, and otherwise
+    /// drops it unless this node is a keeper.
+    void tend(storage_port&, time_point now, const std::vector<node_id>& laggards);
+    /// Returns the two nodes (one in a single-node cluster) that keep the key's dormant
+    /// certificate.
     [[nodiscard]] const std::vector<node_id>& keepers(const std::string& key);
 
    private:
@@ -91,10 +92,10 @@ class database {
     gossip_options options_;
     node_id self_;
     items held_;
-    std::map<std::string, std::vector<node_id>> keepers_;  // as far as asked for
+    std::map<std::string, std::vector<node_id>> keepers_;  // cache
 };
 
-/// Messages are items too, that nobody writes again.
+/// Broadcast messages are stored as write-once items.
 inline constexpr std::string_view message_prefix = "message/";
 
 }  // namespace partita::gossip

@@ -26,41 +26,41 @@ gossip_options options_of(const settings& settings) {
 void start_node(node& here, const settings& settings) {
     gossip_options options = options_of(settings);
     const bool follows = common::follows_overlay(settings);
-    // Who keeps certificates cannot change with the members: each node keeps all.
+    // The keepers of certificates must not change with membership, so each node keeps all.
     if (follows) options.nodes = std::make_shared<const std::vector<node_id>>(1, here.id());
     here.spawn<gossiper>(gossiper_name, options, here.id(), here.incarnation());
     if (follows) here.spawn<common::member_watch>("", here, gossiper_name);
 }
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-/// The own node answers at once, unless it is paused or down.
+/// The local node replies immediately unless it is paused or down.
 constexpr duration patience = std::chrono::seconds(20);
 
 template <described Request>
-response told(fiber_context& self, const Request& wanted) {
+response told(fiber_context& self, const Request& request) {
     return common::ok_or_timeout(
-        self.call<client_done>(self.local(gossiper_name), wanted, patience).has_value());
+        self.call<client_done>(self.local(gossiper_name), request, patience).has_value());
 }
 
-response run_put(fiber_context& self, const command& asked) {
-    const std::string& key = asked.arguments[0];
+response run_put(fiber_context& self, const command& request) {
+    const std::string& key = request.arguments[0];
     if (key.starts_with(message_prefix)) return response::fail("the key of a message");
-    const bool deletes = asked.name == "delete";
-    return told(self, client_put{key, deletes ? std::string() : asked.arguments[1], deletes});
+    const bool deletes = request.name == "delete";
+    return told(self, client_put{key, deletes ? std::string() : request.arguments[1], deletes});
 }
 
-response run_broadcast(fiber_context& self, const command& asked) {
-    return told(self, client_broadcast{asked.arguments[0]});
+response run_broadcast(fiber_context& self, const command& request) {
+    return told(self, client_broadcast{request.arguments[0]});
 }
 
-response run_read(fiber_context& self, const command& asked) {
+response run_read(fiber_context& self, const command& request) {
     const auto found = self.call<client_value>(self.local(gossiper_name),
-                                               client_read{asked.arguments[0]}, patience);
+                                               client_read{request.arguments[0]}, patience);
     return found ? response::ok(found->value) : response::unknown("timeout");
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
 struct timed_update {
     node_id by;
@@ -68,7 +68,7 @@ struct timed_update {
     update_made what;
 };
 
-/// What the notes of a trial come to in the end.
+/// The final state of a trial, derived from its notes.
 struct last_notes {
     std::set<node_id> up;
     std::vector<timed_update> made;
@@ -81,18 +81,18 @@ struct last_notes {
             if (common::note_in<node_started>(trace, each)) up.insert(each.node);
             if (auto update = common::note_in<update_made>(trace, each))
                 made.push_back({each.node, each.at, std::move(*update)});
-            if (auto said = common::note_in<node_holds>(trace, each))
-                held[each.node][said->key] = std::move(said->content);
-            if (const auto said = common::note_in<message_delivered>(trace, each))
-                delivered[each.node].push_back(said->id);
+            if (auto note = common::note_in<node_holds>(trace, each))
+                held[each.node][note->key] = std::move(note->content);
+            if (const auto note = common::note_in<message_delivered>(trace, each))
+                delivered[each.node].push_back(note->id);
         }
     }
 };
 
-/// What a node holds of a key, for a reader: nothing when it was deleted.
-const item& visible(const last_notes& notes, node_id at, const std::string& key) {
+/// Returns the item that a read at this node would see; empty if deleted.
+const item& visible(const last_notes& notes, node_id id, const std::string& key) {
     static const item nothing;
-    const auto node = notes.held.find(at);
+    const auto node = notes.held.find(id);
     if (node == notes.held.end()) return nothing;
     const auto found = node->second.find(key);
     return found == node->second.end() || found->second.deleted ? nothing : found->second;
@@ -102,12 +102,11 @@ std::string in_words(const item& item) {
     return item == gossip::item{} ? std::string(common::not_found) : item.value;
 }
 
-/// Whose updates a property speaks of: everybody's, or those of keys that only nodes that are up in
-/// the end have written.
+/// The keys that a property covers: all, or those written only by nodes that are up at the end.
 enum class writers : std::uint8_t { all, up };
 
-bool is_meant(writers whose, const last_notes& notes, const std::string& key) {
-    return whose == writers::all ||
+bool is_meant(writers scope, const last_notes& notes, const std::string& key) {
+    return scope == writers::all ||
            std::all_of(notes.made.begin(), notes.made.end(), [&](const timed_update& each) {
                return each.what.key != key || notes.up.contains(each.by);
            });
@@ -119,55 +118,55 @@ std::set<std::string> keys_of(const last_notes& notes) {
     return all;
 }
 
-std::optional<finding> nothing_is_created(const evidence& seen) {
-    std::map<update_id, update_made> made;
-    for (auto& each : seen.trace.notes<update_made>())
-        made[each.value.content.id] = std::move(each.value);
-    for (const auto& [node, at, held] : seen.trace.notes<node_holds>()) {
-        if (held.content == item{}) continue;
-        const auto known = made.find(held.content.id);
-        if (known != made.end() && known->second.key == held.key &&
-            known->second.content.value == held.content.value)
+std::optional<finding> nothing_is_created(const evidence& trial) {
+    std::map<update_id, update_made> updates;
+    for (auto& each : trial.trace.notes<update_made>())
+        updates[each.value.content.id] = std::move(each.value);
+    for (const auto& [node, time, note] : trial.trace.notes<node_holds>()) {
+        if (note.content == item{}) continue;
+        const auto entry = updates.find(note.content.id);
+        if (entry != updates.end() && entry->second.key == note.key &&
+            entry->second.content.value == note.content.value)
             continue;
         return finding{"holds what nobody wrote",
-                       node.name() + " held " + held.key + " = " + held.content.value};
+                       node.name() + " held " + note.key + " = " + note.content.value};
     }
     return std::nullopt;
 }
 
-std::optional<finding> nothing_is_delivered_twice(const evidence& seen) {
-    std::set<std::pair<node_id, update_id>> before;
-    for (const auto& [node, at, message] : seen.trace.notes<message_delivered>()) {
-        if (before.emplace(node, message.id).second) continue;
+std::optional<finding> nothing_is_delivered_twice(const evidence& trial) {
+    std::set<std::pair<node_id, update_id>> deliveries;
+    for (const auto& [node, time, message] : trial.trace.notes<message_delivered>()) {
+        if (deliveries.emplace(node, message.id).second) continue;
         return finding{"delivered twice", node.name() + " delivered " + message.value + " twice"};
     }
     return std::nullopt;
 }
 
-std::optional<finding> all_deliver(const evidence& seen, writers whose) {
-    last_notes notes(seen.trace);
+std::optional<finding> all_deliver(const evidence& trial, writers scope) {
+    last_notes notes(trial.trace);
     for (const timed_update& each : notes.made) {
-        if (!each.what.message || !is_meant(whose, notes, each.what.key)) continue;
-        const auto has = [&](node_id at) {
-            const auto& all = notes.delivered[at];
+        if (!each.what.message || !is_meant(scope, notes, each.what.key)) continue;
+        const auto has = [&](node_id id) {
+            const auto& all = notes.delivered[id];
             return std::find(all.begin(), all.end(), each.what.content.id) != all.end();
         };
-        const bool someone =
+        const bool is_required =
             notes.up.contains(each.by) || std::any_of(notes.up.begin(), notes.up.end(), has);
-        if (!someone) continue;
-        const auto without = std::find_if_not(notes.up.begin(), notes.up.end(), has);
-        if (without == notes.up.end()) continue;
+        if (!is_required) continue;
+        const auto laggard = std::find_if_not(notes.up.begin(), notes.up.end(), has);
+        if (laggard == notes.up.end()) continue;
         return finding{"not delivered by all", each.by.name() + " broadcast " +
                                                    each.what.content.value + ", and " +
-                                                   without->name() + " never delivered it"};
+                                                   laggard->name() + " never delivered it"};
     }
     return std::nullopt;
 }
 
-std::optional<finding> all_hold_the_same(const evidence& seen, writers whose) {
-    const last_notes notes(seen.trace);
+std::optional<finding> all_hold_the_same(const evidence& trial, writers scope) {
+    const last_notes notes(trial.trace);
     for (const std::string& key : keys_of(notes)) {
-        if (!is_meant(whose, notes, key) || notes.up.empty()) continue;
+        if (!is_meant(scope, notes, key) || notes.up.empty()) continue;
         const item& first = visible(notes, *notes.up.begin(), key);
         for (const node_id each : notes.up) {
             const item& other = visible(notes, each, key);
@@ -180,12 +179,12 @@ std::optional<finding> all_hold_the_same(const evidence& seen, writers whose) {
     return std::nullopt;
 }
 
-/// Virtual clocks are in step; timestamps of one moment may be a few nanoseconds ahead of them.
+/// Virtual clocks are synchronized, but simultaneous timestamps may be a few nanoseconds ahead.
 bool clearly_later(time_point one, time_point other) {
     return one > other + std::chrono::microseconds(1);
 }
 
-/// No node that is up has made an update of the key after that one.
+/// Returns true if no live node updated the key later.
 bool may_be_last(const last_notes& notes, const timed_update& update) {
     return std::none_of(notes.made.begin(), notes.made.end(), [&](const timed_update& each) {
         return each.what.key == update.what.key && notes.up.contains(each.by) &&
@@ -201,23 +200,23 @@ std::set<std::string> last_values(const last_notes& notes, const std::string& ke
         if (each.what.key != key) continue;
         by_any_up = by_any_up || notes.up.contains(each.by);
         if (!may_be_last(notes, each)) continue;
-        const item& made = each.what.content;
-        allowed.insert(made.deleted ? std::string(common::not_found) : made.value);
+        const item& content = each.what.content;
+        allowed.insert(content.deleted ? std::string(common::not_found) : content.value);
     }
     if (!by_any_up) allowed.insert(std::string(common::not_found));
     return allowed;
 }
 
-std::optional<finding> the_last_update_stays(const evidence& seen, writers whose) {
-    const last_notes notes(seen.trace);
+std::optional<finding> the_last_update_stays(const evidence& trial, writers scope) {
+    const last_notes notes(trial.trace);
     for (const std::string& key : keys_of(notes)) {
-        if (!is_meant(whose, notes, key)) continue;
+        if (!is_meant(scope, notes, key)) continue;
         const auto allowed = last_values(notes, key);
         for (const node_id each : notes.up) {
-            const std::string held = in_words(visible(notes, each, key));
-            if (allowed.contains(held)) continue;
-            return finding{held == common::not_found ? "update lost" : "overwritten value is back",
-                           each.name() + " holds " + held + " of " + key + " in the end, where " +
+            const std::string value = in_words(visible(notes, each, key));
+            if (allowed.contains(value)) continue;
+            return finding{value == common::not_found ? "update lost" : "overwritten value is back",
+                           each.name() + " holds " + value + " of " + key + " in the end, where " +
                                *allowed.begin() + " was last"};
         }
     }
@@ -226,19 +225,19 @@ std::optional<finding> the_last_update_stays(const evidence& seen, writers whose
 
 using update_check = std::optional<finding>(const evidence&, writers);
 
-/// Nobody passes on the letters of a node that stays down.
-std::optional<finding> mail_arrives(const evidence& seen) {
+/// Ignores updates from nodes that stay down, because mail is not forwarded.
+std::optional<finding> mail_arrives(const evidence& trial) {
     for (update_check* const check : {all_deliver, all_hold_the_same, the_last_update_stays}) {
-        if (auto wrong = check(seen, writers::up)) return wrong;
+        if (auto violation = check(trial, writers::up)) return violation;
     }
     return std::nullopt;
 }
 
-/// Usual where the protocol promises it: one lost letter, or a sender that stays down, breaks it by
-/// mail.
-property of_epidemics(std::string name, std::string about, update_check* check) {
-    return {std::move(name), std::move(about),
-            [check](const evidence& seen) { return check(seen, writers::all); },
+/// Returns a property that is checked by default only for the epidemic protocols. With direct mail,
+/// one lost message or failed sender violates it.
+property of_epidemics(std::string name, std::string summary, update_check* check) {
+    return {std::move(name), std::move(summary),
+            [check](const evidence& trial) { return check(trial, writers::all); },
             [](const settings& settings) { return !options_of(settings).mails(); }};
 }
 
@@ -254,7 +253,7 @@ std::vector<property> gossip_properties() {
                      the_last_update_stays),
         {"mail-arrives", "these three, of what nodes that are up in the end have written",
          mail_arrives, [](const settings& settings) {
-             // Nobody writes to members that he does not know yet.
+             // Mail does not reach members that the sender has not discovered yet.
              return settings.is("protocol", "direct-mail-acked") &&
                     !common::follows_overlay(settings);
          }}};

@@ -32,20 +32,20 @@ void gossiper::on_start(context& self) {
     }
     self.note(node_started{});
     if (!owed_.empty()) mail_timer_.arm(self);
-    if (life_ > 1) compare_with(self, neighbours_, {});
+    if (incarnation_ > 1) compare_with(self, neighbours_, {});
 }
 
-/// Only where members come and go.
-void gossiper::on_message(context& self, const common::others_are& now) {
-    auto all = std::make_shared<std::vector<node_id>>(now.all);
+/// Received only with dynamic membership.
+void gossiper::on_message(context& self, const common::others_are& peers) {
+    auto all = std::make_shared<std::vector<node_id>>(peers.all);
     all->insert(std::lower_bound(all->begin(), all->end(), self.node()), self.node());
     options_.nodes = std::move(all);
-    neighbours_ = now.near;
-    for (const node_id each : now.gone) {
+    neighbours_ = peers.near;
+    for (const node_id each : peers.gone) {
         std::erase(to_compare_, each);
         forget_letters_to(self, each);
     }
-    compare_with(self, now.fresh, {});
+    compare_with(self, peers.fresh, {});
 }
 
 // ---- updates -----------------------------------------------------------------------------------
@@ -53,15 +53,15 @@ void gossiper::on_message(context& self, const common::others_are& now) {
 void gossiper::update(context& self, const std::string& key, const std::string& value,
                       bool deleted) {
     const bool was_there = held_.at(key, self.now()).has_value();
-    const item made{value,
-                    deleted,
-                    held_.stamp(key, self.now()),
-                    self.now().time_since_epoch().count(),
-                    {self.node(), life_, ++updates_made_}};
-    // Stored by one sync: a node that crashes has the update and owes it, or has neither.
+    const item content{value,
+                       deleted,
+                       held_.stamp(key, self.now()),
+                       self.now().time_since_epoch().count(),
+                       {self.node(), incarnation_, ++updates_made_}};
+    // One sync stores the update and its pending mail, so a crash keeps both or neither.
     owe_to_all(self, key);
-    held_.merge(self.storage(), key, made, self.now());
-    self.note(update_made{key, made, key.starts_with(message_prefix)});
+    held_.merge(self.storage(), key, content, self.now());
+    self.note(update_made{key, content, key.starts_with(message_prefix)});
     say(self, key, was_there);
     spread(self, key, {});
 }
@@ -71,44 +71,44 @@ void gossiper::on_message(context& self, const client_put& put) {
     self.reply(self.caller(), client_done{});
 }
 
-void gossiper::on_message(context& self, const client_broadcast& wanted) {
+void gossiper::on_message(context& self, const client_broadcast& request) {
     const std::string number = std::to_string(messages_ + 1);
     if (!options_.has("same-message-id")) ++messages_;
     self.storage().put(messages_key, std::to_string(messages_));
-    update(self, std::string(message_prefix) + self.node().name() + "/" + number, wanted.value,
+    update(self, std::string(message_prefix) + self.node().name() + "/" + number, request.value,
            false);
     self.reply(self.caller(), client_done{});
 }
 
-void gossiper::on_message(context& self, const client_read& wanted) {
-    const auto found = held_.at(wanted.key, self.now());
+void gossiper::on_message(context& self, const client_read& request) {
+    const auto found = held_.at(request.key, self.now());
     const bool nothing = !found || found->deleted;
     self.reply(self.caller(),
                client_value{nothing ? std::string(common::not_found) : found->value});
 }
 
-/// Whether it was news here.
+/// Returns true if the item was new.
 bool gossiper::learn(context& self, const std::string& key, const item& content) {
     const bool was_there = held_.at(key, self.now()).has_value();
-    const arrival what = held_.merge(self.storage(), key, content, self.now());
-    if (what == arrival::known) return false;
+    const arrival result = held_.merge(self.storage(), key, content, self.now());
+    if (result == arrival::known) return false;
     say(self, key, was_there);
-    // Who told what was obsolete is to hear of it.
-    spread(self, key, what == arrival::awakened ? node_id{} : self.sender().node);
-    return what == arrival::news;
+    // The sender of an obsolete item must also receive the certificate.
+    spread(self, key, result == arrival::awakened ? node_id{} : self.sender().node);
+    return result == arrival::news;
 }
 
 void gossiper::say(context& self, const std::string& key, bool was_there) {
-    const item now = held_.at(key, self.now()).value_or(item{});
-    self.note(node_holds{key, now});
+    const item content = held_.at(key, self.now()).value_or(item{});
+    self.note(node_holds{key, content});
     if (key.starts_with(message_prefix) && !was_there)
-        self.note(message_delivered{now.id, now.value});
+        self.note(message_delivered{content.id, content.value});
 }
 
-/// To all but `knower`, who knows already.
-void gossiper::spread(context& self, const std::string& key, node_id knower) {
+/// Propagates the key to all nodes except `source`.
+void gossiper::spread(context& self, const std::string& key, node_id source) {
     if (options_.mails()) {
-        if (knower == node_id{}) mail(self, key);
+        if (source == node_id{}) mail(self, key);
         return;
     }
     if (options_.protocol == protocol_kind::rumor_mongering) {
@@ -116,13 +116,13 @@ void gossiper::spread(context& self, const std::string& key, node_id knower) {
         if (!std::exchange(rumor_armed_, true)) self.send_after(rumor_round, next_rumor_round{});
         if (options_.has("no-back-up")) return;
     }
-    std::vector<node_id> whom = neighbours_;
+    std::vector<node_id> targets = neighbours_;
     const auto content = held_.at(key, self.now());
     if (content && content->deleted) {
         const std::vector<node_id>& keepers = held_.keepers(key);
-        whom.insert(whom.end(), keepers.begin(), keepers.end());
+        targets.insert(targets.end(), keepers.begin(), keepers.end());
     }
-    compare_with(self, whom, knower);
+    compare_with(self, targets, source);
 }
 
 // ---- direct mail -------------------------------------------------------------------------------
@@ -148,10 +148,10 @@ void gossiper::mail(context& self, const std::string& key) {
     }
 }
 
-void gossiper::forget_letters_to(context& self, node_id who) {
-    for (auto at = owed_.lower_bound({who, {}}); at != owed_.end() && at->first == who;) {
-        self.storage().erase(owed_key(who, at->second));
-        at = owed_.erase(at);
+void gossiper::forget_letters_to(context& self, node_id peer) {
+    for (auto it = owed_.lower_bound({peer, {}}); it != owed_.end() && it->first == peer;) {
+        self.storage().erase(owed_key(peer, it->second));
+        it = owed_.erase(it);
     }
 }
 
@@ -161,7 +161,7 @@ void gossiper::on_message(context& self, const letter& letter) {
         self.send(self.sender(), letter_received{letter.key, letter.content.when});
 }
 
-/// Unless there is something later to tell it of the key.
+/// Ignores the acknowledgement if the key has a newer update to send.
 void gossiper::on_message(context& self, const letter_received& ack) {
     const auto content = held_.at(ack.key, self.now());
     if (content && content->when != ack.when) return;
@@ -187,13 +187,13 @@ void gossiper::on_message(context& self, const next_rumor_round&) {
     std::erase_if(hot_, [](const auto& each) { return each.second >= useless_contacts_most; });
     const std::vector<node_id>& all = *options_.nodes;
     if (hot_.empty() || all.size() == 1) return;
-    rumor told;
+    rumor message;
     for (auto& [key, useless] : hot_) {
-        ++useless;  // unless the answer says otherwise
-        if (const auto content = held_.at(key, self.now())) told.told[key] = *content;
+        ++useless;  // reset if the reply reports it as new
+        if (const auto content = held_.at(key, self.now())) message.told[key] = *content;
     }
     const std::uint64_t other = self.random().below(all.size() - 1);
-    self.send(self.peer(all[all[other] < self.node() ? other : other + 1]), told);
+    self.send(self.peer(all[all[other] < self.node() ? other : other + 1]), message);
     rumor_armed_ = true;
     self.send_after(rumor_round, next_rumor_round{});
 }
@@ -217,12 +217,12 @@ void gossiper::on_message(context&, const rumor_heard& answer) {
 
 void gossiper::tend(context& self) { held_.tend(self.storage(), self.now(), to_compare_); }
 
-void gossiper::compare_with(context& self, const std::vector<node_id>& nodes, node_id but) {
+void gossiper::compare_with(context& self, const std::vector<node_id>& nodes, node_id source) {
     if (options_.mails()) return;
     for (const node_id each : nodes) {
         const bool waits =
             std::find(to_compare_.begin(), to_compare_.end(), each) != to_compare_.end();
-        if (each != but && each != self.node() && !waits) to_compare_.push_back(each);
+        if (each != source && each != self.node() && !waits) to_compare_.push_back(each);
     }
     self.random().shuffle(to_compare_);
     comparison_timer_.hurry();
@@ -233,37 +233,37 @@ void gossiper::on_message(context& self, const next_comparison&) {
     tend(self);
     comparison_timer_.fired();
     if (to_compare_.empty()) return;
-    // Each has its turn, also behind one that does not answer.
+    // Rotate, so that an unresponsive peer does not block the others.
     std::rotate(to_compare_.begin(), to_compare_.begin() + 1, to_compare_.end());
     self.send(self.peer(to_compare_.back()), compare{held_.digest(self.now())});
     comparison_timer_.arm(self);
 }
 
-void gossiper::on_message(context& self, const compare& theirs) {
+void gossiper::on_message(context& self, const compare& remote) {
     tend(self);
-    const std::uint64_t mine = held_.digest(self.now());
-    if (mine != theirs.digest)
+    const std::uint64_t digest = held_.digest(self.now());
+    if (digest != remote.digest)
         return self.send(self.sender(), database_is{held_.active(self.now()), true});
     std::erase(to_compare_, self.sender().node);
-    self.send(self.sender(), equal{mine});
+    self.send(self.sender(), equal{digest});
 }
 
-void gossiper::on_message(context& self, const equal& theirs) {
+void gossiper::on_message(context& self, const equal& remote) {
     tend(self);
     comparison_timer_.hurry();
-    if (theirs.digest == held_.digest(self.now())) std::erase(to_compare_, self.sender().node);
+    if (remote.digest == held_.digest(self.now())) std::erase(to_compare_, self.sender().node);
 }
 
-void gossiper::on_message(context& self, const database_is& theirs) {
+void gossiper::on_message(context& self, const database_is& remote) {
     tend(self);
     comparison_timer_.hurry();
-    for (const auto& [key, content] : theirs.held) (void)learn(self, key, content);
-    const std::uint64_t mine = held_.digest(self.now());
-    if (mine == common::digest_of(theirs.held)) std::erase(to_compare_, self.sender().node);
-    if (theirs.answer_wanted) {
+    for (const auto& [key, content] : remote.held) (void)learn(self, key, content);
+    const std::uint64_t digest = held_.digest(self.now());
+    if (digest == common::digest_of(remote.held)) std::erase(to_compare_, self.sender().node);
+    if (remote.answer_wanted) {
         self.send(self.sender(), database_is{held_.active(self.now()), false});
     } else {
-        self.send(self.sender(), equal{mine});
+        self.send(self.sender(), equal{digest});
     }
 }
 

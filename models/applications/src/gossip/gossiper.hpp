@@ -52,7 +52,7 @@ struct rumor {
     items told;
 };
 PARTITA_MESSAGE(rumor, told)
-/// Which of them were news.
+/// Reply to a rumor: the keys that were new.
 struct rumor_heard {
     std::vector<std::string> news;
 };
@@ -63,7 +63,7 @@ struct compare {
     std::uint64_t digest = 0;
 };
 PARTITA_MESSAGE(compare, digest)
-/// I hold what that digest is of, now that I know what you hold.
+/// Ends a comparison with the sender's resulting digest.
 struct equal {
     std::uint64_t digest = 0;
 };
@@ -93,7 +93,7 @@ struct update_made {
 PARTITA_MESSAGE(update_made, key, content, message)
 struct node_holds {
     std::string key;
-    item content;  ///< by default: nothing any more
+    item content;  ///< empty if the key was erased
 };
 PARTITA_MESSAGE(node_holds, key, content)
 struct message_delivered {
@@ -102,17 +102,17 @@ struct message_delivered {
 };
 PARTITA_MESSAGE(message_delivered, id, value)
 
-/// One node: takes updates, and spreads what it learns as the protocol says.
+/// One node: accepts updates and propagates them with the configured protocol.
 class gossiper {
    public:
     using accepts = messages<client_put, client_broadcast, client_read, letter, letter_received,
                              rumor, rumor_heard, compare, equal, database_is, mail_again,
                              next_rumor_round, next_comparison, common::others_are>;
 
-    gossiper(const gossip_options& options, node_id self, std::uint64_t life)
+    gossiper(const gossip_options& options, node_id self, std::uint64_t incarnation)
         : options_(options),
           neighbours_(common::neighbours_of(self, *options.nodes)),
-          life_(life),
+          incarnation_(incarnation),
           held_(options, self) {}
 
     void on_start(context&);
@@ -138,25 +138,25 @@ class gossiper {
     void update(context&, const std::string& key, const std::string& value, bool deleted);
     bool learn(context&, const std::string& key, const item&);
     void say(context&, const std::string& key, bool was_there);
-    void spread(context&, const std::string& key, node_id knower);
-    /// Until they have acknowledged it; not stored before the next sync.
+    void spread(context&, const std::string& key, node_id source);
+    /// Marks the key as unacknowledged by all peers. Durable after the next sync.
     void owe_to_all(context&, const std::string& key);
     void mail(context&, const std::string& key);
     void forget_letters_to(context&, node_id);
     void tend(context&);
-    void compare_with(context&, const std::vector<node_id>&, node_id but);
+    void compare_with(context&, const std::vector<node_id>&, node_id source);
 
     gossip_options options_;
     std::vector<node_id> neighbours_;  // not members(): see common::others_of
-    std::uint64_t life_;
-    std::uint64_t updates_made_ = 0;  // in this life
+    std::uint64_t incarnation_;
+    std::uint64_t updates_made_ = 0;  // in this incarnation
     database held_;
     std::uint64_t messages_ = 0;  // broadcast here so far; on disk
 
-    std::set<std::pair<node_id, std::string>> owed_;  // letters not acknowledged; on disk
+    std::set<std::pair<node_id, std::string>> owed_;  // unacknowledged mail; on disk
     common::slowing_timer<mail_again> mail_timer_{std::chrono::milliseconds(500)};
 
-    std::map<std::string, int> hot_;  // rumors, and how many knew it in a row
+    std::map<std::string, int> hot_;  // consecutive useless contacts per rumor
     bool rumor_armed_ = false;
 
     std::vector<node_id> to_compare_;  // in this order

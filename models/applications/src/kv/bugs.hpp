@@ -4,7 +4,7 @@
 
 namespace partita::kv {
 
-/// Those of store(), in what it promises whatever fails.
+/// Bugs in the guarantees that store() gives under any faults.
 inline constexpr planted_bug bugs[] = {
     {"P13", "duplicate-acks", "a quorum counts answers, not who gave them", "folklore",
      "app kv atomic=on r=1 w=3 bug=duplicate-acks\n"
@@ -47,7 +47,7 @@ inline constexpr planted_bug bugs[] = {
      "fault restart n2\n"},
 };
 
-/// In what it promises as long as no node crashes: hints and read repair alone make replicas equal.
+/// Bugs in hints and read repair, which alone ensure convergence if no node crashes.
 inline constexpr planted_bug repair_bugs[] = {
     {"P3", "blind-repair", "a read repair overwrites whatever is there",
      "Partisan, protocols/alsberg_day_acked.erl",
@@ -63,7 +63,7 @@ inline constexpr planted_bug repair_bugs[] = {
      "wait 10s\n"},
 };
 
-/// In the moves of keys. Nobody hunts it: joins and leaves are written by hand only.
+/// Bugs in key transfer. Not searched for, because random workloads have no joins or leaves.
 inline constexpr planted_bug ring_bugs[] = {
     {"KV3", "hasty-hand-over",
      "a node that is no owner any more forgets a key before the owner has it", "well known",

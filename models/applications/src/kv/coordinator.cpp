@@ -15,19 +15,19 @@ coordinator::operations::iterator coordinator::find(const operation_number& id) 
 
 coordinator::open_operation& coordinator::begin(context& self, const std::string& key) {
     const std::uint64_t number = ++last_number_;
-    open_operation& made = open_[number];
-    made.id = {view_->life, number};
-    made.client = self.caller();
-    made.key = key;
-    made.owners = view_->owners(key);
-    made.over = self.send_after(view_->options.timeout, operation_over{number});
-    return made;
+    open_operation& result = open_[number];
+    result.id = {view_->life, number};
+    result.client = self.caller();
+    result.key = key;
+    result.owners = view_->owners(key);
+    result.over = self.send_after(view_->options.timeout, operation_over{number});
+    return result;
 }
 
-// ---- what replicas hold ------------------------------------------------------------------------
+// ---- reads -------------------------------------------------------------------------------------
 
-void coordinator::on_message(context& self, const client_read& asked) {
-    ask(self, begin(self, asked.key));
+void coordinator::on_message(context& self, const client_read& request) {
+    ask(self, begin(self, request.key));
 }
 
 void coordinator::ask(context& self, open_operation& open) {
@@ -36,83 +36,82 @@ void coordinator::ask(context& self, open_operation& open) {
     }
 }
 
-void coordinator::on_message(context& self, const object_found& found) {
-    const auto at = find(found.of);
-    if (at == open_.end()) return;
-    open_operation& open = at->second;
+void coordinator::on_message(context& self, const object_found& reply) {
+    const auto it = find(reply.of);
+    if (it == open_.end()) return;
+    open_operation& open = it->second;
     const node_id replica = self.sender().node;
     if (!open.heard.insert(replica).second && !has("duplicate-acks")) return;
-    open.answers.emplace_back(replica, found.found);
-    view_->times.see(found.found);
+    open.answers.emplace_back(replica, reply.found);
+    view_->times.see(reply.found);
     const std::size_t needed = std::min(view_->options.read_quorum, open.owners.size());
     if (open.answers.size() <= needed)
-        open.found = folded(view_->options.versions, open.found, found.found);
+        open.found = folded(view_->options.versions, open.found, reply.found);
     if (open.answers.size() == needed) decide(self, open);
-    finish_if_complete(self, at);
+    finish_if_complete(self, it);
 }
 
-/// A quorum of reads has answered.
+/// Called when a read quorum has replied.
 void coordinator::decide(context& self, open_operation& open) {
     const version_vector past = past_of(open.found);
     if (open.write) {
-        common::join(known_[open.key], past);
+        common::join(past_[open.key], past);
         return write(self, open, written_last(open.found).time);
     }
     if (view_->options.atomic && !has("no-write-back")) return write_back(self, open);
     answer(self, open);
 }
 
-/// What a read found has to be at a quorum of writes before anyone is told, or the next read may
-/// miss it.
+/// Stores a read's result on a write quorum before replying; otherwise the next read may miss it.
 void coordinator::write_back(context& self, open_operation& open) {
     open.content = open.found;
-    for (const auto& [node, held] : open.answers) {
-        if (covers(view_->options.versions, held, open.content)) open.stored.insert(node);
+    for (const auto& [node, content] : open.answers) {
+        if (covers(view_->options.versions, content, open.content)) open.stored.insert(node);
     }
     open.acknowledged = open.stored.size();
     put(self, open);
 }
 
-void coordinator::on_message(context& self, const client_echo& asked) {
-    const auto owners = view_->owners(asked.text);
-    if (!owners.empty()) self.send(replica_on(owners.front()), echo{asked.text, self.caller()});
+void coordinator::on_message(context& self, const client_echo& request) {
+    const auto owners = view_->owners(request.text);
+    if (!owners.empty()) self.send(replica_on(owners.front()), echo{request.text, self.caller()});
 }
 
 // ---- writes ------------------------------------------------------------------------------------
 
-void coordinator::on_message(context& self, const client_write& asked) {
-    open_operation& open = begin(self, asked.key);
-    open.write = asked;
+void coordinator::on_message(context& self, const client_write& request) {
+    open_operation& open = begin(self, request.key);
+    open.write = request;
     open.late = self.send_after(view_->options.timeout / 2, late_replicas{open.id.number});
     if (view_->options.atomic && !has("no-query")) return ask(self, open);
     write(self, open, 0);
 }
 
-/// Of an atomic store one more than any that it can have been told of.
-timestamp coordinator::stamp(context& self, std::int64_t clock, std::int64_t seen) {
-    last_time_ = view_->options.atomic ? after(std::max(last_time_, seen)) : clock;
+/// An atomic store uses one more than the latest time it has seen, instead of the clock.
+timestamp coordinator::stamp(context& self, std::int64_t clock, std::int64_t latest) {
+    last_time_ = view_->options.atomic ? after(std::max(last_time_, latest)) : clock;
     return {last_time_, view_->life, self.node()};
 }
 
-void coordinator::write(context& self, open_operation& open, std::int64_t seen) {
+void coordinator::write(context& self, open_operation& open, std::int64_t latest) {
     const std::int64_t clock = view_->times.next(self.now());
-    const timestamp written = stamp(self, clock, seen);
-    version_vector& past = known_[open.key];
-    // By the clock, so that a later life, which has forgotten the count, goes on above it.
-    std::uint64_t& mine = past[self.node()];
-    mine = std::max(mine + 1, static_cast<std::uint64_t>(clock));
-    version made{open.write->deletes ? "" : open.write->value, open.write->deletes, written, past,
-                 0};
-    if (view_->options.versions == versioning::timestamps) made.past.clear();
-    if (view_->options.checksum) seal(made, open.key);
-    self.note(version_made{open.key, made});
-    open.content = object{{std::move(made)}};
+    const timestamp time = stamp(self, clock, latest);
+    version_vector& past = past_[open.key];
+    // Use the clock, so that the count keeps increasing after a restart loses it.
+    std::uint64_t& count = past[self.node()];
+    count = std::max(count + 1, static_cast<std::uint64_t>(clock));
+    version update{open.write->deletes ? "" : open.write->value, open.write->deletes, time, past,
+                   0};
+    if (view_->options.versions == versioning::timestamps) update.past.clear();
+    if (view_->options.checksum) seal(update, open.key);
+    self.note(version_made{open.key, update});
+    open.content = object{{std::move(update)}};
     put(self, open);
 }
 
 void coordinator::put(context& self, open_operation& open) {
     open.storing = true;
-    // In a ring that all have left there is no owner, and nobody to acknowledge anything.
+    // Require at least one acknowledgement, so that a write to an empty ring cannot succeed.
     open.needed = std::clamp<std::size_t>(view_->options.write_quorum, 1,
                                           std::max<std::size_t>(open.owners.size(), 1));
     if (open.acknowledged >= open.needed) return answer(self, open);
@@ -122,28 +121,28 @@ void coordinator::put(context& self, open_operation& open) {
     }
 }
 
-void coordinator::on_message(context& self, const object_stored& done) {
-    const auto at = find(done.of);
-    if (at == open_.end()) return;
-    open_operation& open = at->second;
-    const bool stands_in = done.hinted != node_id{};
+void coordinator::on_message(context& self, const object_stored& ack) {
+    const auto it = find(ack.of);
+    if (it == open_.end()) return;
+    open_operation& open = it->second;
+    const bool stands_in = ack.hinted != node_id{};
     if (stands_in) {
-        // What a node owes does not make a quorum for one that promises atomic reads, nor does what
-        // the coordinator keeps because nobody else could.
-        const auto who = open.stand_ins.find(done.hinted);
-        if (who == open.stand_ins.end() || view_->options.atomic) return;
+        // A hint does not count toward the quorum in an atomic store, or if the coordinator keeps
+        // it as a last resort.
+        const auto fallback = open.stand_ins.find(ack.hinted);
+        if (fallback == open.stand_ins.end() || view_->options.atomic) return;
     }
-    const bool fresh = open.stored.insert(stands_in ? done.hinted : self.sender().node).second;
+    const bool fresh = open.stored.insert(stands_in ? ack.hinted : self.sender().node).second;
     if (fresh || has("duplicate-acks")) ++open.acknowledged;
     if (!open.answered && open.acknowledged >= open.needed) answer(self, open);
-    finish_if_complete(self, at);
+    finish_if_complete(self, it);
 }
 
-/// Half the time is over: others stand in for the owners that have not answered (Dynamo, 4.6).
+/// After half the timeout, fallback nodes replace owners that have not replied (Dynamo, 4.6).
 void coordinator::on_message(context& self, const late_replicas& timer) {
-    const auto at = open_.find(timer.number);
-    if (at == open_.end() || !at->second.storing) return;
-    open_operation& open = at->second;
+    const auto it = open_.find(timer.number);
+    if (it == open_.end() || !it->second.storing) return;
+    open_operation& open = it->second;
     if (has("shrinking-quorum")) {
         open.needed = open.acknowledged;
         if (!open.answered && open.needed != 0) answer(self, open);
@@ -158,35 +157,35 @@ void coordinator::on_message(context& self, const late_replicas& timer) {
     }
 }
 
-void coordinator::hint(context& self, open_operation& open, node_id absent, node_id at) {
-    self.send(replica_on(at), put_object{open.id, open.key, open.content, absent});
+void coordinator::hint(context& self, open_operation& open, node_id owner, node_id holder) {
+    self.send(replica_on(holder), put_object{open.id, open.key, open.content, owner});
 }
 
-// ---- ends --------------------------------------------------------------------------------------
+// ---- completion --------------------------------------------------------------------------------
 
 void coordinator::answer(context& self, open_operation& open) {
     open.answered = true;
     if (open.write) return self.reply(open.client, client_done{});
-    common::join(known_[open.key], past_of(open.found));
+    common::join(past_[open.key], past_of(open.found));
     self.reply(open.client, client_value{open.found});
 }
 
-/// Nothing more can come, or nothing that matters.
-void coordinator::finish_if_complete(context& self, operations::iterator at) {
-    const open_operation& open = at->second;
+/// Closes the operation once no relevant reply is outstanding.
+void coordinator::finish_if_complete(context& self, operations::iterator entry) {
+    const open_operation& open = entry->second;
     const bool all_known = open.heard.size() == open.owners.size();
     const bool all_stored = open.stored.size() == open.owners.size();
     if (!open.answered || !(open.write ? all_stored : all_known)) return;
     if (!open.write) repair_stale(self, open);
     self.cancel(open.over);
     self.cancel(open.late);
-    open_.erase(at);
+    open_.erase(entry);
 }
 
 void coordinator::on_message(context& self, const operation_over& timer) {
-    const auto at = open_.find(timer.number);
-    if (at == open_.end()) return;
-    open_operation& open = at->second;
+    const auto it = open_.find(timer.number);
+    if (it == open_.end()) return;
+    open_operation& open = it->second;
     if (!open.answered) self.reply(open.client, client_timeout{});
     if (!open.write) repair_stale(self, open);
     if (open.write && open.storing && view_->options.handoff) {
@@ -194,16 +193,16 @@ void coordinator::on_message(context& self, const operation_over& timer) {
             if (!open.stored.contains(owner)) hint(self, open, owner, self.node());
         }
     }
-    open_.erase(at);
+    open_.erase(it);
 }
 
 void coordinator::repair_stale(context& self, const open_operation& open) {
     if (!view_->options.repair) return;
-    const versioning how = view_->options.versions;
+    const versioning mode = view_->options.versions;
     object latest;
-    for (const auto& [node, held] : open.answers) latest = merged(how, latest, held);
-    for (const auto& [node, held] : open.answers) {
-        if (!covers(how, held, latest)) {
+    for (const auto& [node, content] : open.answers) latest = merged(mode, latest, content);
+    for (const auto& [node, content] : open.answers) {
+        if (!covers(mode, content, latest)) {
             self.send(replica_on(node), repair_object{open.key, latest});
         }
     }

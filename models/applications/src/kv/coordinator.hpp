@@ -12,11 +12,11 @@
 
 namespace partita::kv {
 
-/// Reads and writes for the clients of its node, with quorums (Gifford 1979), as in Dynamo: asks
-/// all owners, answers once so many have answered. With atomic=on every read stores what it found
-/// at a quorum of writes first, and every write asks a quorum of reads for the last timestamp
-/// (Attiya, Bar-Noy, Dolev 1995; for several writers Lynch, Shvartsman 1997). A
-/// client is told that the time is over, and never that nothing happened.
+/// Runs quorum reads and writes (Gifford 1979) for local clients, as in Dynamo: sends to all owners
+/// and replies once a quorum has answered. With atomic=on, a read first stores its result on a
+/// write quorum, and a write first fetches the latest timestamp from a read quorum (Attiya,
+/// Bar-Noy, Dolev 1995; for several writers Lynch, Shvartsman 1997). An operation may time out, but
+/// never reports a definite failure.
 class coordinator {
    public:
     using accepts = messages<client_read, client_write, client_echo, object_found, object_stored,
@@ -40,16 +40,16 @@ class coordinator {
         std::vector<node_id> owners{};
         std::optional<client_write> write{};  // none: a read
 
-        std::set<node_id> heard{};  // whose object is known
+        std::set<node_id> heard{};  // owners that answered the read
         std::vector<std::pair<node_id, object>> answers{};
-        object found{};  // as the reader folds them
+        object found{};  // folded() over the answers
 
         bool storing = false;
         object content{};            // to be stored
         std::set<node_id> stored{};  // owners that have it, or whose stand-in has
         std::size_t acknowledged = 0;
         std::size_t needed = 0;
-        std::map<node_id, node_id> stand_ins{};  // for which owner, who
+        std::map<node_id, node_id> stand_ins{};  // owner to fallback node
 
         bool answered = false;
         timer_id late{};
@@ -57,25 +57,25 @@ class coordinator {
     };
     using operations = std::map<std::uint64_t, open_operation>;
 
-    [[nodiscard]] bool has(bug which) const { return view_->options.planted == which; }
+    [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
     [[nodiscard]] operations::iterator find(const operation_number&);
     open_operation& begin(context&, const std::string& key);
     void ask(context&, open_operation&);
     void decide(context&, open_operation&);
     void write_back(context&, open_operation&);
-    void write(context&, open_operation&, std::int64_t seen);
+    void write(context&, open_operation&, std::int64_t latest);
     void put(context&, open_operation&);
     void answer(context&, open_operation&);
     void finish_if_complete(context&, operations::iterator);
     void repair_stale(context&, const open_operation&);
-    void hint(context&, open_operation&, node_id absent, node_id at);
-    [[nodiscard]] timestamp stamp(context&, std::int64_t clock, std::int64_t seen);
+    void hint(context&, open_operation&, node_id owner, node_id holder);
+    [[nodiscard]] timestamp stamp(context&, std::int64_t clock, std::int64_t latest);
 
     shared_view view_;
     std::uint64_t last_number_ = 0;
     std::int64_t last_time_ = 0;
     operations open_;
-    std::map<std::string, version_vector> known_;  // what clients here have seen or written
+    std::map<std::string, version_vector> past_;  // what clients here have seen or written
 };
 
 }  // namespace partita::kv

@@ -3,7 +3,7 @@
 namespace partita::kv {
 namespace {
 
-// Storage is the whole node's: what is ours begins so.
+// Keys are prefixed because all actors of a node share its storage.
 constexpr std::string_view object_prefix = "kv/object/";
 constexpr std::string_view debt_prefix = "kv/debt/";  // NODE/KEY; no node has a slash in its name
 constexpr std::string_view members_key = "kv/members";
@@ -16,24 +16,24 @@ std::string debt_key(node_id creditor, std::string_view key) {
 }  // namespace
 
 holdings holdings::recovered(const storage_port& disk, bool durable) {
-    holdings found;
-    found.durable_ = durable;
-    found.members_ = common::kept_at<roster>(disk, members_key);
-    if (!durable) return found;
+    holdings result;
+    result.durable_ = durable;
+    result.members_ = common::kept_at<roster>(disk, members_key);
+    if (!durable) return result;
     for (const std::string& name : disk.keys()) {
         const bool is_debt = name.starts_with(debt_prefix);
         if (!is_debt && !name.starts_with(object_prefix)) continue;
         auto content = common::kept_at<object>(disk, name);
         if (!content) continue;
         if (!is_debt) {
-            found.objects_[name.substr(object_prefix.size())] = std::move(*content);
+            result.objects_[name.substr(object_prefix.size())] = std::move(*content);
             continue;
         }
         const std::string rest = name.substr(debt_prefix.size());
         const std::size_t slash = rest.find('/');
-        found.debts_[node_id(rest.substr(0, slash))][rest.substr(slash + 1)] = std::move(*content);
+        result.debts_[node_id(rest.substr(0, slash))][rest.substr(slash + 1)] = std::move(*content);
     }
-    return found;
+    return result;
 }
 
 const object& holdings::at(std::string_view key) const {
@@ -59,10 +59,10 @@ void holdings::owe(storage_port& disk, node_id creditor, const std::string& key,
 }
 
 void holdings::pay(storage_port& disk, node_id creditor, const std::string& key) {
-    const auto owed = debts_.find(creditor);
-    if (owed == debts_.end()) return;
-    owed->second.erase(key);
-    if (owed->second.empty()) debts_.erase(owed);
+    const auto pending = debts_.find(creditor);
+    if (pending == debts_.end()) return;
+    pending->second.erase(key);
+    if (pending->second.empty()) debts_.erase(pending);
     if (durable_) disk.erase(debt_key(creditor, key));
 }
 
@@ -73,8 +73,8 @@ void holdings::remember(storage_port& disk, const roster& members) {
 
 void holdings::lose_all(storage_port& disk) {
     for (const auto& [key, content] : objects_) disk.erase(object_key(key));
-    for (const auto& [creditor, owed] : debts_) {
-        for (const auto& [key, content] : owed) disk.erase(debt_key(creditor, key));
+    for (const auto& [creditor, pending] : debts_) {
+        for (const auto& [key, content] : pending) disk.erase(debt_key(creditor, key));
     }
     objects_.clear();
     debts_.clear();

@@ -14,15 +14,15 @@
 
 namespace partita::kv {
 
-/// What one node holds: objects by key; what others are still to get from it, by node and key (its
-/// debts: hints, and keys that moved); and who it believes is in the ring. Kept in memory, and in
-/// the node's storage as well where that is asked for. Nothing is durable before sync().
+/// One node's data: objects by key, debts (hints and moved keys that it must still send) by node
+/// and key, and the roster. Held in memory and, if durable, also in the node's storage. Nothing is
+/// durable before sync().
 class holdings {
    public:
     using by_key = std::map<std::string, object, std::less<>>;
 
-    /// What storage has, of a node that comes back. Damaged entries are as if they were not there.
-    /// Only the roster is kept in any case.
+    /// Loads the data from storage, skipping corrupt entries. Loads only the roster unless
+    /// `durable`.
     static holdings recovered(const storage_port&, bool durable);
 
     [[nodiscard]] const by_key& objects() const { return objects_; }
@@ -30,12 +30,12 @@ class holdings {
     [[nodiscard]] const std::optional<roster>& members() const { return members_; }
     [[nodiscard]] const object& at(std::string_view key) const;
 
-    /// Absent erases.
+    /// Storing an absent object erases the key.
     void keep(storage_port&, const std::string& key, const object&);
     void owe(storage_port&, node_id creditor, const std::string& key, const object&);
     void pay(storage_port&, node_id creditor, const std::string& key);
     void remember(storage_port&, const roster&);
-    /// A disk that is gone.
+    /// Simulates disk loss: erases all objects and debts.
     void lose_all(storage_port&);
 
    private:

@@ -13,7 +13,7 @@
 
 namespace partita::kv {
 
-/// One read or write of a coordinator. The life keeps late answers to an earlier life apart.
+/// Identifies a read or write. Includes the incarnation, so replies from before a restart differ.
 struct operation_number {
     std::uint64_t life = 0;
     std::uint64_t number = 0;
@@ -52,7 +52,7 @@ struct echoed {
     std::string text;
 };
 PARTITA_MESSAGE(echoed, text)
-/// Too few replicas answered in time; a write may have happened, or yet happen.
+/// Too few replicas answered in time. A write may still take effect.
 struct client_timeout {};
 PARTITA_MESSAGE(client_timeout)
 
@@ -71,7 +71,7 @@ struct put_object {
     operation_number of;
     std::string key;
     object content;
-    node_id hinted;  ///< the absent owner; none: the receiver is one
+    node_id hinted;  ///< the absent owner; empty if the receiver is an owner
 };
 PARTITA_MESSAGE(put_object, of, key, content, hinted)
 struct object_stored {
@@ -86,8 +86,8 @@ struct repair_object {
 PARTITA_MESSAGE(repair_object, key, content)
 
 // Between replicas.
-/// Yours; sent again until it is acknowledged. With the ring by which it is yours: nodes that
-/// disagree on that would hand a key to and fro, and in the end both forget it.
+/// Transfers a key to its owner; resent until acknowledged. Includes the roster, because nodes that
+/// disagree on it would pass the key back and forth until both dropped it.
 struct hand_over {
     std::string key;
     object content;
@@ -96,16 +96,16 @@ struct hand_over {
 PARTITA_MESSAGE(hand_over, key, content, members)
 struct handed_over {
     std::string key;
-    std::uint64_t digest = 0;  ///< of what came
+    std::uint64_t digest = 0;  ///< of the received object
 };
 PARTITA_MESSAGE(handed_over, key, digest)
-/// What I hold of the keys that you hold too.
+/// The sender's digests of the keys that both nodes own.
 struct compare_holdings {
     std::map<std::string, std::uint64_t> digests;
     roster members;
 };
 PARTITA_MESSAGE(compare_holdings, digests, members)
-/// What I hold that you do not, and what I want of yours.
+/// The reply: objects that differ, and keys that the sender requests.
 struct holdings_compared {
     std::map<std::string, object> mine;
     std::vector<std::string> wanted;
@@ -113,7 +113,7 @@ struct holdings_compared {
 };
 PARTITA_MESSAGE(holdings_compared, mine, wanted, members)
 
-// Of the ring.
+// Ring membership.
 struct admit_node {
     node_id who;
 };
@@ -122,7 +122,7 @@ struct retire_node {
     node_id who;
 };
 PARTITA_MESSAGE(retire_node, who)
-/// Answered once all that has to move because of it has moved.
+/// Answered once all resulting key transfers are complete.
 struct ring_changed {
     roster members;
 };
@@ -146,31 +146,31 @@ PARTITA_MESSAGE(pay_debts)
 struct compare_again {};
 PARTITA_MESSAGE(compare_again)
 
-/// The fault `byzantine NODE bitflip|diskloss` strikes.
+/// Injects the fault `byzantine NODE bitflip|diskloss`.
 struct damage {
     bool erases = false;
 };
 PARTITA_MESSAGE(damage, erases)
 
 // Notes, for properties.
-/// A coordinator is about to store that.
+/// A coordinator is about to store this version.
 struct version_made {
     std::string key;
     version what;
 };
 PARTITA_MESSAGE(version_made, key, what)
-/// This node holds that for the key from now on.
+/// The node's object for the key changed.
 struct replica_holds {
     std::string key;
     object content;
 };
 PARTITA_MESSAGE(replica_holds, key, content)
-/// This node begins a life, with nothing yet.
+/// A new incarnation started; it holds no objects yet.
 struct replica_started {
     std::uint64_t life = 0;
 };
 PARTITA_MESSAGE(replica_started, life)
-/// Who this node believes is in the ring from now on.
+/// The node's roster changed.
 struct ring_is {
     roster members;
 };

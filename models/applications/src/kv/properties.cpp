@@ -19,8 +19,8 @@ namespace {
 
 // ---- convergence -------------------------------------------------------------------------------
 
-// After settling, every owner of a key that is up holds the same, and that is every acknowledged
-// write or what superseded it. A write is excused when as many nodes are down as made its quorum.
+// After settling, all live owners of a key hold the same object, which contains or supersedes every
+// acknowledged write. A write may be lost if at least a write quorum of nodes is down.
 
 /// A version as its coordinator made it.
 struct made_version {
@@ -29,7 +29,7 @@ struct made_version {
     version what;
 };
 
-/// What the notes of coordinators and replicas come to.
+/// The final state of coordinators and replicas, derived from their notes.
 class last_notes {
    public:
     explicit last_notes(const trace& trace) {
@@ -40,7 +40,7 @@ class last_notes {
     }
 
     [[nodiscard]] const std::set<node_id>& up() const { return up_; }
-    /// The ring of a node: what it believes, and those that it believes in.
+    /// Returns the members of the node's roster, merged with the rosters of those members.
     [[nodiscard]] std::set<node_id> members_by(node_id node) const {
         const auto own = rosters_.find(node);
         if (own == rosters_.end()) return {};
@@ -51,13 +51,13 @@ class last_notes {
         }
         return all.members();
     }
-    /// Of each key, in the order in which they were made.
+    /// The versions of each key, in creation order.
     [[nodiscard]] const std::map<std::string, std::vector<made_version>>& versions() const {
         return versions_;
     }
-    [[nodiscard]] const object& held(node_id by, const std::string& key) const {
+    [[nodiscard]] const object& held(node_id node, const std::string& key) const {
         static const object absent;
-        const auto found = held_.find({by, key});
+        const auto found = held_.find({node, key});
         return found == held_.end() ? absent : found->second;
     }
 
@@ -69,10 +69,10 @@ class last_notes {
         }
         if (auto ring = common::note_in<ring_is>(trace, note))
             rosters_[note.node] = std::move(ring->members);
-        if (auto said = common::note_in<replica_holds>(trace, note))
-            held_[{note.node, said->key}] = std::move(said->content);
-        if (auto made = common::note_in<version_made>(trace, note))
-            versions_[made->key].push_back({note.node, note.at, std::move(made->what)});
+        if (auto state = common::note_in<replica_holds>(trace, note))
+            held_[{note.node, state->key}] = std::move(state->content);
+        if (auto update = common::note_in<version_made>(trace, note))
+            versions_[update->key].push_back({note.node, note.at, std::move(update->what)});
     }
 
     std::set<node_id> up_;
@@ -83,14 +83,14 @@ class last_notes {
 
 class convergence {
    public:
-    explicit convergence(const evidence& seen)
-        : seen_(seen), options_(options_of(seen.settings)), notes_(seen.trace) {}
+    explicit convergence(const evidence& trial)
+        : trial_(trial), options_(options_of(trial.settings)), notes_(trial.trace) {}
 
     std::optional<finding> check() {
         for (const node_id each : notes_.up()) {
-            if (auto wrong = unequal_by(each)) return wrong;
+            if (auto violation = unequal_by(each)) return violation;
         }
-        for (const operation& each : seen_.history) {
+        for (const operation& each : trial_.history) {
             const bool deletes = each.command.name == "delete";
             if (each.response.kind != response_kind::ok) continue;
             if (!deletes && each.command.name != "write") continue;
@@ -104,22 +104,22 @@ class convergence {
 
    private:
     using holders_of_key = std::vector<node_id>;
-    /// By the ring of that node.
-    [[nodiscard]] holders_of_key owners(node_id by, const std::string& key) {
-        const auto members = notes_.members_by(by);
-        auto known = rings_.find(members);
-        if (known == rings_.end())
-            known = rings_.emplace(members, ring(members, options_.partitions)).first;
-        return known->second.owners(key, options_.replicas);
+    /// Returns the owners of `key` according to the ring of `node`.
+    [[nodiscard]] holders_of_key owners(node_id node, const std::string& key) {
+        const auto members = notes_.members_by(node);
+        auto it = rings_.find(members);
+        if (it == rings_.end())
+            it = rings_.emplace(members, ring(members, options_.partitions)).first;
+        return it->second.owners(key, options_.replicas);
     }
-    /// Those that are up.
-    [[nodiscard]] holders_of_key holders(node_id by, const std::string& key) {
-        auto all = owners(by, key);
+    /// Returns the live owners.
+    [[nodiscard]] holders_of_key holders(node_id node, const std::string& key) {
+        auto all = owners(node, key);
         std::erase_if(all, [this](node_id each) { return !notes_.up().contains(each); });
         return all;
     }
-    [[nodiscard]] holders_of_key holders(const command& done) {
-        return holders(node_id(done.node), done.arguments[0]);
+    [[nodiscard]] holders_of_key holders(const command& write) {
+        return holders(node_id(write.node), write.arguments[0]);
     }
     [[nodiscard]] std::optional<finding> unequal_by(node_id node) {
         for (const auto& [key, versions] : notes_.versions()) {
@@ -131,53 +131,53 @@ class convergence {
         }
         return std::nullopt;
     }
-    /// As many nodes are gone as made its quorum, or their memory is.
-    [[nodiscard]] bool may_be_lost(const command& done) {
+    /// Returns true if a write quorum of nodes is down, or a crash erased volatile storage.
+    [[nodiscard]] bool may_be_lost(const command& write) {
         const std::size_t quorum =
-            std::min(options_.write_quorum, owners(node_id(done.node), done.arguments[0]).size());
-        return (!options_.durable && !seen_.crashed.empty()) ||
-               seen_.nodes.size() - notes_.up().size() >= quorum;
+            std::min(options_.write_quorum, owners(node_id(write.node), write.arguments[0]).size());
+        return (!options_.durable && !trial_.crashed.empty()) ||
+               trial_.nodes.size() - notes_.up().size() >= quorum;
     }
-    [[nodiscard]] object final_of(const command& done) {
-        const auto all = holders(done);
-        return all.empty() ? object{} : notes_.held(all.front(), done.arguments[0]);
+    [[nodiscard]] object final_of(const command& write) {
+        const auto all = holders(write);
+        return all.empty() ? object{} : notes_.held(all.front(), write.arguments[0]);
     }
-    /// Or superseded. Of a delete it is as good that nothing is there.
-    [[nodiscard]] bool kept(const operation& done, bool deletes) {
-        const std::string& key = done.command.arguments[0];
+    /// Returns true if the write is stored or superseded. An absent key satisfies a delete.
+    [[nodiscard]] bool kept(const operation& write, bool deletes) {
+        const std::string& key = write.command.arguments[0];
         const auto versions = notes_.versions().find(key);
         if (versions == notes_.versions().end()) return false;
-        const object last = final_of(done.command);
+        const object last = final_of(write.command);
         if (deletes && last.absent()) return true;
         return std::any_of(
             versions->second.begin(), versions->second.end(), [&](const made_version& each) {
-                // A value is written once; deletes are told apart by their time.
-                const bool same = deletes ? each.what.deleted && each.at >= done.invoked &&
-                                                each.at <= done.responded
-                                          : each.what.value == done.command.arguments[1];
-                if (each.by != node_id(done.command.node)) return false;
+                // Values are unique; deletes are identified by their time.
+                const bool same = deletes ? each.what.deleted && each.at >= write.invoked &&
+                                                each.at <= write.responded
+                                          : each.what.value == write.command.arguments[1];
+                if (each.by != node_id(write.command.node)) return false;
                 return same && covers(options_.versions, last, each.what);
             });
     }
     [[nodiscard]] std::string in_words(const holders_of_key& all, const std::string& key) const {
         return joined_names(all, [&](node_id each) {
-            const object& held = notes_.held(each, key);
-            return each.name() + " holds " + (held.absent() ? "nothing" : text_of(held));
+            const object& content = notes_.held(each, key);
+            return each.name() + " holds " + (content.absent() ? "nothing" : text_of(content));
         });
     }
 
-    const evidence& seen_;
+    const evidence& trial_;
     store_options options_;
     last_notes notes_;
     std::map<std::set<node_id>, ring> rings_;
 };
 
-std::optional<finding> converges(const evidence& seen) { return convergence(seen).check(); }
+std::optional<finding> converges(const evidence& trial) { return convergence(trial).check(); }
 
-// ---- what the deck's model takes for granted ---------------------------------------------------
+// ---- the model of consistency=deck -------------------------------------------------------------
 
-// Wrongly: that a read gives the value of the last acknowledged write, and that a write that timed
-// out did not happen. Nothing is said of a read while a write of its key was under way.
+// It wrongly assumes that a read returns the last acknowledged write and that a timed-out write has
+// no effect. Reads that overlap a write of their key are not checked.
 
 bool writes(const operation& each, const std::string& key) {
     return (each.command.name == "write" || each.command.name == "delete") &&
@@ -194,7 +194,7 @@ bool overlap(const operation& one, const operation& other) {
            other.invoked_position < one.responded_position;
 }
 
-/// What the model expects of a read, and whether it can tell: of writes of one time it cannot.
+/// The expected result of a read. Not certain if a write is concurrent.
 struct expectation {
     std::string value{common::not_found};
     bool certain = true;
@@ -242,22 +242,22 @@ std::vector<cut_time> cuts_in(const trace& trace) {
     for (const traced_event& each : trace.events()) {
         if (each.kind != event_kind::fault) continue;
         const std::string_view text = trace.text(each);
-        const auto says = [&](std::string_view words) { return text.starts_with(words); };
-        if (says("fault partition") || says("fault one_way")) all.push_back({each.at});
-        // One end of several is taken for the end of all: less is called unavailable then.
-        if (says("fault end partition") || says("fault end one_way") || says("fault heal") ||
-            says("fault resolve_all"))
+        const auto starts = [&](std::string_view prefix) { return text.starts_with(prefix); };
+        if (starts("fault partition") || starts("fault one_way")) all.push_back({each.at});
+        // Treat the end of one partition as the end of all. This can only omit violations.
+        if (starts("fault end partition") || starts("fault end one_way") || starts("fault heal") ||
+            starts("fault resolve_all"))
             end_all(each.at);
     }
     return all;
 }
 
-std::optional<finding> reads_give_acknowledged(const evidence& seen) {
-    for (const operation& each : seen.history) {
+std::optional<finding> reads_give_acknowledged(const evidence& trial) {
+    for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response.kind != response_kind::ok) continue;
-        const expectation expected = expected_of(each, seen.history);
+        const expectation expected = expected_of(each, trial.history);
         if (!expected.certain || each.response.value == expected.value) continue;
-        return finding{std::string(kind_of_difference(each, seen.history)),
+        return finding{std::string(kind_of_difference(each, trial.history)),
                        "'" + to_text(each.command) + "' gave " + each.response.value + " where " +
                            expected.value + " was acknowledged last"};
     }
@@ -265,9 +265,9 @@ std::optional<finding> reads_give_acknowledged(const evidence& seen) {
 }
 
 /// The A of CAP: no read times out while the network is partitioned.
-std::optional<finding> available_when_partitioned(const evidence& seen) {
-    const std::vector<cut_time> cuts = cuts_in(seen.trace);
-    for (const operation& each : seen.history) {
+std::optional<finding> available_when_partitioned(const evidence& trial) {
+    const std::vector<cut_time> cuts = cuts_in(trial.trace);
+    for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response != response::unknown("timeout")) continue;
         for (const cut_time& cut : cuts) {
             if (cut.begin > each.responded || cut.end < each.invoked) continue;
@@ -282,7 +282,7 @@ std::optional<finding> available_when_partitioned(const evidence& seen) {
 
 using names = std::set<std::string, std::less<>>;
 
-/// An atomic store on quorums that meet is linearizable, as long as what it acknowledged stays.
+/// An atomic, durable store with intersecting quorums is linearizable.
 names promised(const store_options& options) {
     names all;
     if (options.exchange) all.insert("eventual");
@@ -293,21 +293,21 @@ names promised(const store_options& options) {
 }
 
 names checked(const settings& settings) {
-    const std::string& what = settings.value("consistency");
-    if (what == "eventual") return {"eventual"};
-    if (what == "causal") return {"causal"};
-    if (what == "sequential") return {"sequential"};
-    if (what == "strong") return {"linearizable"};
-    if (what == "deck") return {"strong-reads", "available"};
-    if (what == "sessions")
+    const std::string& level = settings.value("consistency");
+    if (level == "eventual") return {"eventual"};
+    if (level == "causal") return {"causal"};
+    if (level == "sequential") return {"sequential"};
+    if (level == "strong") return {"linearizable"};
+    if (level == "deck") return {"strong-reads", "available"};
+    if (level == "sessions")
         return {"read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"};
     return promised(options_of(settings));
 }
 
 // ---- checkers of histories ---------------------------------------------------------------------
 
-/// These checkers go by which write a read saw, so that each value may be written once, and none
-/// where a key is deleted: nothing is what was there at first, too.
+/// Removes keys that were deleted. These checkers identify a write by its unique value, and a
+/// delete repeats the initial empty value.
 client_history without_deleted(client_history all) {
     std::set<history_value> deleted;
     for (const client_operation& each : all) {
@@ -328,18 +328,18 @@ std::optional<finding> found_by(std::string_view consistency, const client_histo
     return finding_of(checker(consistency).check(all, {}));
 }
 
-/// Checked where the parameters say so.
-property asked(const std::string& name, std::string about,
+/// Returns a property that is checked if the parameters select it.
+property asked(const std::string& name, std::string summary,
                std::function<std::optional<finding>(const evidence&)> check) {
     const auto is_promised = [name](const settings& settings) {
         return checked(settings).contains(name);
     };
-    return {name, std::move(about), std::move(check), is_promised};
+    return {name, std::move(summary), std::move(check), is_promised};
 }
 
-property by_checker(const std::string& name, std::string about) {
-    return asked(name, std::move(about), [name](const evidence& seen) {
-        client_history all = common::registers_of(seen.history);
+property by_checker(const std::string& name, std::string summary) {
+    return asked(name, std::move(summary), [name](const evidence& trial) {
+        client_history all = common::registers_of(trial.history);
         const bool any_order = name == "linearizable" || name == "sequential";
         return found_by(name, any_order ? all : without_deleted(std::move(all)));
     });

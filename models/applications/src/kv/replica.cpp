@@ -21,8 +21,8 @@ void replica::on_start(context& self) {
         view_->times.see(content);
         tell(self, key);
     }
-    for (const auto& [creditor, owed] : held_.debts()) {
-        for (const auto& [key, content] : owed) view_->times.see(content);
+    for (const auto& [creditor, pending] : held_.debts()) {
+        for (const auto& [key, content] : pending) view_->times.see(content);
     }
     if (view_->life == 1) return;
     for (const node_id each : view_->members.members()) compare_with(self, each);
@@ -40,9 +40,9 @@ object replica::sound(const object& content, std::string_view key) const {
 
 object replica::content_of(std::string_view key) const { return sound(held_.at(key), key); }
 
-/// What is here and what arrived, as one.
-object replica::merged_here(const std::string& key, const object& arrived) const {
-    return merged(view_->options.versions, content_of(key), sound(arrived, key));
+/// Returns the local object merged with `remote`.
+object replica::merged_here(const std::string& key, const object& remote) const {
+    return merged(view_->options.versions, content_of(key), sound(remote, key));
 }
 
 void replica::sync(context& self) {
@@ -53,27 +53,27 @@ void replica::tell(context& self, const std::string& key) {
     self.note(replica_holds{key, held_.at(key)});
 }
 
-/// To be compared with all other owners but `knower`, who knows already.
-void replica::keep(context& self, const std::string& key, const object& content, node_id knower) {
-    object kept = content;
-    if (has("no-tombstone") && std::all_of(kept.siblings.begin(), kept.siblings.end(),
+/// Stores the object and schedules a comparison with all other owners except `source`.
+void replica::keep(context& self, const std::string& key, const object& content, node_id source) {
+    object value = content;
+    if (has("no-tombstone") && std::all_of(value.siblings.begin(), value.siblings.end(),
                                            [](const version& each) { return each.deleted; })) {
-        kept = {};
+        value = {};
     }
-    if (kept == held_.at(key)) return;
-    view_->times.see(kept);
-    held_.keep(self.storage(), key, kept);
+    if (value == held_.at(key)) return;
+    view_->times.see(value);
+    held_.keep(self.storage(), key, value);
     sync(self);
     tell(self, key);
     if (!owns(self.node(), key)) return move_away(self, {key});
     for (const node_id owner : view_->owners(key)) {
-        if (owner != knower) compare_with(self, owner);
+        if (owner != source) compare_with(self, owner);
     }
 }
 
-void replica::on_message(context& self, const get_object& asked) {
+void replica::on_message(context& self, const get_object& request) {
     self.send(actor_id::named(self.sender().node, coordinator_name),
-              object_found{asked.of, content_of(asked.key)});
+              object_found{request.of, content_of(request.key)});
 }
 
 void replica::on_message(context& self, const put_object& put) {
@@ -91,15 +91,15 @@ void replica::on_message(context& self, const repair_object& repair) {
          has("blind-repair") ? repair.content : merged_here(repair.key, repair.content), node_id{});
 }
 
-void replica::on_message(context& self, const echo& asked) {
-    self.reply(asked.client, echoed{asked.text});
+void replica::on_message(context& self, const echo& request) {
+    self.reply(request.client, echoed{request.text});
 }
 
-void replica::on_message(context& self, const damage& done) {
+void replica::on_message(context& self, const damage& fault) {
     const holdings::by_key before = held_.objects();
-    if (done.erases) held_.lose_all(self.storage());
+    if (fault.erases) held_.lose_all(self.storage());
     for (const auto& [key, content] : before) {
-        if (!done.erases) {
+        if (!fault.erases) {
             object flipped = content;
             for (version& each : flipped.siblings) {
                 each.value = "-1";
@@ -114,27 +114,27 @@ void replica::on_message(context& self, const damage& done) {
 
 // ---- debts: hints, and keys that move ----------------------------------------------------------
 
-/// Besides what it is to get already.
+/// Merges with any existing debt for this node and key.
 void replica::write_down_debt(context& self, node_id creditor, const std::string& key,
-                              const object& more) {
-    view_->times.see(more);
-    object owed = more;
+                              const object& update) {
+    view_->times.see(update);
+    object pending = update;
     if (const auto debts = held_.debts().find(creditor); debts != held_.debts().end()) {
-        const auto known = debts->second.find(key);
-        if (known != debts->second.end())
-            owed = merged(view_->options.versions, known->second, more);
+        const auto it = debts->second.find(key);
+        if (it != debts->second.end())
+            pending = merged(view_->options.versions, it->second, update);
     }
-    held_.owe(self.storage(), creditor, key, owed);
+    held_.owe(self.storage(), creditor, key, pending);
 }
 
 void replica::record_debt(context& self, node_id creditor, const std::string& key,
-                          const object& more) {
-    write_down_debt(self, creditor, key, more);
+                          const object& update) {
+    write_down_debt(self, creditor, key, update);
     sync(self);
     arm_payment(self);
 }
 
-/// With one sync for all: a disk takes as long for one key as for thousands.
+/// Syncs once for all debts, because a sync costs the same for one key as for thousands.
 void replica::owe(context& self, const std::vector<debt>& all) {
     if (all.empty()) return;
     for (const auto& [creditor, key] : all) write_down_debt(self, creditor, key, content_of(key));
@@ -146,8 +146,7 @@ void replica::owe(context& self, const std::vector<debt>& all) {
     }
 }
 
-/// This node is no owner of these keys: the owners get them, and then they are not kept here any
-/// longer.
+/// Transfers keys that this node does not own to their owners, then drops them.
 void replica::move_away(context& self, const std::vector<std::string>& keys) {
     std::vector<debt> due;
     for (const std::string& key : keys) {
@@ -163,8 +162,8 @@ void replica::move_away(context& self, const std::vector<std::string>& keys) {
 void replica::forget_if_moved(context& self, const std::string& key) {
     const bool moves = !owns(self.node(), key) && !view_->owners(key).empty();
     if (!moves || held_.at(key).absent()) return;
-    for (const auto& [creditor, owed] : held_.debts()) {
-        if (owed.contains(key)) return;
+    for (const auto& [creditor, pending] : held_.debts()) {
+        if (pending.contains(key)) return;
     }
     held_.keep(self.storage(), key, {});
     sync(self);
@@ -180,8 +179,8 @@ void replica::arm_payment(context& self) {
 void replica::on_message(context& self, const pay_debts&) {
     payment_timer_.fired();
     const auto debts = held_.debts();
-    for (const auto& [creditor, owed] : debts) {
-        for (const auto& [key, content] : owed) {
+    for (const auto& [creditor, pending] : debts) {
+        for (const auto& [key, content] : pending) {
             self.send(self.peer(creditor), hand_over{key, content, view_->members}, on_transfer);
             if (has("forgetful-hint")) held_.pay(self.storage(), creditor, key);
         }
@@ -189,21 +188,22 @@ void replica::on_message(context& self, const pay_debts&) {
     if (!held_.debts().empty()) payment_timer_.arm(self);
 }
 
-void replica::on_message(context& self, const hand_over& given) {
-    adopt(self, given.members);
-    keep(self, given.key, merged_here(given.key, given.content), self.sender().node);
-    self.send(self.sender(), handed_over{given.key, common::digest_of(given.content)}, on_transfer);
+void replica::on_message(context& self, const hand_over& message) {
+    adopt(self, message.members);
+    keep(self, message.key, merged_here(message.key, message.content), self.sender().node);
+    self.send(self.sender(), handed_over{message.key, common::digest_of(message.content)},
+              on_transfer);
 }
 
-void replica::on_message(context& self, const handed_over& taken) {
+void replica::on_message(context& self, const handed_over& ack) {
     const node_id creditor = self.sender().node;
     const auto debts = held_.debts().find(creditor);
     if (debts == held_.debts().end()) return;
-    const auto owed = debts->second.find(taken.key);
-    if (owed == debts->second.end() || common::digest_of(owed->second) != taken.digest) return;
+    const auto pending = debts->second.find(ack.key);
+    if (pending == debts->second.end() || common::digest_of(pending->second) != ack.digest) return;
     // Not synced: after a crash it is only offered once more.
-    held_.pay(self.storage(), creditor, taken.key);
-    forget_if_moved(self, taken.key);
+    held_.pay(self.storage(), creditor, ack.key);
+    forget_if_moved(self, ack.key);
     answer_waiting(self);
 }
 
@@ -212,14 +212,14 @@ void replica::on_message(context& self, const handed_over& taken) {
 void replica::compare_with(context& self, node_id peer) {
     if (!view_->options.exchange || peer == self.node()) return;
     to_compare_.insert(peer);
-    asked_.erase(peer);  // about what was here before
+    asked_.erase(peer);  // an outstanding comparison is now stale
     comparison_timer_.hurry();
     arm_comparison(self);
 }
 
 void replica::arm_comparison(context& self) {
     if (comparison_timer_.armed()) return;
-    // Not all at once: the first to compare saves the others the trouble.
+    // Add jitter, so that the first node to compare saves the others the work.
     comparison_timer_.arm(self,
                           duration(self.random().between(0, duration(first_pause / 2).count())));
 }
@@ -244,19 +244,19 @@ void replica::on_message(context& self, const compare_again&) {
     arm_comparison(self);
 }
 
-void replica::on_message(context& self, const compare_holdings& theirs) {
+void replica::on_message(context& self, const compare_holdings& remote) {
     const node_id peer = self.sender().node;
-    adopt(self, theirs.members);
-    const digests mine = shared_with(peer, self.node());
+    adopt(self, remote.members);
+    const digests local = shared_with(peer, self.node());
     holdings_compared answer{{}, {}, view_->members};
-    for (const auto& [key, digest] : mine) {
-        const auto other = theirs.digests.find(key);
-        if (other == theirs.digests.end() || other->second != digest)
+    for (const auto& [key, digest] : local) {
+        const auto other = remote.digests.find(key);
+        if (other == remote.digests.end() || other->second != digest)
             answer.mine[key] = content_of(key);
     }
-    for (const auto& [key, digest] : theirs.digests) {
-        const auto own = mine.find(key);
-        if (own == mine.end() || own->second != digest) answer.wanted.push_back(key);
+    for (const auto& [key, digest] : remote.digests) {
+        const auto own = local.find(key);
+        if (own == local.end() || own->second != digest) answer.wanted.push_back(key);
     }
     if (answer.mine.empty() && answer.wanted.empty()) to_compare_.erase(peer);
     self.send(self.sender(), answer, on_transfer);
@@ -277,15 +277,15 @@ void replica::on_message(context& self, const holdings_compared& answer) {
 // ---- the ring ----------------------------------------------------------------------------------
 
 /// Keys move as soon as a node learns of it.
-void replica::adopt(context& self, const roster& news) {
-    roster now = view_->members;
-    now.merge(news);
-    if (now == view_->members) return;
+void replica::adopt(context& self, const roster& update) {
+    roster members = view_->members;
+    members.merge(update);
+    if (members == view_->members) return;
     const ring before = view_->ring;
-    view_->become(now);
-    held_.remember(self.storage(), now);
+    view_->become(members);
+    held_.remember(self.storage(), members);
     self.storage().sync();
-    self.note(ring_is{now});
+    self.note(ring_is{members});
     const holdings::by_key objects = held_.objects();
     std::vector<std::string> moving;
     std::vector<debt> due;
@@ -302,26 +302,26 @@ void replica::adopt(context& self, const roster& news) {
     }
     move_away(self, moving);
     owe(self, due);
-    for (const node_id each : now.members()) compare_with(self, each);
+    for (const node_id each : members.members()) compare_with(self, each);
 }
 
-void replica::on_message(context& self, const admit_node& asked) {
-    roster now = view_->members;
-    now.set(asked.who, true);
-    adopt(self, now);
+void replica::on_message(context& self, const admit_node& request) {
+    roster members = view_->members;
+    members.set(request.who, true);
+    adopt(self, members);
     self.reply(self.caller(), ring_members{view_->members});
 }
 
-/// The last member stays: somebody has to hold the keys.
-void replica::on_message(context& self, const retire_node& asked) {
-    roster now = view_->members;
-    now.set(asked.who, false);
-    if (!now.members().empty()) adopt(self, now);
+/// The last member cannot leave, because the keys need an owner.
+void replica::on_message(context& self, const retire_node& request) {
+    roster members = view_->members;
+    members.set(request.who, false);
+    if (!members.members().empty()) adopt(self, members);
     self.reply(self.caller(), ring_members{view_->members});
 }
 
-void replica::on_message(context& self, const ring_changed& news) {
-    adopt(self, news.members);
+void replica::on_message(context& self, const ring_changed& update) {
+    adopt(self, update.members);
     waiting_.push_back(self.caller());
     answer_waiting(self);
 }

@@ -11,10 +11,10 @@
 
 namespace partita::kv {
 
-/// What a node holds for the ring, all its virtual nodes in one actor: answers the coordinators,
-/// keeps hints for absent owners and hands them over, moves keys when the ring changes, and after
-/// each change compares its holdings with those of the other owners until they have answered. What
-/// it acknowledged is on disk, with storage=durable.
+/// Stores the data of all virtual nodes of one node. It answers coordinators, keeps and delivers
+/// hints for absent owners, and moves keys when the ring changes. After each change it compares its
+/// data with the other owners, retrying until they reply. With storage=durable, it syncs before it
+/// acknowledges.
 class replica {
    public:
     using accepts = messages<get_object, put_object, repair_object, echo, hand_over, handed_over,
@@ -25,13 +25,13 @@ class replica {
 
     void on_start(context&);
 
-    // Of the coordinators.
+    // From coordinators.
     void on_message(context&, const get_object&);
     void on_message(context&, const put_object&);
     void on_message(context&, const repair_object&);
     void on_message(context&, const echo&);
 
-    // Of the other replicas.
+    // Hand-off and anti-entropy.
     void on_message(context&, const hand_over&);
     void on_message(context&, const handed_over&);
     void on_message(context&, const compare_holdings&);
@@ -39,7 +39,7 @@ class replica {
     void on_message(context&, const pay_debts&);
     void on_message(context&, const compare_again&);
 
-    // Of the ring.
+    // Ring membership.
     void on_message(context&, const admit_node&);
     void on_message(context&, const retire_node&);
     void on_message(context&, const ring_changed&);
@@ -48,17 +48,17 @@ class replica {
 
    private:
     using digests = std::map<std::string, std::uint64_t>;
-    /// Before debts are paid, and holdings compared, again.
+    /// The initial retry interval for hand-off and comparison.
     static constexpr duration first_pause = std::chrono::seconds(1);
 
-    [[nodiscard]] bool has(bug which) const { return view_->options.planted == which; }
+    [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
     [[nodiscard]] bool owns(node_id, std::string_view key) const;
     [[nodiscard]] object content_of(std::string_view key) const;
     [[nodiscard]] object sound(const object&, std::string_view key) const;
-    [[nodiscard]] object merged_here(const std::string& key, const object& arrived) const;
+    [[nodiscard]] object merged_here(const std::string& key, const object& remote) const;
     [[nodiscard]] digests shared_with(node_id peer, node_id self) const;
     void sync(context&);
-    void keep(context&, const std::string& key, const object&, node_id knower);
+    void keep(context&, const std::string& key, const object&, node_id source);
     void tell(context&, const std::string& key);
     void record_debt(context&, node_id creditor, const std::string& key, const object&);
     using debt = std::pair<node_id /*creditor*/, std::string /*key*/>;
@@ -75,8 +75,8 @@ class replica {
     shared_view view_;
     roster first_;  // the ring of a node that has no other on disk
     holdings held_;
-    std::set<node_id> to_compare_;  // who has not answered since something changed here
-    std::set<node_id> asked_;       // of these, who was asked since then
+    std::set<node_id> to_compare_;  // peers not compared with since the last change
+    std::set<node_id> asked_;       // those with an outstanding request
     std::vector<caller> waiting_;   // for all debts to be paid
     common::slowing_timer<pay_debts> payment_timer_{first_pause};
     common::slowing_timer<compare_again> comparison_timer_{first_pause};

@@ -6,29 +6,29 @@
 namespace partita::kv {
 namespace {
 
-using token = std::pair<std::uint64_t, node_id>;  // where on the circle, whose
+using token = std::pair<std::uint64_t, node_id>;  // position on the circle, owner
 
 std::vector<token> tokens_of(const std::set<node_id>& members) {
     std::vector<token> all;
     for (const node_id member : members) {
-        for (std::uint64_t at = 0; at < ring::tokens; ++at) {
-            all.emplace_back(mix_bits(member.bits() ^ mix_bits(at)), member);
+        for (std::uint64_t i = 0; i < ring::tokens; ++i) {
+            all.emplace_back(mix_bits(member.bits() ^ mix_bits(i)), member);
         }
     }
     std::sort(all.begin(), all.end());
     return all;
 }
 
-std::vector<node_id> walk(const std::vector<token>& circle, std::uint64_t from,
+std::vector<node_id> walk(const std::vector<token>& circle, std::uint64_t start,
                           std::size_t members) {
-    const auto first = std::lower_bound(circle.begin(), circle.end(), token{from, node_id{}});
-    auto at = static_cast<std::size_t>(first - circle.begin());
-    std::vector<node_id> met;
-    for (std::size_t steps = 0; steps < circle.size() && met.size() < members; ++steps, ++at) {
-        const node_id next = circle[at % circle.size()].second;
-        if (std::find(met.begin(), met.end(), next) == met.end()) met.push_back(next);
+    const auto first = std::lower_bound(circle.begin(), circle.end(), token{start, node_id{}});
+    auto i = static_cast<std::size_t>(first - circle.begin());
+    std::vector<node_id> nodes;
+    for (std::size_t steps = 0; steps < circle.size() && nodes.size() < members; ++steps, ++i) {
+        const node_id next = circle[i % circle.size()].second;
+        if (std::find(nodes.begin(), nodes.end(), next) == nodes.end()) nodes.push_back(next);
     }
-    return met;
+    return nodes;
 }
 
 }  // namespace
@@ -36,8 +36,8 @@ std::vector<node_id> walk(const std::vector<token>& circle, std::uint64_t from,
 ring::ring(const std::set<node_id>& members, std::size_t partitions) : preferences_(partitions) {
     const std::vector<token> circle = tokens_of(members);
     const std::uint64_t arc = UINT64_MAX / partitions;
-    for (std::size_t at = 0; at < partitions; ++at) {
-        preferences_[at] = walk(circle, at * arc, members.size());
+    for (std::size_t i = 0; i < partitions; ++i) {
+        preferences_[i] = walk(circle, i * arc, members.size());
     }
 }
 

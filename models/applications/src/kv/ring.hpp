@@ -11,7 +11,7 @@
 
 namespace partita::kv {
 
-/// Whether a node belongs to the ring, by its last change that anyone knows of.
+/// Whether a node belongs to the ring, as of its latest known change.
 struct standing {
     std::uint64_t change = 0;
     bool belongs = false;
@@ -19,42 +19,41 @@ struct standing {
 };
 PARTITA_MESSAGE(standing, change, belongs)
 
-/// Who belongs to the ring, as one node believes. Rosters merge in any order to the same.
+/// One node's view of ring membership. The result of merging is independent of order.
 struct roster {
     std::map<node_id, standing> all;
 
     [[nodiscard]] std::set<node_id> members() const {
-        std::set<node_id> found;
+        std::set<node_id> result;
         for (const auto& [id, each] : all) {
-            if (each.belongs) found.insert(id);
+            if (each.belongs) result.insert(id);
         }
-        return found;
+        return result;
     }
     [[nodiscard]] bool has(node_id id) const {
         const auto found = all.find(id);
         return found != all.end() && found->second.belongs;
     }
     void set(node_id id, bool belongs) {
-        standing& mine = all[id];
-        if (mine.belongs != belongs) mine = {mine.change + 1, belongs};
+        standing& local = all[id];
+        if (local.belongs != belongs) local = {local.change + 1, belongs};
     }
-    /// The later change of each; of two that know nothing of each other, to have left.
+    /// For each node the later change wins; on a tie, leaving wins.
     void merge(const roster& other) {
-        for (const auto& [id, theirs] : other.all) {
-            standing& mine = all[id];
-            if (theirs.change > mine.change) mine = theirs;
-            if (theirs.change == mine.change) mine.belongs = mine.belongs && theirs.belongs;
+        for (const auto& [id, remote] : other.all) {
+            standing& local = all[id];
+            if (remote.change > local.change) local = remote;
+            if (remote.change == local.change) local.belongs = local.belongs && remote.belongs;
         }
     }
     bool operator==(const roster&) const = default;
 };
 PARTITA_MESSAGE(roster, all)
 
-/// Which nodes hold a key: consistent hashing (Karger et al. 1997) with virtual nodes, as in Dynamo
-/// (DeCandia et al. 2007, 4.2 and 4.3). Each member stands at `tokens` points of a circle; a key
-/// belongs to one of `partitions` equal arcs, and that to the members met clockwise from where it
-/// begins. A function of the members alone: nodes that agree on these agree on all. Where one joins
-/// or leaves, only its own keys move.
+/// Maps keys to nodes by consistent hashing (Karger et al. 1997) with virtual nodes, as in Dynamo
+/// (DeCandia et al. 2007, 4.2 and 4.3). Each member has `tokens` points on a circle. A key belongs
+/// to one of `partitions` equal arcs, which is owned by the members clockwise from its start. The
+/// mapping depends only on the members. A join or leave moves only the keys of that member.
 class ring {
    public:
     static constexpr std::size_t tokens = 16;
@@ -64,11 +63,11 @@ class ring {
     ring(const std::set<node_id>& members, std::size_t partitions);
 
     [[nodiscard]] std::size_t partition_of(std::string_view key) const;
-    /// All members, each once, the owners first; with no members, nobody.
+    /// Returns each member once, owners first; empty for an empty ring.
     [[nodiscard]] const std::vector<node_id>& preference(std::size_t partition) const;
-    /// Those that hold the key: the first `replicas` of its preference list, or all there are.
+    /// Returns up to `replicas` nodes from the front of the key's preference list.
     [[nodiscard]] std::vector<node_id> owners(std::string_view key, std::size_t replicas) const;
-    /// Those behind the owners, in order: who stands in for one that cannot be reached.
+    /// Returns the rest of the preference list: the substitutes for unreachable owners.
     [[nodiscard]] std::vector<node_id> fallbacks(std::string_view key, std::size_t replicas) const;
 
    private:

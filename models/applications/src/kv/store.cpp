@@ -16,122 +16,121 @@
 namespace partita::kv {
 namespace {
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-/// The coordinator, on the same node, always answers, and knows how long it may take. This is only
-/// more than any `timeout`.
+/// Longer than any `timeout`, which the local coordinator enforces itself.
 constexpr duration patience = std::chrono::seconds(20);
-/// For one way over the ring and back.
+/// Timeout for one round trip.
 constexpr duration echo_patience = std::chrono::seconds(4);
-/// For news of the ring to reach everybody, and for the keys to move.
+/// Timeout for announcing a ring change and moving its keys.
 constexpr duration ring_patience = std::chrono::seconds(4);
 
-response run_read(fiber_context& self, const command& asked) {
+response run_read(fiber_context& self, const command& request) {
     const auto found = self.call<client_value, client_timeout>(
-        self.local(coordinator_name), client_read{asked.arguments[0]}, patience);
+        self.local(coordinator_name), client_read{request.arguments[0]}, patience);
     if (!found || std::holds_alternative<client_timeout>(*found))
         return response::unknown("timeout");
     return response::ok(text_of(std::get<client_value>(*found).found));
 }
 
-response write_through(fiber_context& self, const client_write& wanted) {
-    const auto done =
-        self.call<client_done, client_timeout>(self.local(coordinator_name), wanted, patience);
-    return common::ok_or_timeout(done && std::holds_alternative<client_done>(*done));
+response write_through(fiber_context& self, const client_write& request) {
+    const auto reply =
+        self.call<client_done, client_timeout>(self.local(coordinator_name), request, patience);
+    return common::ok_or_timeout(reply && std::holds_alternative<client_done>(*reply));
 }
 
-response run_write(fiber_context& self, const command& asked) {
-    return write_through(self, {asked.arguments[0], asked.arguments[1], false});
+response run_write(fiber_context& self, const command& request) {
+    return write_through(self, {request.arguments[0], request.arguments[1], false});
 }
 
-response run_delete(fiber_context& self, const command& asked) {
-    return write_through(self, {asked.arguments[0], {}, true});
+response run_delete(fiber_context& self, const command& request) {
+    return write_through(self, {request.arguments[0], {}, true});
 }
 
-/// As the echo service of the original's benchmarks: over the ring, and with no quorum.
-response run_echo(fiber_context& self, const command& asked) {
-    const auto heard = self.call<echoed>(self.local(coordinator_name),
-                                         client_echo{asked.arguments[0]}, echo_patience);
-    return heard ? response::ok(heard->text) : response::unknown("timeout");
+/// Like the echo service of Partisan's benchmarks: routed by the ring, without a quorum.
+response run_echo(fiber_context& self, const command& request) {
+    const auto reply = self.call<echoed>(self.local(coordinator_name),
+                                         client_echo{request.arguments[0]}, echo_patience);
+    return reply ? response::ok(reply->text) : response::unknown("timeout");
 }
 
 // ---- the ring ----------------------------------------------------------------------------------
 
-/// Everybody who is to know knows, and has handed over what it had to: who they say is in the ring
-/// by then. Nothing: somebody did not answer.
-std::optional<roster> spread(fiber_context& self, const roster& members, node_id besides) {
-    roster now = members;
-    std::set<node_id> told = members.members();
-    told.insert(besides);
+/// Sends the roster to all members and to `extra`, and waits for their key transfers. Returns their
+/// merged rosters, or nullopt if a node did not reply.
+std::optional<roster> spread(fiber_context& self, const roster& members, node_id extra) {
+    roster result = members;
+    std::set<node_id> targets = members.members();
+    targets.insert(extra);
     std::vector<actor_id> all;
-    for (const node_id each : told) all.push_back(actor_id::named(each, replica_name));
+    for (const node_id each : targets) all.push_back(actor_id::named(each, replica_name));
     for (const auto& each : self.multicall<ring_members>(all, ring_changed{members}, ring_patience,
                                                          {.monitored = false})) {
         if (!each.answer) return std::nullopt;
-        now.merge(each.answer->members);
+        result.merge(each.answer->members);
     }
-    return now;
+    return result;
 }
 
-response run_join(fiber_context& self, const command& asked) {
-    const auto admitted =
-        self.call<ring_members>(actor_id::named(node_id(asked.arguments[0]), replica_name),
+response run_join(fiber_context& self, const command& request) {
+    const auto reply =
+        self.call<ring_members>(actor_id::named(node_id(request.arguments[0]), replica_name),
                                 admit_node{self.node()}, ring_patience);
-    if (!admitted) return response::unknown("timeout");
-    return common::ok_or_timeout(spread(self, admitted->members, self.node()).has_value());
+    if (!reply) return response::unknown("timeout");
+    return common::ok_or_timeout(spread(self, reply->members, self.node()).has_value());
 }
 
 response run_leave(fiber_context& self, const command&) {
-    const auto retired =
+    const auto reply =
         self.call<ring_members>(self.local(replica_name), retire_node{self.node()}, ring_patience);
-    if (!retired) return response::unknown("timeout");
-    if (retired->members.has(self.node())) return response::fail("the last member");
-    const auto now = spread(self, retired->members, self.node());
-    if (now && now->members().empty()) {  // the last ones left at the same time
+    if (!reply) return response::unknown("timeout");
+    if (reply->members.has(self.node())) return response::fail("the last member");
+    const auto result = spread(self, reply->members, self.node());
+    if (result && result->members().empty()) {  // the last ones left at the same time
         (void)self.call<ring_members>(self.local(replica_name), admit_node{self.node()},
                                       ring_patience);
         return response::fail("the last member");
     }
-    return common::ok_or_timeout(now.has_value());
+    return common::ok_or_timeout(result.has_value());
 }
 
 // ---- the abstract model ------------------------------------------------------------------------
 
-void note_write(told& state, const command& asked, const response& answer) {
-    told_of_key& key = state.keys[asked.arguments[0]];
+void note_write(told& state, const command& request, const response& answer) {
+    told_of_key& key = state.keys[request.arguments[0]];
     const std::string value =
-        asked.name == "delete" ? std::string(common::not_found) : asked.arguments[1];
-    if (asked.name == "write") state.used.insert(value);
+        request.name == "delete" ? std::string(common::not_found) : request.arguments[1];
+    if (request.name == "write") state.used.insert(value);
     if (answer.kind == response_kind::unknown) key.perhaps.insert(value);
     if (answer.kind == response_kind::ok) key.acknowledged = value;
 }
 
-bool is_new(const told& state, const command& asked) {
-    return !state.used.contains(asked.arguments[1]);
+bool is_new(const told& state, const command& request) {
+    return !state.used.contains(request.arguments[1]);
 }
 
-bool is_there(const told& state, const command& asked) {
-    const auto found = state.keys.find(asked.arguments[0]);
+bool is_there(const told& state, const command& request) {
+    const auto found = state.keys.find(request.arguments[0]);
     return found != state.keys.end() && found->second.acknowledged &&
            found->second.acknowledged != common::not_found;
 }
 
 }  // namespace
 
-std::string shown_read(const told& state, const command& asked, const response& answer) {
+std::string shown_read(const told& state, const command& request, const response& answer) {
     if (answer.kind != response_kind::ok) return shown(answer);
-    const auto found = state.keys.find(asked.arguments[0]);
-    const told_of_key told = found == state.keys.end() ? told_of_key{} : found->second;
+    const auto found = state.keys.find(request.arguments[0]);
+    const told_of_key key = found == state.keys.end() ? told_of_key{} : found->second;
     const auto differs = [&](const std::string& expected) {
         return "FAIL, {" + expected + ", " + answer.value + "}";
     };
-    if (asked.arguments.size() > 1 && asked.arguments[1] != answer.value)
-        return differs(asked.arguments[1]);
-    if (told.acknowledged == answer.value)
+    if (request.arguments.size() > 1 && request.arguments[1] != answer.value)
+        return differs(request.arguments[1]);
+    if (key.acknowledged == answer.value)
         return answer.value == common::not_found ? answer.value : "OK";
     const bool siblings = answer.value.find(" | ") != std::string::npos;
-    if (!told.acknowledged || told.perhaps.contains(answer.value) || siblings) return answer.value;
-    return differs(*told.acknowledged);
+    if (!key.acknowledged || key.perhaps.contains(answer.value) || siblings) return answer.value;
+    return differs(*key.acknowledged);
 }
 
 namespace {
@@ -209,23 +208,23 @@ std::vector<parameter> store_parameters() {
 }  // namespace
 
 store_options options_of(const settings& settings) {
-    store_options made;
-    made.replicas = settings.number("replicas");
-    made.read_quorum = settings.number("r");
-    made.write_quorum = settings.number("w");
-    made.partitions = settings.number("ring");
-    made.timeout = *parse_duration(settings.value("timeout"));
-    made.versions =
+    store_options result;
+    result.replicas = settings.number("replicas");
+    result.read_quorum = settings.number("r");
+    result.write_quorum = settings.number("w");
+    result.partitions = settings.number("ring");
+    result.timeout = *parse_duration(settings.value("timeout"));
+    result.versions =
         settings.is("versions", "vectors") ? versioning::vectors : versioning::timestamps;
-    made.atomic = settings.is("atomic", "on");
-    made.repair = settings.is("repair", "on");
-    made.handoff = settings.is("handoff", "on");
-    made.exchange = settings.is("exchange", "on");
-    made.durable = settings.is("storage", "durable");
-    made.checksum = settings.is("checksum", "on");
-    made.joined = settings.is("joined", "all");
-    made.planted = bug(settings);
-    return made;
+    result.atomic = settings.is("atomic", "on");
+    result.repair = settings.is("repair", "on");
+    result.handoff = settings.is("handoff", "on");
+    result.exchange = settings.is("exchange", "on");
+    result.durable = settings.is("storage", "durable");
+    result.checksum = settings.is("checksum", "on");
+    result.joined = settings.is("joined", "all");
+    result.planted = bug(settings);
+    return result;
 }
 
 // ---- the application ---------------------------------------------------------------------------
@@ -234,13 +233,13 @@ namespace {
 
 /// The ring of a node that is new: with all others, or alone.
 roster first_roster(node_id here, const settings& settings, const store_options& options) {
-    roster made;
+    roster result;
     if (!options.joined) {
-        made.set(here, true);
-        return made;
+        result.set(here, true);
+        return result;
     }
-    for (const node_id each : nodes_of(settings)) made.set(each, true);
-    return made;
+    for (const node_id each : nodes_of(settings)) result.set(each, true);
+    return result;
 }
 
 void start_node(node& here, const settings& settings) {
@@ -251,14 +250,14 @@ void start_node(node& here, const settings& settings) {
     here.spawn<coordinator>(coordinator_name, view);
 }
 
-/// Strikes what the node holds, from inside: whoever reads there next sees it.
-result<void> strike(node& here, const std::vector<std::string>& words, bool ends) {
-    const bool erases = !words.empty() && words.front() == "diskloss";
-    if (!erases && !words.empty() && words.front() != "bitflip") {
+/// Corrupts or erases the node's data, so that the next read there sees the damage.
+result<void> strike(node& here, const std::vector<std::string>& args, bool ends) {
+    const bool erases = !args.empty() && args.front() == "diskloss";
+    if (!erases && !args.empty() && args.front() != "bitflip") {
         return fail(error_code::bad_input,
-                    "fault byzantine: expected bitflip or diskloss, not '" + words.front() + "'");
+                    "fault byzantine: expected bitflip or diskloss, not '" + args.front() + "'");
     }
-    if (ends) return {};  // what is damaged stays so
+    if (ends) return {};  // the damage is permanent
     here.spawn_fiber(
         "", [erases](fiber_context& self) { self.send(self.local(replica_name), damage{erases}); });
     return {};

@@ -36,7 +36,7 @@ struct store_options {
 };
 [[nodiscard]] store_options options_of(const settings&);
 
-/// Any quorum of reads has a node of any quorum of writes.
+/// Returns true if every read quorum intersects every write quorum.
 [[nodiscard]] inline bool quorums_meet(const store_options& options) {
     return options.read_quorum + options.write_quorum > options.replicas;
 }
@@ -50,9 +50,9 @@ struct node_view {
     kv::ring ring;
     write_clock times;
 
-    void become(const roster& now) {
-        members = now;
-        ring = kv::ring(now.members(), options.partitions);
+    void become(const roster& next) {
+        members = next;
+        ring = kv::ring(next.members(), options.partitions);
     }
     [[nodiscard]] std::vector<node_id> owners(std::string_view key) const {
         return ring.owners(key, options.replicas);
@@ -60,30 +60,30 @@ struct node_view {
 };
 using shared_view = std::shared_ptr<node_view>;
 
-/// What replicas send each other, so that no client waits behind keys that move.
+/// A separate channel between replicas, so that key transfers do not delay client requests.
 inline constexpr channel transfer{"transfer"};
 
 inline constexpr std::string_view replica_name = "replica";
 inline constexpr std::string_view coordinator_name = "kv";
 
-/// What the clients of a store have been told so far, of one key.
+/// The results that clients have received for one key.
 struct told_of_key {
-    std::optional<std::string> acknowledged;  ///< by the last write, or NOT FOUND by a delete
-    std::set<std::string> perhaps;            ///< by writes that nobody knows the outcome of
+    std::optional<std::string> acknowledged;  ///< the last write; NOT FOUND after a delete
+    std::set<std::string> perhaps;            ///< values of writes with unknown outcome
 };
 /// The abstract state of the application.
 struct told {
     std::map<std::string, told_of_key> keys;
-    std::set<std::string> used;  ///< values are told apart by equality, so each is written once
+    std::set<std::string> used;  ///< each value is written once, so that it identifies its write
 };
 
-/// How a scenario shows a read: `OK` when it gives what was acknowledged last; the value itself
-/// when nothing was, or a write of unknown outcome may have written it; else `FAIL, {1, -1}`,
-/// what was to be expected and what came.
+/// Formats a read for a scenario: `OK` if it returned the last acknowledged value; the value itself
+/// if none was acknowledged or a write of unknown outcome explains it; otherwise the expected and
+/// actual values, as in `FAIL, {1, -1}`.
 [[nodiscard]] std::string shown_read(const told&, const command&, const response&);
 
-/// All of them, also for `check NAME`; each holds where the parameter `consistency` does not ask
-/// for it.
+/// Returns all properties. The parameter `consistency` selects those that are checked by default;
+/// `check NAME` can use any.
 [[nodiscard]] std::vector<property> store_properties();
 
 }  // namespace partita::kv

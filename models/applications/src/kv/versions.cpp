@@ -21,7 +21,7 @@ bool includes(const version_vector& newer, const version_vector& older) {
     });
 }
 
-/// By something that is the same on every node, so that equal sets are equal objects.
+/// A node-independent order, so that equal sets of versions are equal objects.
 bool in_order(const version& one, const version& other) {
     return std::tie(one.written, one.value, one.deleted, one.past, one.check) <
            std::tie(other.written, other.value, other.deleted, other.past, other.check);
@@ -33,48 +33,48 @@ object last_written(const object& one, const object& other) {
     return in_order(one.siblings.front(), other.siblings.front()) ? other : one;
 }
 
-/// Without those that another knew of. Two with one past are one write, and one of them damaged.
+/// Drops dominated versions. Two with equal vectors are one write, of which one may be corrupt.
 object maximal(std::vector<version> all) {
     std::sort(all.begin(), all.end(), in_order);
-    object kept;
-    for (std::size_t at = 0; at < all.size(); ++at) {
-        bool known = false;
-        for (std::size_t other = 0; other < all.size() && !known; ++other) {
-            known = other != at && includes(all[other].past, all[at].past) &&
-                    (other > at || all[other].past != all[at].past);
+    object result;
+    for (std::size_t i = 0; i < all.size(); ++i) {
+        bool is_obsolete = false;
+        for (std::size_t other = 0; other < all.size() && !is_obsolete; ++other) {
+            is_obsolete = other != i && includes(all[other].past, all[i].past) &&
+                          (other > i || all[other].past != all[i].past);
         }
-        if (!known) kept.siblings.push_back(all[at]);
+        if (!is_obsolete) result.siblings.push_back(all[i]);
     }
-    return kept;
+    return result;
 }
 
-std::uint64_t check_of(const version& sealed, const std::string& key) {
-    version unsealed = sealed;
-    unsealed.check = 0;
-    return name_hash(common::to_bytes(key) + common::to_bytes(unsealed)) | 1U;  // never 0
+std::uint64_t check_of(const version& value, const std::string& key) {
+    version copy = value;
+    copy.check = 0;
+    return name_hash(common::to_bytes(key) + common::to_bytes(copy)) | 1U;  // never 0
 }
 
 }  // namespace
 
-object merged(versioning how, const object& one, const object& other) {
-    if (how == versioning::timestamps) return last_written(one, other);
+object merged(versioning mode, const object& one, const object& other) {
+    if (mode == versioning::timestamps) return last_written(one, other);
     std::vector<version> all = one.siblings;
     all.insert(all.end(), other.siblings.begin(), other.siblings.end());
     return maximal(std::move(all));
 }
 
-object folded(versioning how, const object& before, const object& next) {
-    if (before.absent() || next.absent()) return merged(how, before, next);
+object folded(versioning mode, const object& before, const object& next) {
+    if (before.absent() || next.absent()) return merged(mode, before, next);
     if (written_last(before).none() || written_last(next).none()) return next;
-    return merged(how, before, next);
+    return merged(mode, before, next);
 }
 
-bool covers(versioning how, const object& holder, const version& one) {
-    return covers(how, holder, object{{one}});
+bool covers(versioning mode, const object& holder, const version& one) {
+    return covers(mode, holder, object{{one}});
 }
 
-bool covers(versioning how, const object& holder, const object& other) {
-    return merged(how, holder, other) == holder;
+bool covers(versioning mode, const object& holder, const object& other) {
+    return merged(mode, holder, other) == holder;
 }
 
 version_vector past_of(const object& content) {
@@ -112,14 +112,14 @@ std::int64_t write_clock::next(time_point now) {
     return last_ = std::max<std::int64_t>(after(last_), now.time_since_epoch().count());
 }
 
-void seal(version& made, std::string_view key) { made.check = check_of(made, std::string(key)); }
+void seal(version& value, std::string_view key) { value.check = check_of(value, std::string(key)); }
 
 object intact(const object& content, std::string_view key) {
-    object kept;
+    object result;
     for (const version& each : content.siblings) {
-        if (each.check == check_of(each, std::string(key))) kept.siblings.push_back(each);
+        if (each.check == check_of(each, std::string(key))) result.siblings.push_back(each);
     }
-    return kept;
+    return result;
 }
 
 }  // namespace partita::kv

@@ -2,11 +2,11 @@
 
 #include <partita/applications/planted_bug.hpp>
 
-// Those of views(). Each is a strategy with a mistake in it, and its name is that of the overlay;
-// the same schedule holds with the strategy that it was made of.
+// The planted bugs of views(). Each is a faulty strategy, selected as the overlay of the same name.
+// Its schedule passes with the correct strategy.
 namespace partita::membership {
 
-/// HyParView, where messages may be late, but are not lost: it was made for TCP.
+/// HyParView assumes TCP, so messages may be delayed but not lost.
 inline constexpr planted_bug hyparview_bugs[] = {
     {"H1", "hyparview-one-way-join", "a node that is kept at the end of a walk is not told",
      "n0-computer/iroh-gossip#56",

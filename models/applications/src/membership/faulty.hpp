@@ -6,8 +6,7 @@
 
 namespace partita::membership {
 
-/// Membership strategies with a mistake each, by the names that `bugs` has for them, and the
-/// correct ones that these are made of.
+/// Returns the faulty strategies named in bugs.hpp and the correct ones that they derive from.
 [[nodiscard]] std::vector<overlay_row> variants();
 
 [[nodiscard]] std::vector<overlay_row> variants_of_hyparview();

@@ -1,4 +1,4 @@
-// Cyclon and SCAMP with mistakes that others made.
+// Cyclon and SCAMP with known bugs.
 
 #include <algorithm>
 
@@ -10,23 +10,23 @@
 namespace partita::membership {
 namespace {
 
-/// H13: with the youngest entry instead of the oldest, who is gone is never asked.
+/// H13: shuffles with the youngest entry, not the oldest, so it never detects dead nodes.
 class youngest_first final : public cyclon {
    public:
     using cyclon::cyclon;
 
    protected:
     [[nodiscard]] entry take_partner() override {
-        const auto chosen = std::min_element(
+        const auto youngest = std::min_element(
             entries().begin(), entries().end(),
             [](const entry& one, const entry& other) { return one.age < other.age; });
-        const entry partner = *chosen;
-        entries().erase(chosen);
+        const entry partner = *youngest;
+        entries().erase(youngest);
         return partner;
     }
 };
 
-/// H9: a coin decides who keeps a subscription, however many it has.
+/// H9: keeps a subscription with a fixed probability, regardless of view size.
 class fair_coin final : public scamp {
    public:
     using scamp::scamp;
@@ -35,7 +35,7 @@ class fair_coin final : public scamp {
     [[nodiscard]] bool keeps(const views&) override { return random().chance(2, 5); }
 };
 
-/// H11: whom to name instead is counted from 1, and by a quotient where it ought to be a remainder.
+/// H11: the replacement's index is a 1-based quotient instead of a remainder.
 class miscounted_leave final : public scamp {
    public:
     using scamp::scamp;
@@ -49,7 +49,7 @@ class miscounted_leave final : public scamp {
     }
 };
 
-/// H12: milliseconds for seconds.
+/// H12: uses milliseconds instead of seconds.
 class impatient final : public scamp {
    public:
     using scamp::scamp;

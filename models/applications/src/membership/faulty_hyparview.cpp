@@ -1,4 +1,4 @@
-// HyParView and X-BOT with mistakes that others made.
+// HyParView and X-BOT with known bugs.
 
 #include <algorithm>
 #include <vector>
@@ -12,23 +12,22 @@ namespace {
 
 namespace words = hyparview_words;
 
-/// As published, where links are TCP connections and nothing is lost: nobody finds out by a shuffle
-/// that a link is known to one end only.
+/// HyParView as published, for lossless TCP links: shuffles do not detect one-way links.
 class published : public hyparview {
    public:
     using hyparview::hyparview;
     using hyparview::on;
-    void on(node_id, words::shuffle& said) override { hyparview::on(node_id{}, said); }
+    void on(node_id, words::shuffle& message) override { hyparview::on(node_id{}, message); }
 };
 
-/// H1: who keeps a new node at the end of a walk does not tell it.
+/// H1: the node that accepts a joiner at the end of a walk does not notify it.
 class one_way_join final : public published {
    public:
     using published::on;
     using published::published;
-    void on(node_id from, const words::forward_join& said) override {
+    void on(node_id sender, const words::forward_join& message) override {
         keeps_quiet_ = true;
-        published::on(from, said);
+        published::on(sender, message);
         keeps_quiet_ = false;
     }
 
@@ -49,29 +48,29 @@ class late_answer final : public hyparview {
         watched_.push_back(peer.id);
         hyparview::found(peer);
     }
-    void lost(const peer_address& gone) override {
-        if (std::erase(watched_, gone.id) != 0) hyparview::lost(gone);
+    void lost(const peer_address& peer) override {
+        if (std::erase(watched_, peer.id) != 0) hyparview::lost(peer);
     }
 
    private:
     std::vector<node_id> watched_;
 };
 
-/// H3: a parting ends the link, whichever it was said of.
+/// H3: a parting ends the current link even if it refers to an earlier one.
 class stale_parting final : public published {
    public:
     using published::on;
     using published::published;
-    void on(node_id from, const words::parting& said) override {
-        const auto known = std::find(view().begin(), view().end(), peer_address{from, {}});
-        if (known == view().end()) return;
-        const peer_address gone = *known;
-        drop(gone);
-        remember(gone, said.number);
+    void on(node_id sender, const words::parting& message) override {
+        const auto it = std::find(view().begin(), view().end(), peer_address{sender, {}});
+        if (it == view().end()) return;
+        const peer_address peer = *it;
+        drop(peer);
+        remember(peer, message.number);
     }
 };
 
-/// H4: who has a neighbour has joined.
+/// H4: a node that has a neighbour ignores further contacts.
 class first_contact final : public hyparview {
    public:
     using hyparview::hyparview;
@@ -80,8 +79,7 @@ class first_contact final : public hyparview {
     }
 };
 
-/// H7: who is gone keeps its place until a shuffle happens to be sent there, and others are refused
-/// that place.
+/// H7: a dead neighbour occupies its slot, blocking others, until a shuffle is sent to it.
 class tests_when_sending final : public hyparview {
    public:
     using hyparview::hyparview;
@@ -89,16 +87,16 @@ class tests_when_sending final : public hyparview {
         std::erase(gone_, peer);
         hyparview::found(peer);
     }
-    void lost(const peer_address& gone) override {
-        if (!connects_to(gone)) return hyparview::lost(gone);
-        std::erase(gone_, gone);
-        gone_.push_back(gone);
+    void lost(const peer_address& peer) override {
+        if (!connects_to(peer)) return hyparview::lost(peer);
+        std::erase(gone_, peer);
+        gone_.push_back(peer);
     }
-    void wake(std::uint32_t which) override {
-        const bool shuffles = which == 0 && !view().empty();
-        const peer_address tested = shuffles ? view()[random().below(view().size())] : self();
-        if (std::erase(gone_, tested) != 0) hyparview::lost(tested);
-        hyparview::wake(which);
+    void wake(std::uint32_t tag) override {
+        const bool shuffles = tag == 0 && !view().empty();
+        const peer_address target = shuffles ? view()[random().below(view().size())] : self();
+        if (std::erase(gone_, target) != 0) hyparview::lost(target);
+        hyparview::wake(tag);
     }
 
    private:
@@ -108,11 +106,11 @@ class tests_when_sending final : public hyparview {
 /// Nodes with even and odd names are in two places, far from each other.
 class two_places : public hyparview {
    public:
-    explicit two_places(const hyparview_options& given) : hyparview(given) {
+    explicit two_places(const hyparview_options& config) : hyparview(config) {
         take_distances_from([this](const peer_address& peer) {
-            constexpr duration here = std::chrono::milliseconds(1);
-            constexpr duration there = std::chrono::milliseconds(50);
-            return place_of(peer) == place_of(self()) ? here : there;
+            constexpr duration local = std::chrono::milliseconds(1);
+            constexpr duration remote = std::chrono::milliseconds(50);
+            return place_of(peer) == place_of(self()) ? local : remote;
         });
     }
 
@@ -122,20 +120,21 @@ class two_places : public hyparview {
     }
 };
 
-/// H5: who has exchanged a neighbour forgets it without a word.
+/// H5: drops an exchanged neighbour without notifying it.
 class one_sided_exchange final : public two_places {
    public:
     using two_places::on;
     using two_places::two_places;
-    void on(node_id, words::shuffle& said) override { hyparview::on(node_id{}, said); }
-    void on(node_id from, const words::exchange& said) override {
+    void on(node_id, words::shuffle& message) override { hyparview::on(node_id{}, message); }
+    void on(node_id sender, const words::exchange& message) override {
         using step = words::exchange::step;
-        if (said.agreed && said.at == step::from_old && connects_to(said.fresh)) drop(said.fresh);
-        two_places::on(from, said);
+        if (message.agreed && message.at == step::from_old && connects_to(message.fresh))
+            drop(message.fresh);
+        two_places::on(sender, message);
     }
 };
 
-/// H6: the nearest neighbours stay, and the farthest are exchanged first. Nobody looks for islands.
+/// H6: exchanges the farthest neighbours first and does not search for islands.
 class no_far_link final : public two_places {
    public:
     using two_places::two_places;
@@ -152,9 +151,9 @@ class no_far_link final : public two_places {
 };
 
 hyparview_options with_xbot() {
-    hyparview_options made;
-    made.xbot = true;
-    return made;
+    hyparview_options result;
+    result.xbot = true;
+    return result;
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 
 namespace partita::raft {
 
-/// Those of service().
+/// The planted bugs of service().
 inline constexpr planted_bug bugs[] = {
     {"R2", "ballot-in-memory", "neither the term nor the vote is on the disk",
      "paper, figure 2; datatechnology/cornerstone#65, wenweihu86/raft-java#57",

@@ -15,8 +15,8 @@ using term_number = std::uint64_t;  ///< from 1; 0 = before the first election
 using log_index = std::uint64_t;    ///< from 1; 0 = before the first entry
 using configuration = std::set<node_id>;
 
-/// What a client wants of the registers. Its sender is a session of one request: however often it
-/// comes, it is done once (thesis, 6.3).
+/// A register operation. Its sender is a session of one request, so duplicates are applied only
+/// once (thesis, 6.3).
 enum class request_kind : std::uint8_t { read, write, append };
 struct request {
     actor_id client;
@@ -46,27 +46,27 @@ class log {
 
     [[nodiscard]] log_index last() const { return entries_.size(); }
     [[nodiscard]] const std::vector<entry>& entries() const { return entries_; }
-    /// Requires: 1 <= at <= last().
-    [[nodiscard]] const entry& at(log_index at) const { return entries_[at - 1]; }
+    /// Requires: 1 <= index <= last().
+    [[nodiscard]] const entry& at(log_index index) const { return entries_[index - 1]; }
     /// 0 where there is no entry.
-    [[nodiscard]] term_number term_at(log_index at) const {
-        return at == 0 || at > last() ? 0 : entries_[at - 1].term;
+    [[nodiscard]] term_number term_at(log_index index) const {
+        return index == 0 || index > last() ? 0 : entries_[index - 1].term;
     }
     [[nodiscard]] term_number last_term() const { return term_at(last()); }
-    /// Whether all up to there is as in the log that it comes from (the log matching property).
-    [[nodiscard]] bool matches(log_index at, term_number term) const {
-        return at <= last() && term_at(at) == term;
+    /// Returns true if the entry has this term, so that the prefixes match (log matching property).
+    [[nodiscard]] bool matches(log_index index, term_number term) const {
+        return index <= last() && term_at(index) == term;
     }
     /// The last entry with members at or before `limit`; 0 = none.
     [[nodiscard]] log_index members_before(log_index limit) const {
-        log_index at = std::min(limit, last());
-        while (at > 0 && entries_[at - 1].kind != entry_kind::members) --at;
-        return at;
+        log_index index = std::min(limit, last());
+        while (index > 0 && entries_[index - 1].kind != entry_kind::members) --index;
+        return index;
     }
 
-    void append(entry fresh) { entries_.push_back(std::move(fresh)); }
-    /// Forgets the entry there and all after it.
-    void cut(log_index from) { entries_.resize(from - 1); }
+    void append(entry item) { entries_.push_back(std::move(item)); }
+    /// Removes the entry at `index` and all later ones.
+    void cut(log_index index) { entries_.resize(index - 1); }
 
    private:
     std::vector<entry> entries_;
@@ -81,7 +81,7 @@ struct log_end {
 PARTITA_MESSAGE(log_end, term, index)
 [[nodiscard]] inline log_end end_of(const log& log) { return {log.last_term(), log.last()}; }
 
-/// What a server must not forget besides its log.
+/// A server's persistent state other than its log.
 struct ballot {
     term_number term = 0;
     node_id voted_for;

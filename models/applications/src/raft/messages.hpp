@@ -32,11 +32,11 @@ PARTITA_MESSAGE(append, term, previous, entries, commit)
 struct appended {
     term_number term = 0;
     bool accepted = false;
-    log_index match = 0;  ///< up to where the logs agree; refused: where to try next
+    log_index match = 0;  ///< last matching index; if refused, the next index to try
     log_index commit = 0;
 };
 PARTITA_MESSAGE(appended, term, accepted, match, commit)
-/// Whether the receiver still follows, for reads (thesis, 6.4).
+/// Confirms leadership before a read (thesis, 6.4).
 struct confirm {
     term_number term = 0;
     std::uint64_t round = 0;
@@ -47,7 +47,7 @@ struct confirmed {
     std::uint64_t round = 0;
 };
 PARTITA_MESSAGE(confirmed, term, round)
-/// To a candidate that was removed: stop.
+/// Stops a removed server from campaigning.
 struct not_a_member {};
 PARTITA_MESSAGE(not_a_member)
 
@@ -64,8 +64,8 @@ PARTITA_MESSAGE(change_members, server, joins)
 enum class answer_kind : std::uint8_t { done, refused, elsewhere };
 struct client_answer {
     answer_kind kind = answer_kind::done;
-    std::string text;  ///< the result, or why not
-    node_id leader;    ///< elsewhere: who to ask; none: nobody knows
+    std::string text;  ///< the result or the error
+    node_id leader;    ///< hint for `elsewhere`; empty if unknown
 };
 PARTITA_MESSAGE(client_answer, kind, text, leader)
 /// From a client that got no answer, to the server on its own node.
@@ -82,10 +82,10 @@ struct leader_is {
 };
 PARTITA_MESSAGE(leader_is, leader)
 
-/// The one timer of a server.
+/// The election or heartbeat timer.
 struct time_out {};
 PARTITA_MESSAGE(time_out)
-/// And those of leases: of the leader's, and of what a follower promised for it.
+/// Lease timers: for the leader's lease and for a follower's promise.
 struct lease_over {
     std::uint64_t round = 0;
 };
@@ -103,7 +103,7 @@ struct elected {
 PARTITA_MESSAGE(elected, term, log)
 struct applied {
     log_index index = 0;
-    term_number during = 0;  ///< the server's term when it did
+    term_number during = 0;  ///< the server's current term
     entry what;
 };
 PARTITA_MESSAGE(applied, index, during, what)
@@ -111,7 +111,7 @@ struct log_cut {
     log_index from = 0;
 };
 PARTITA_MESSAGE(log_cut, from)
-/// The members as this server takes them to be from now on.
+/// The server's configuration changed.
 struct configured {
     configuration members;
 };

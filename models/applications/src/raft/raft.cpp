@@ -17,22 +17,22 @@
 namespace partita::raft {
 namespace {
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
 constexpr duration patience = std::chrono::seconds(2);
 constexpr duration attempt_max = std::chrono::milliseconds(300);
 constexpr duration attempt_pause = std::chrono::milliseconds(100);
 
-/// Who to ask: first the server on the client's own node, then whoever that says leads; the next
-/// one when there is no answer.
+/// Chooses the server to contact: first the local one, then the hinted leader, or the next server
+/// after a timeout.
 class search_for_leader {
    public:
     explicit search_for_leader(const fiber_context& self)
         : all_(self.members()), target_(self.node()) {}
     [[nodiscard]] node_id target() const { return target_; }
     void try_next() {
-        const auto at = std::find(all_.begin(), all_.end(), target_);
-        target_ = at == all_.end() || at + 1 == all_.end() ? all_.front() : *(at + 1);
+        const auto it = std::find(all_.begin(), all_.end(), target_);
+        target_ = it == all_.end() || it + 1 == all_.end() ? all_.front() : *(it + 1);
     }
     /// Follows a first hint at once; later ones may lead in a circle. Without one, waits for an
     /// election.
@@ -48,15 +48,15 @@ class search_for_leader {
     bool hinted_ = false;
 };
 
-/// Asks until somebody did it. Whether it was done is unknown when the patience ends.
+/// Retries until a server executes or refuses the request. A timeout has an unknown outcome.
 template <described Request>
-[[nodiscard]] response ask(fiber_context& self, const Request& wanted) {
+[[nodiscard]] response ask(fiber_context& self, const Request& message) {
     search_for_leader search(self);
     const time_point end = later(self.now(), patience);
     while (self.now() < end) {
         const node_id target = search.target();
         const auto answer =
-            self.call<client_answer>(actor_id::named(target, replica_name), wanted, attempt_max);
+            self.call<client_answer>(actor_id::named(target, replica_name), message, attempt_max);
         if (!answer) {
             self.send(self.local(replica_name), leader_silent{target});
             search.try_next();
@@ -70,24 +70,24 @@ template <described Request>
     return response::unknown("timeout");
 }
 
-response run_request(fiber_context& self, const command& asked) {
-    request wanted{self.self(), request_kind::read, asked.arguments[0], {}};
-    if (asked.name == "write") wanted.kind = request_kind::write;
-    if (asked.name == "append") wanted.kind = request_kind::append;
-    if (asked.name != "read") wanted.value = asked.arguments.back();
-    return ask(self, client_request{wanted});
+response run_request(fiber_context& self, const command& input) {
+    request message{self.self(), request_kind::read, input.arguments[0], {}};
+    if (input.name == "write") message.kind = request_kind::write;
+    if (input.name == "append") message.kind = request_kind::append;
+    if (input.name != "read") message.value = input.arguments.back();
+    return ask(self, client_request{message});
 }
 
-response run_change(fiber_context& self, const command& asked) {
-    return ask(self, change_members{node_id(asked.arguments[0]), asked.name == "add"});
+response run_change(fiber_context& self, const command& input) {
+    return ask(self, change_members{node_id(input.arguments[0]), input.name == "add"});
 }
 
-/// An election takes two steps of the network; looks for a while how it went.
+/// An election takes one round trip, so this polls briefly for the result.
 response run_campaign(fiber_context& self, const command&) {
     constexpr duration step = std::chrono::milliseconds(1);
     const actor_id server = self.local(replica_name);
     self.send(server, campaign_now{});
-    for (int looks = 0; looks < 5; ++looks) {
+    for (int polls = 0; polls < 5; ++polls) {
         self.sleep(step);
         const auto found = self.call<leader_is>(server, ask_leader{}, step);
         if (found && found->leader == self.node()) return response::ok("leads");
@@ -98,17 +98,17 @@ response run_campaign(fiber_context& self, const command&) {
 /// The abstract state: the servers that were asked to leave. It only keeps workloads sensible.
 using removed_servers = std::set<std::string>;
 
-/// Half of them at least stay.
-bool may_leave(const removed_servers& removed, const command& asked) {
-    return removed.size() < 2 && !removed.contains(asked.arguments[0]);
+/// At most two servers are removed at a time.
+bool may_leave(const removed_servers& removed, const command& input) {
+    return removed.size() < 2 && !removed.contains(input.arguments[0]);
 }
-bool may_come(const removed_servers& removed, const command& asked) {
-    return removed.contains(asked.arguments[0]);
+bool may_come(const removed_servers& removed, const command& input) {
+    return removed.contains(input.arguments[0]);
 }
-void note_change(removed_servers& removed, const command& asked, const response& answer) {
+void note_change(removed_servers& removed, const command& input, const response& answer) {
     if (answer.kind == response_kind::fail) return;
-    if (asked.name == "remove") removed.insert(asked.arguments[0]);
-    if (asked.name == "add") removed.erase(asked.arguments[0]);
+    if (input.name == "remove") removed.insert(input.arguments[0]);
+    if (input.name == "add") removed.erase(input.arguments[0]);
 }
 
 std::string number(std::uint64_t value) { return std::to_string(value); }
@@ -125,9 +125,9 @@ std::string in_words(const entry& entry) {
 
 // ---- safety (paper, figure 3) ------------------------------------------------------------------
 
-std::optional<finding> one_leader_a_term(const evidence& seen) {
+std::optional<finding> one_leader_a_term(const evidence& trial) {
     std::map<term_number, node_id> leaders;
-    for (const auto& each : seen.trace.notes<elected>()) {
+    for (const auto& each : trial.trace.notes<elected>()) {
         const auto [first, is_new] = leaders.try_emplace(each.value.term, each.node);
         if (is_new) continue;
         return finding{"two leaders in a term", first->second.name() + " and " + each.node.name() +
@@ -138,12 +138,12 @@ std::optional<finding> one_leader_a_term(const evidence& seen) {
 }
 
 /// What was committed by a leader of an earlier term has to be in the log.
-std::optional<finding> leaders_have_what_is_committed(const evidence& seen) {
+std::optional<finding> leaders_have_what_is_committed(const evidence& trial) {
     std::map<log_index, applied> committed;
-    for (const traced_event& event : seen.trace.events()) {
-        if (auto done = common::note_in<applied>(seen.trace, event))
-            committed.try_emplace(done->index, *done);
-        const auto leader = common::note_in<elected>(seen.trace, event);
+    for (const traced_event& event : trial.trace.events()) {
+        if (auto note = common::note_in<applied>(trial.trace, event))
+            committed.try_emplace(note->index, *note);
+        const auto leader = common::note_in<elected>(trial.trace, event);
         if (!leader) continue;
         for (const auto& [index, each] : committed) {
             const bool has = index <= leader->log.size() &&
@@ -157,27 +157,26 @@ std::optional<finding> leaders_have_what_is_committed(const evidence& seen) {
     return std::nullopt;
 }
 
-std::optional<finding> all_apply_the_same(const evidence& seen) {
+std::optional<finding> all_apply_the_same(const evidence& trial) {
     std::map<log_index, std::pair<node_id, entry>> first;
-    for (const auto& each : seen.trace.notes<applied>()) {
-        const auto [known, is_new] =
-            first.try_emplace(each.value.index, each.node, each.value.what);
-        const auto& [where, what] = known->second;
-        if (is_new || what == each.value.what) continue;
+    for (const auto& each : trial.trace.notes<applied>()) {
+        const auto [slot, is_new] = first.try_emplace(each.value.index, each.node, each.value.what);
+        const auto& [origin, original] = slot->second;
+        if (is_new || original == each.value.what) continue;
         return finding{"two entries applied at an index",
-                       where.name() + " applied " + in_words(what) + " at " +
+                       origin.name() + " applied " + in_words(original) + " at " +
                            number(each.value.index) + ", " + each.node.name() + " " +
                            in_words(each.value.what)};
     }
     return std::nullopt;
 }
 
-std::optional<finding> nobody_cuts_what_is_committed(const evidence& seen) {
-    std::map<node_id, log_index> reached;  // by what each applied
-    for (const traced_event& event : seen.trace.events()) {
-        if (const auto done = common::note_in<applied>(seen.trace, event))
-            reached[event.node] = std::max(reached[event.node], done->index);
-        const auto cut = common::note_in<log_cut>(seen.trace, event);
+std::optional<finding> nobody_cuts_what_is_committed(const evidence& trial) {
+    std::map<node_id, log_index> reached;  // highest applied index
+    for (const traced_event& event : trial.trace.events()) {
+        if (const auto note = common::note_in<applied>(trial.trace, event))
+            reached[event.node] = std::max(reached[event.node], note->index);
+        const auto cut = common::note_in<log_cut>(trial.trace, event);
         if (!cut || cut->from > reached[event.node]) continue;
         return finding{"committed entry cut off", event.node.name() + " cut its log at " +
                                                       number(cut->from) + ", and had applied " +
@@ -188,13 +187,13 @@ std::optional<finding> nobody_cuts_what_is_committed(const evidence& seen) {
 
 // ---- clients -----------------------------------------------------------------------------------
 
-/// An append is of texts: no value is a number.
+/// Converts numbers to strings, because append concatenates strings.
 void make_text(history_value& value) {
     if (const auto* number = value.number()) value = {std::to_string(*number)};
 }
 
-std::optional<finding> operations_are_linearizable(const evidence& seen) {
-    client_history all = common::registers_of(seen.history);
+std::optional<finding> operations_are_linearizable(const evidence& trial) {
+    client_history all = common::registers_of(trial.history);
     for (client_operation& each : all) {
         make_text(each.argument);
         make_text(each.result);
@@ -202,31 +201,32 @@ std::optional<finding> operations_are_linearizable(const evidence& seen) {
     return finding_of(check_stock_model("kv", kept_order::real_time, all));
 }
 
-// ---- in the end --------------------------------------------------------------------------------
+// ---- convergence -------------------------------------------------------------------------------
 
-/// What became of one server.
+/// The final state of one server.
 struct last_state {
     bool is_up = true;
     configuration members;
     log_index reached = 0;
 };
 
-std::map<node_id, last_state> last_states(const evidence& seen) {
+std::map<node_id, last_state> last_states(const evidence& trial) {
     std::map<node_id, last_state> all;
-    for (const node_id each : seen.nodes) all[each];
-    for (const traced_event& event : seen.trace.events()) {
+    for (const node_id each : trial.nodes) all[each];
+    for (const traced_event& event : trial.trace.events()) {
         last_state& state = all[event.node];
         if (event.kind == event_kind::crash) state = {false, {}, 0};
         if (event.kind == event_kind::restart) state.is_up = true;
-        if (auto now = common::note_in<configured>(seen.trace, event)) state.members = now->members;
-        if (const auto done = common::note_in<applied>(seen.trace, event))
-            state.reached = done->index;
+        if (auto config = common::note_in<configured>(trial.trace, event))
+            state.members = config->members;
+        if (const auto note = common::note_in<applied>(trial.trace, event))
+            state.reached = note->index;
     }
     return all;
 }
 
-/// Whether those that are up can do without those that are not, whatever change of members was
-/// under way.
+/// Returns true if every server's configuration has a live majority. Configurations may differ
+/// during a membership change.
 bool majorities_are_up(const std::map<node_id, last_state>& all) {
     return std::all_of(all.begin(), all.end(), [&](const auto& each) {
         const configuration& members = each.second.members;
@@ -238,15 +238,15 @@ bool majorities_are_up(const std::map<node_id, last_state>& all) {
     });
 }
 
-std::optional<finding> members_converge(const evidence& seen) {
-    const auto all = last_states(seen);
+std::optional<finding> members_converge(const evidence& trial) {
+    const auto all = last_states(trial);
     if (!majorities_are_up(all)) return std::nullopt;
     const auto furthest = std::max_element(
         all.begin(), all.end(),
         [](const auto& a, const auto& b) { return a.second.reached < b.second.reached; });
     for (const node_id id : furthest->second.members) {
         const auto found = all.find(id);
-        if (found == all.end()) continue;  // no node: somebody added a server that is none
+        if (found == all.end()) continue;  // a client added a nonexistent server
         const last_state& state = found->second;
         if (!state.is_up || state.reached == furthest->second.reached) continue;
         return finding{"a member lags behind", id.name() + " applied " + number(state.reached) +
@@ -258,11 +258,12 @@ std::optional<finding> members_converge(const evidence& seen) {
 
 // ---- the application ---------------------------------------------------------------------------
 
-/// The first of the nodes, as many as `members` says.
+/// Returns the first `members` nodes.
 configuration first_members(const settings& settings) {
     const std::vector<node_id> all = nodes_of(settings);
-    const bool some = !settings.is("members", "all");
-    const std::size_t count = some ? std::min(settings.number("members"), all.size()) : all.size();
+    const bool is_subset = !settings.is("members", "all");
+    const std::size_t count =
+        is_subset ? std::min(settings.number("members"), all.size()) : all.size();
     return {all.begin(), all.begin() + static_cast<std::ptrdiff_t>(count)};
 }
 
@@ -272,7 +273,7 @@ void start_node(node& here, const settings& settings) {
 }
 
 std::vector<command_definition> register_commands() {
-    // One key, so that operations meet.
+    // One key, so that operations conflict.
     const argument_generator key = one_of({"x"});
     const argument_generator key_and_value = each_of(key, one_of({"a", "b", "c"}));
     const argument_generator server = one_of({"n3", "n1", "n2"});
@@ -305,13 +306,13 @@ std::vector<command_definition> register_commands() {
     };
 }
 
-std::string applied_in_words(const applied& it) {
-    const request& asked = it.what.request;
-    const std::string at = " at index " + std::to_string(it.index);
-    if (it.what.kind == entry_kind::members) return "applies new members" + at;
-    if (it.what.kind == entry_kind::nothing || asked.kind == request_kind::read) return "";
-    const std::string verb = asked.kind == request_kind::write ? "write " : "append ";
-    return "applies " + verb + asked.key + " " + asked.value + at;
+std::string applied_in_words(const applied& note) {
+    const request& input = note.what.request;
+    const std::string suffix = " at index " + std::to_string(note.index);
+    if (note.what.kind == entry_kind::members) return "applies new members" + suffix;
+    if (note.what.kind == entry_kind::nothing || input.kind == request_kind::read) return "";
+    const std::string verb = input.kind == request_kind::write ? "write " : "append ";
+    return "applies " + verb + input.key + " " + input.value + suffix;
 }
 
 std::vector<property> raft_properties() {
@@ -355,9 +356,9 @@ application service() {
             [](const elected& it) { return "leads in term " + std::to_string(it.term); })
         .tells<applied>(applied_in_words)
         .sometimes("leader-changes", "a second leader is elected",
-                   [](const evidence& seen) { return seen.trace.notes<elected>().size() > 1; })
+                   [](const evidence& trial) { return trial.trace.notes<elected>().size() > 1; })
         .sometimes("log-cut", "a server gives entries up that no majority has",
-                   [](const evidence& seen) { return !seen.trace.notes<log_cut>().empty(); })
+                   [](const evidence& trial) { return !trial.trace.notes<log_cut>().empty(); })
         .always(raft_properties());
 }
 

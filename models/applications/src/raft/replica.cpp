@@ -8,27 +8,27 @@
 namespace partita::raft {
 namespace {
 
-// Storage is the whole node's: what is ours begins so.
+// Keys are prefixed because all actors of a node share its storage.
 constexpr std::string_view ballot_key = "raft/ballot";
 constexpr std::string_view log_key = "raft/log";
 
 constexpr duration heartbeat_interval = std::chrono::milliseconds(20);
 constexpr duration election_timeout_min = std::chrono::milliseconds(150);
-/// How long a follower that confirmed a leader helps to elect no other one. The leader counts on
-/// four fifths of it: so both clocks may be wrong by a tenth.
+/// How long a follower withholds its vote after confirming a leader. The lease lasts 80% of this,
+/// which allows both clocks to drift by 10%.
 constexpr duration promise_time = election_timeout_min;
 constexpr duration lease_time = promise_time * 4 / 5;
-/// What is in vain is tried after pauses that double, this often.
+/// The maximum number of times that the retry interval doubles.
 constexpr std::uint32_t doublings_most = 4;
 
 }  // namespace
 
-void registers::apply(const request& wanted, bool sessions) {
-    const bool is_new = done_.insert(wanted.client).second;
+void registers::apply(const request& input, bool sessions) {
+    const bool is_new = done_.insert(input.client).second;
     if (sessions && !is_new) return;
-    std::string& value = values_[wanted.key];
-    if (wanted.kind == request_kind::write) value.clear();
-    value += wanted.value;
+    std::string& value = values_[input.key];
+    if (input.kind == request_kind::write) value.clear();
+    value += input.value;
 }
 
 std::string registers::value_of(const std::string& key) const {
@@ -45,49 +45,49 @@ void replica::on_start(context& self) {
     carry_out(self);
 }
 
-// ---- what others want --------------------------------------------------------------------------
+// ---- input -------------------------------------------------------------------------------------
 
-void replica::on_message(context& self, const client_request& asked) {
+void replica::on_message(context& self, const client_request& message) {
     if (!server_.leads()) return send_elsewhere(self, self.sender().node);
-    const request& wanted = asked.request;
-    if (wanted.kind == request_kind::read) {
-        reads_[++last_token_] = {self.caller(), wanted.key};
-        const bool over = options_.planted == "lease-by-clock" && self.now() >= lease_until_;
-        server_.read(last_token_, options_.leases && !over);
+    const request& input = message.request;
+    if (input.kind == request_kind::read) {
+        reads_[++last_token_] = {self.caller(), input.key};
+        const bool is_expired = options_.planted == "lease-by-clock" && self.now() >= lease_until_;
+        server_.read(last_token_, options_.leases && !is_expired);
     } else {
-        requests_[wanted.client] = self.caller();
-        server_.propose(wanted);
+        requests_[input.client] = self.caller();
+        server_.propose(input);
     }
     carry_out(self);
 }
 
-void replica::on_message(context& self, const change_members& asked) {
+void replica::on_message(context& self, const change_members& message) {
     if (!server_.leads()) return send_elsewhere(self, self.sender().node);
-    const change_outcome outcome = server_.change(asked.server, asked.joins);
-    const caller who = self.caller();
-    if (outcome == change_outcome::begun) changes_[server_.log().last()] = who;
-    if (outcome == change_outcome::refused) answer(self, who, answer_kind::refused, "it leads");
-    if (outcome == change_outcome::as_it_was) answer(self, who, answer_kind::done);
-    if (outcome == change_outcome::not_now) answer(self, who, answer_kind::elsewhere);
+    const change_outcome outcome = server_.change(message.server, message.joins);
+    const caller waiter = self.caller();
+    if (outcome == change_outcome::begun) changes_[server_.log().last()] = waiter;
+    if (outcome == change_outcome::refused) answer(self, waiter, answer_kind::refused, "it leads");
+    if (outcome == change_outcome::as_it_was) answer(self, waiter, answer_kind::done);
+    if (outcome == change_outcome::not_now) answer(self, waiter, answer_kind::elsewhere);
     carry_out(self);
 }
 
-/// Only the client's own server sees to it that there is a leader, so that not all do; unless it is
-/// no member.
-void replica::send_elsewhere(context& self, node_id asking) {
+/// To avoid competing candidates, only the client's local server starts an election, unless that
+/// server is not a member.
+void replica::send_elsewhere(context& self, node_id origin) {
     answer(self, self.caller(), answer_kind::elsewhere);
-    const bool ours = asking == self.node() || !server_.members().contains(asking);
-    if (ours && server_.leader() == node_id{}) server_.wake();
+    const bool may_wake = origin == self.node() || !server_.members().contains(origin);
+    if (may_wake && server_.leader() == node_id{}) server_.wake();
     carry_out(self);
 }
 
-void replica::on_message(context& self, const leader_silent& news) {
-    server_.suspect(news.leader);
+void replica::on_message(context& self, const leader_silent& event) {
+    server_.suspect(event.leader);
     carry_out(self);
 }
 
-void replica::on_message(context& self, const node_down& news) {
-    server_.suspect(news.node);
+void replica::on_message(context& self, const node_down& event) {
+    server_.suspect(event.node);
     carry_out(self);
 }
 
@@ -100,7 +100,7 @@ void replica::on_message(context& self, const ask_leader&) {
     self.reply(self.caller(), leader_is{server_.leader()});
 }
 
-// ---- what the server wants ---------------------------------------------------------------------
+// ---- server output -----------------------------------------------------------------------------
 
 void replica::carry_out(context& self) {
     const server_output output = server_.take_output();
@@ -111,9 +111,9 @@ void replica::carry_out(context& self) {
         self.send_after(lease_time, lease_over{output.round});
         lease_until_ = self.now() + lease_time;
     }
-    for (const auto& [server, what] : output.messages) {
+    for (const auto& [server, body] : output.messages) {
         std::visit([&, id = server](const auto& message) { self.send(self.peer(id), message); },
-                   what);
+                   body);
     }
     apply_committed(self);
     answer_reads(self, output);
@@ -121,7 +121,7 @@ void replica::carry_out(context& self) {
     arm(self, output.restart_timer);
 }
 
-/// What a server must not forget (paper, figure 2: currentTerm, votedFor, log[]).
+/// Writes the persistent state (paper, figure 2: currentTerm, votedFor, log[]).
 void replica::keep(context& self, const server_output& output) {
     storage_port& disk = self.storage();
     if (output.ballot_changed && options_.planted != "ballot-in-memory") {
@@ -138,9 +138,9 @@ void replica::say(context& self, const server_output& output) {
     if (output.cut) self.note(log_cut{*output.cut});
     if (output.members_changed) self.note(configured{server_.members()});
     if (!output.elected) return;
-    elected news{server_.ballot().term, {}};
-    for (const entry& each : server_.log().entries()) news.log.push_back(each.term);
-    self.note(news);
+    elected event{server_.ballot().term, {}};
+    for (const entry& each : server_.log().entries()) event.log.push_back(each.term);
+    self.note(event);
 }
 
 void replica::apply_committed(context& self) {
@@ -151,24 +151,24 @@ void replica::apply_committed(context& self) {
     }
 }
 
-/// Answers whoever waits for it here.
-void replica::apply(context& self, const entry& what) {
+/// Applies the entry and replies to its client, if it is waiting on this server.
+void replica::apply(context& self, const entry& item) {
     if (const auto change = changes_.extract(applied_)) {
         answer(self, change.mapped(), answer_kind::done);
     }
-    if (what.kind != entry_kind::request) return;
-    registers_.apply(what.request, options_.planted != "no-sessions");
-    if (const auto waits = requests_.extract(what.request.client)) {
-        answer(self, waits.mapped(), answer_kind::done);
+    if (item.kind != entry_kind::request) return;
+    registers_.apply(item.request, options_.planted != "no-sessions");
+    if (const auto pending = requests_.extract(item.request.client)) {
+        answer(self, pending.mapped(), answer_kind::done);
     }
 }
 
 void replica::answer_reads(context& self, const server_output& output) {
     for (const std::uint64_t token : output.reads) {
-        const auto waits = reads_.extract(token);
-        if (!waits) continue;
-        const auto& [who, key] = waits.mapped();
-        answer(self, who, answer_kind::done, registers_.value_of(key));
+        const auto pending = reads_.extract(token);
+        if (!pending) continue;
+        const auto& [waiter, key] = pending.mapped();
+        answer(self, waiter, answer_kind::done, registers_.value_of(key));
     }
 }
 
@@ -177,10 +177,10 @@ void replica::answer(context& self, const caller& client, answer_kind kind, std:
 }
 
 void replica::give_up_lead(context& self) {
-    for (const auto& [client, who] : std::exchange(requests_, {}))
-        answer(self, who, answer_kind::elsewhere);
-    for (const auto& [index, who] : std::exchange(changes_, {}))
-        answer(self, who, answer_kind::elsewhere);
+    for (const auto& [client, waiter] : std::exchange(requests_, {}))
+        answer(self, waiter, answer_kind::elsewhere);
+    for (const auto& [index, waiter] : std::exchange(changes_, {}))
+        answer(self, waiter, answer_kind::elsewhere);
     for (const auto& [token, read] : std::exchange(reads_, {}))
         answer(self, read.first, answer_kind::elsewhere);
 }
@@ -194,28 +194,28 @@ void replica::on_message(context& self, const time_out&) {
     carry_out(self);
 }
 
-/// Timers go on when somebody sets the clock.
+/// Timers are not affected by clock jumps.
 void replica::on_message(context&, const lease_over& lease) {
     if (options_.planted != "lease-by-clock") server_.end_lease(lease.round);
 }
 
-void replica::on_message(context&, const promise_over& done) {
-    if (done.number == promises_) server_.end_promise();
+void replica::on_message(context&, const promise_over& expiry) {
+    if (expiry.number == promises_) server_.end_promise();
 }
 
-void replica::arm(context& self, bool afresh) {
-    const pace wanted = server_.next();
-    if (wanted == pace_ && !afresh) return;
-    if (std::exchange(pace_, wanted) != pace::asleep) self.cancel(timer_);
-    if (wanted != pace::asleep) timer_ = self.send_after(pause(self), time_out{});
+void replica::arm(context& self, bool restart) {
+    const pace next = server_.next();
+    if (next == pace_ && !restart) return;
+    if (std::exchange(pace_, next) != pace::asleep) self.cancel(timer_);
+    if (next != pace::asleep) timer_ = self.send_after(pause(self), time_out{});
 }
 
-/// Elections are timed at random, so that seldom two begin together (paper, 5.2).
+/// Election timeouts are randomized to make split votes rare (paper, 5.2).
 duration replica::pause(context& self) const {
     const auto factor = std::int64_t{1} << std::min(server_.failures(), doublings_most);
     if (pace_ == pace::heartbeat) return heartbeat_interval * factor;
-    const auto some = self.random().between(0, election_timeout_min.count());
-    return (election_timeout_min + duration(some)) * factor;
+    const auto jitter = self.random().between(0, election_timeout_min.count());
+    return (election_timeout_min + duration(jitter)) * factor;
 }
 
 }  // namespace partita::raft

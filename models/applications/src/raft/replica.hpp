@@ -19,8 +19,8 @@ inline constexpr std::string_view replica_name = "raft";
 /// never forgotten: a trial is short.
 class registers {
    public:
-    /// Does what is wanted, unless it was done for that client already.
-    void apply(const request& wanted, bool sessions);
+    /// Applies the request. With `sessions`, skips it if its client was already served.
+    void apply(const request& input, bool sessions);
     [[nodiscard]] std::string value_of(const std::string& key) const;
 
    private:
@@ -28,9 +28,9 @@ class registers {
     std::set<actor_id> done_;
 };
 
-/// The actor of one server: gives messages and time to the consensus module, makes durable what
-/// changed before it sends anything, applies what is committed and answers clients. A leader
-/// answers all its clients when it loses the lead, so that they ask elsewhere.
+/// The actor of one server. It feeds messages and timeouts to the consensus module, syncs changes
+/// before sending, applies committed entries and replies to clients. A deposed leader redirects all
+/// waiting clients.
 class replica {
    public:
     using accepts = messages<request_vote, vote, append, appended, confirm, confirmed, not_a_member,
@@ -64,9 +64,9 @@ class replica {
     void apply(context&, const entry&);
     void answer_reads(context&, const server_output&);
     void answer(context&, const caller&, answer_kind, std::string text = {});
-    void send_elsewhere(context&, node_id asking);
+    void send_elsewhere(context&, node_id origin);
     void give_up_lead(context&);
-    void arm(context&, bool afresh);
+    void arm(context&, bool restart);
     [[nodiscard]] duration pause(context&) const;
 
     server::options options_;
@@ -74,8 +74,8 @@ class replica {
     registers registers_;
     log_index applied_ = 0;
     std::map<actor_id, caller> requests_;                            // by client
-    std::map<log_index, caller> changes_;                            // by the entry that makes them
-    std::map<std::uint64_t, std::pair<caller, std::string>> reads_;  // by token: whose, which key
+    std::map<log_index, caller> changes_;                            // by log index
+    std::map<std::uint64_t, std::pair<caller, std::string>> reads_;  // by token: caller, key
     std::uint64_t last_token_ = 0;
     std::uint64_t promises_ = 0;
     time_point lease_until_;

@@ -6,9 +6,9 @@ namespace partita::raft {
 
 // ---- elections ---------------------------------------------------------------------------------
 
-/// With a past, it does not know what it missed.
-server::server(options chosen, raft::ballot kept, raft::log entries)
-    : options_(std::move(chosen)), ballot_(kept), log_(std::move(entries)) {
+/// A restarted server starts awake, because it may have missed messages.
+server::server(options config, raft::ballot state, raft::log entries)
+    : options_(std::move(config)), ballot_(state), log_(std::move(entries)) {
     log_is_now();
     awake_ = ballot_.term != 0 || log_.last() != 0;
     if (awake_) promise();
@@ -22,7 +22,7 @@ pace server::next() const {
     return lags || !reads_.empty() ? pace::heartbeat : pace::asleep;
 }
 
-/// Of any message: a later term makes a follower of everybody (paper, 5.1).
+/// A later term in any message turns the server into a follower (paper, 5.1).
 void server::see(term_number term) {
     if (term <= ballot_.term) return;
     enter(term, node_id{});
@@ -42,8 +42,8 @@ void server::wake() {
     if (role_ != role::leader && !awake_) output_.restart_timer = awake_ = true;
 }
 
-void server::suspect(node_id who) {
-    if (role_ == role::leader || leader_ != who) return;
+void server::suspect(node_id peer) {
+    if (role_ == role::leader || leader_ != peer) return;
     leader_ = node_id{};
     wake();
 }
@@ -56,7 +56,7 @@ void server::follow(node_id leader) {
     output_.restart_timer = awake_ = true;
 }
 
-/// A server that is no member by its own log waits to be told.
+/// A server that is not a member according to its own log does not campaign.
 void server::campaign() {
     if (role_ == role::leader || promised_) return;
     awake_ = members_.contains(options_.self);
@@ -73,13 +73,13 @@ void server::campaign() {
     count_votes();
 }
 
-void server::receive(node_id sender, const request_vote& asked) {
-    if (was_removed(sender, asked)) return send(sender, not_a_member{});
+void server::receive(node_id sender, const request_vote& message) {
+    if (was_removed(sender, message)) return send(sender, not_a_member{});
     if (promised_) return;
-    see(asked.term);
+    see(message.term);
     const bool is_free = ballot_.voted_for == node_id{} || ballot_.voted_for == sender;
-    const bool up_to_date = has("any-log-wins") || asked.end >= end_of(log_);
-    const bool granted = asked.term == ballot_.term && is_free && up_to_date;
+    const bool up_to_date = has("any-log-wins") || message.end >= end_of(log_);
+    const bool granted = message.term == ballot_.term && is_free && up_to_date;
     if (granted) {
         ballot_.voted_for = sender;
         output_.ballot_changed = output_.restart_timer = true;
@@ -87,14 +87,14 @@ void server::receive(node_id sender, const request_vote& asked) {
     send(sender, vote{ballot_.term, granted});
 }
 
-void server::receive(node_id sender, const vote& given) {
-    see(given.term);
-    if (role_ != role::candidate || given.term != ballot_.term || !given.granted) return;
+void server::receive(node_id sender, const vote& reply) {
+    see(reply.term);
+    if (role_ != role::candidate || reply.term != ballot_.term || !reply.granted) return;
     votes_.insert(sender);
     count_votes();
 }
 
-/// Clients that ask here had better ask there.
+/// Redirects future clients to the sender.
 void server::receive(node_id sender, const not_a_member&) {
     if (role_ == role::leader) return;
     leader_ = sender;
@@ -107,13 +107,13 @@ void server::count_votes() {
     if (enough) lead();
 }
 
-/// By the log, whether or not that is committed (thesis, 4.1).
+/// Uses the latest configuration in the log, even if uncommitted (thesis, 4.1).
 const configuration& server::voters() const {
     return has("committed-members-only") ? members_at(commit_) : members_;
 }
 
-/// A log that is all committed needs no entry of the new term before somebody wants something
-/// (paper, 8, appends one always).
+/// If the log is fully committed, the first entry of the term is deferred until a request needs it
+/// (the paper, section 8, always appends one).
 void server::lead() {
     role_ = role::leader;
     leader_ = options_.self;
@@ -121,23 +121,21 @@ void server::lead() {
     output_.elected = true;
     log_is_now();
     spread();
-    // Who commits old entries by counting needs none of its own: canonical/raft before 0.17.1.
+    // This bug commits old entries without a new one, like canonical/raft before 0.17.1.
     if (has("commit-by-counting")) return advance_commit();
     if (commit_ < log_.last()) ensure_entry_of_term();
 }
 
 // ---- replication: the leader ------------------------------------------------------------------
 
-void server::propose(const request& wanted) {
-    add({ballot_.term, entry_kind::request, wanted, {}});
-}
+void server::propose(const request& input) { add({ballot_.term, entry_kind::request, input, {}}); }
 
 void server::ensure_entry_of_term() {
     if (log_.last_term() != ballot_.term) add({ballot_.term, entry_kind::nothing, {}, {}});
 }
 
-void server::add(entry fresh) {
-    log_.append(std::move(fresh));
+void server::add(entry item) {
+    log_.append(std::move(item));
     output_.log_changed = output_.restart_timer = true;
     failures_ = 0;
     log_is_now();
@@ -150,8 +148,8 @@ bool server::lacks_entries(const follower_state& follower) const {
     return follower.probing || follower.match < log_.last();
 }
 
-/// To those that have answered what they were sent before. That something is committed is told with
-/// the next entry, or heartbeat.
+/// Sends entries to followers with no append in flight. The commit index travels with the next
+/// entry or heartbeat.
 void server::spread() {
     for (auto& [id, each] : followers_) {
         if (!each.in_flight && lacks_entries(each)) send_append(id, each);
@@ -160,24 +158,24 @@ void server::spread() {
 
 void server::send_append(node_id id, follower_state& follower) {
     const log_end previous{log_.term_at(follower.next - 1), follower.next - 1};
-    append sent{ballot_.term, previous, {}, commit_};
+    append message{ballot_.term, previous, {}, commit_};
     if (!follower.probing && follower.next <= log_.last()) {
-        sent.entries.push_back(log_.at(follower.next));
+        message.entries.push_back(log_.at(follower.next));
     }
     follower.in_flight = true;
-    send(id, std::move(sent));
+    send(id, std::move(message));
 }
 
-/// To those that lack something, whether or not what they were sent is still under way.
+/// Sends to every lagging follower, even if an append is in flight.
 void server::beat() {
-    bool in_vain = true;
+    bool no_replies = true;
     for (auto& [id, each] : followers_) {
         if (!lacks_entries(each) && each.commit >= commit_) continue;
-        in_vain = in_vain && !each.answered;
+        no_replies = no_replies && !each.answered;
         each.answered = false;
         send_append(id, each);
     }
-    failures_ = in_vain ? failures_ + 1 : 0;
+    failures_ = no_replies ? failures_ + 1 : 0;
     ask_followers();
     output_.restart_timer = true;
 }
@@ -194,7 +192,7 @@ void server::receive(node_id sender, const appended& answer) {
     spread();
 }
 
-/// What brings no news is a copy: it calls for nothing, or copies would breed copies.
+/// A duplicate reply must not trigger a send, or duplicates would multiply.
 void server::accepted_by(follower_state& follower, const appended& answer) {
     const bool is_news =
         follower.probing || answer.match > follower.match || answer.commit > follower.commit;
@@ -222,42 +220,42 @@ log_index server::agreed() const {
     return all[all.size() / 2];
 }
 
-/// Only an entry of this term is committed by counting; those before it are with it (paper, 5.4.2).
+/// Only entries of this term commit by counting; earlier ones commit with them (paper, 5.4.2).
 void server::advance_commit() {
-    const log_index now = agreed();
-    const bool of_term = log_.term_at(now) == ballot_.term || has("commit-by-counting");
-    if (now <= commit_ || !of_term) return;
-    commit_ = now;
+    const log_index index = agreed();
+    const bool of_term = log_.term_at(index) == ballot_.term || has("commit-by-counting");
+    if (index <= commit_ || !of_term) return;
+    commit_ = index;
     place_reads();
 }
 
 // ---- replication: followers -------------------------------------------------------------------
 
-void server::receive(node_id sender, const append& sent) {
-    see(sent.term);
-    if (sent.term < ballot_.term) return refuse(sender, sent);
+void server::receive(node_id sender, const append& message) {
+    see(message.term);
+    if (message.term < ballot_.term) return refuse(sender, message);
     follow(sender);
-    if (!merge(sent)) return refuse(sender, sent);
-    const log_index match = sent.previous.index + sent.entries.size();
-    const log_index known = has("commit-past-match") ? log_.last() : match;
-    commit_ = std::max(commit_, std::min(sent.commit, known));
+    if (!merge(message)) return refuse(sender, message);
+    const log_index match = message.previous.index + message.entries.size();
+    const log_index limit = has("commit-past-match") ? log_.last() : match;
+    commit_ = std::max(commit_, std::min(message.commit, limit));
     awake_ = commit_ < log_.last();
     send(sender, appended{ballot_.term, true, match, commit_});
 }
 
-void server::refuse(node_id sender, const append& sent) {
-    const log_index before = sent.previous.index == 0 ? 0 : sent.previous.index - 1;
+void server::refuse(node_id sender, const append& message) {
+    const log_index before = message.previous.index == 0 ? 0 : message.previous.index - 1;
     send(sender, appended{ballot_.term, false, std::min(before, log_.last()), commit_});
 }
 
-/// An entry is cut off only by another one in its place: the message may be old.
-bool server::merge(const append& sent) {
-    if (!log_.matches(sent.previous.index, sent.previous.term)) return false;
-    log_index at = sent.previous.index;
-    for (const entry& each : sent.entries) {
-        if (log_.matches(++at, each.term) && !has("blind-cut")) continue;
-        if (at <= log_.last()) output_.cut = at;
-        if (at <= log_.last()) log_.cut(at);
+/// Truncates only at a conflicting entry, because the message may be stale.
+bool server::merge(const append& message) {
+    if (!log_.matches(message.previous.index, message.previous.term)) return false;
+    log_index index = message.previous.index;
+    for (const entry& each : message.entries) {
+        if (log_.matches(++index, each.term) && !has("blind-cut")) continue;
+        if (index <= log_.last()) output_.cut = index;
+        if (index <= log_.last()) log_.cut(index);
         log_.append(each);
         output_.log_changed = true;
         log_is_now();
@@ -279,8 +277,8 @@ void server::read(std::uint64_t token, bool leased) {
     place_reads();
 }
 
-/// The reads that waited for the first commit of the term. What is committed now is applied before
-/// they are answered, so there is no index to keep.
+/// Starts confirmation rounds for waiting reads once this term has a commit. Committed entries are
+/// applied before reads are answered, so no read index is stored.
 void server::place_reads() {
     if (!committed_in_term() && !has("early-read")) return;
     const std::uint64_t before = round_;
@@ -301,15 +299,15 @@ void server::ask_followers() {
     }
 }
 
-void server::receive(node_id sender, const confirm& asked) {
-    see(asked.term);
-    if (asked.term != ballot_.term) return;
+void server::receive(node_id sender, const confirm& message) {
+    see(message.term);
+    if (message.term != ballot_.term) return;
     promise();
-    send(sender, confirmed{ballot_.term, asked.round});
+    send(sender, confirmed{ballot_.term, message.round});
 }
 
-/// For as long as a lease may last that the leader takes from this answer, or took before a restart
-/// from one that is forgotten (thesis, 6.4.1).
+/// Withholds the vote while the leader may hold a lease based on this reply, or on one sent before
+/// a restart (thesis, 6.4.1).
 void server::promise() { promised_ = output_.promised = options_.leases; }
 
 void server::receive(node_id sender, const confirmed& answer) {
@@ -321,11 +319,11 @@ void server::receive(node_id sender, const confirmed& answer) {
 }
 
 bool server::is_followed_since(std::uint64_t round) const {
-    configuration heard{options_.self};
+    configuration acks{options_.self};
     for (const auto& [id, each] : followers_) {
-        if (each.round >= round) heard.insert(id);
+        if (each.round >= round) acks.insert(id);
     }
-    return is_majority(heard, members_);
+    return is_majority(acks, members_);
 }
 
 void server::answer_reads() {
@@ -339,34 +337,34 @@ void server::answer_reads() {
 
 // ---- members -----------------------------------------------------------------------------------
 
-// They change one at a time (thesis, 4): any majority of the old has a server of any majority of
-// the new, and a change is in effect where it is in the log.
+// Members change one at a time, so old and new majorities intersect (thesis, 4). A change takes
+// effect on a server as soon as it is in its log.
 
-bool server::is_majority(const configuration& some, const configuration& all) {
-    const auto counted =
-        std::count_if(all.begin(), all.end(), [&](node_id each) { return some.contains(each); });
-    return 2 * static_cast<std::size_t>(counted) > all.size();
+bool server::is_majority(const configuration& subset, const configuration& all) {
+    const auto count =
+        std::count_if(all.begin(), all.end(), [&](node_id each) { return subset.contains(each); });
+    return 2 * static_cast<std::size_t>(count) > all.size();
 }
 
 const configuration& server::members_at(log_index limit) const {
-    const log_index from = log_.members_before(limit);
-    return from == 0 ? options_.first : log_.at(from).members;
+    const log_index index = log_.members_before(limit);
+    return index == 0 ? options_.first : log_.at(index).members;
 }
 
 /// A leader cannot be removed: another has to lead first. A second change, or one before the leader
-/// knows what is committed, could make two majorities that do not meet (Ongaro, raft-dev, 2015).
-change_outcome server::change(node_id who, bool joins) {
+/// knows what is committed, could create disjoint majorities (Ongaro, raft-dev, 2015).
+change_outcome server::change(node_id peer, bool joins) {
     if (!committed_in_term() && !has("early-change")) {
         ensure_entry_of_term();
         return change_outcome::not_now;
     }
     if (members_at_ > commit_ && !has("two-changes")) return change_outcome::not_now;
-    if (members_.contains(who) == joins) return change_outcome::as_it_was;
-    if (who == options_.self) return change_outcome::refused;
-    configuration changed = members_;
-    if (joins) changed.insert(who);
-    if (!joins) changed.erase(who);
-    add({ballot_.term, entry_kind::members, {}, std::move(changed)});
+    if (members_.contains(peer) == joins) return change_outcome::as_it_was;
+    if (peer == options_.self) return change_outcome::refused;
+    configuration config = members_;
+    if (joins) config.insert(peer);
+    if (!joins) config.erase(peer);
+    add({ballot_.term, entry_kind::members, {}, std::move(config)});
     return change_outcome::begun;
 }
 
@@ -375,12 +373,12 @@ node_id server::whom_to_ask() const {
     return knows || members_.empty() ? leader_ : *members_.begin();
 }
 
-/// After each change of the log, and of who leads.
+/// Updates the members and followers. Call after each change of log or leader.
 void server::log_is_now() {
     members_at_ = log_.members_before(log_.last());
-    const configuration& now = members_at(log_.last());
-    output_.members_changed = output_.members_changed || now != members_;
-    members_ = now;
+    const configuration& latest = members_at(log_.last());
+    output_.members_changed = output_.members_changed || latest != members_;
+    members_ = latest;
     if (role_ != role::leader) return;
     std::erase_if(followers_, [this](const auto& each) { return !members_.contains(each.first); });
     for (const node_id each : members_) {
@@ -389,12 +387,12 @@ void server::log_is_now() {
     }
 }
 
-/// It campaigns because it does not know, and would go on for ever. One that lacks a committed
-/// entry cannot win, so nothing is lost by not listening.
-bool server::was_removed(node_id who, const request_vote& asked) const {
-    const log_index at = log_.members_before(commit_);
-    return at != 0 && !log_.at(at).members.contains(who) &&
-           asked.end < log_end{log_.term_at(at), at};
+/// A server that missed its removal would campaign indefinitely. It lacks a committed entry and
+/// cannot win, so it is safe to ignore.
+bool server::was_removed(node_id peer, const request_vote& message) const {
+    const log_index index = log_.members_before(commit_);
+    return index != 0 && !log_.at(index).members.contains(peer) &&
+           message.end < log_end{log_.term_at(index), index};
 }
 
 }  // namespace partita::raft

@@ -13,45 +13,43 @@
 
 namespace partita::raft {
 
-/// What a server knows of another one that it leads.
+/// The leader's state for one follower.
 struct follower_state {
-    log_index match = 0;      ///< the logs are known to agree up to there
+    log_index match = 0;      ///< the last index known to match
     log_index next = 1;       ///< the entry to send
-    log_index commit = 0;     ///< as it said last
-    std::uint64_t round = 0;  ///< of reads, that it confirmed
-    bool probing = true;      ///< not known yet where the logs agree: no entries (LogCabin)
-    bool in_flight = false;   ///< something was sent and not answered since
+    log_index commit = 0;     ///< last reported commit index
+    std::uint64_t round = 0;  ///< last confirmed read round
+    bool probing = true;      ///< match unknown, so send no entries (as in LogCabin)
+    bool in_flight = false;   ///< an append awaits its reply
     bool answered = false;    ///< since the last beat
 };
 
 using server_message =
     std::variant<request_vote, vote, append, appended, confirm, confirmed, not_a_member>;
 
-/// What has to be done outside after an input, in this order: what changed must be durable before
-/// any message leaves.
+/// The effects of an input, to be executed in this order. Changes must be durable before any
+/// message is sent.
 struct server_output {
     bool ballot_changed = false;
     bool log_changed = false;
     bool members_changed = false;
     bool elected = false;
     bool restart_timer = false;
-    bool promised = false;    ///< to vote for nobody for a while, from now on
-    std::uint64_t round = 0;  ///< of reads, that begins, and a lease with it; 0: none
+    bool promised = false;    ///< a promise not to vote begins
+    std::uint64_t round = 0;  ///< a new read round and its lease; 0: none
     std::optional<log_index> cut;
     std::vector<std::pair<node_id, server_message>> messages;
-    std::vector<std::uint64_t>
-        reads;  ///< that may be answered once all that is committed is applied
+    std::vector<std::uint64_t> reads;  ///< to answer after applying committed entries
 };
 
-/// How to go on without further input.
+/// The timer that the server needs next.
 enum class pace : std::uint8_t { asleep, election, heartbeat };
 
-/// What became of an order to change the members.
+/// The result of a membership change request.
 enum class change_outcome : std::uint8_t { as_it_was, begun, not_now, refused };
 
 /// The consensus module of one Raft server (Ongaro and Ousterhout, 2014), a pure state machine:
-/// inputs change it, and what is to be done outside is taken with take_output(). It knows no clock
-/// and no disk.
+/// inputs change it, and take_output() returns the effects to execute. It uses no clock or disk.
 ///
 /// Invariants: the term never falls; one vote a term; an entry at or below the commit index never
 /// changes.
@@ -59,11 +57,11 @@ class server {
    public:
     struct options {
         node_id self;
-        configuration first;  ///< the members as long as the log names none
+        configuration first;  ///< used until the log has a configuration
         bug planted{};
         bool leases = false;
     };
-    /// As it comes back from its disk; new with the defaults.
+    /// Restores a server from its persistent state. Pass empty values for a new one.
     server(options, ballot, log);
 
     void receive(node_id sender, const request_vote&);
@@ -74,28 +72,28 @@ class server {
     void receive(node_id sender, const confirmed&);
     void receive(node_id sender, const not_a_member&);
 
-    /// The election timeout passed, or somebody wants it so.
+    /// Starts an election, on timeout or on request.
     void campaign();
     /// The heartbeat interval passed.
     void beat();
-    /// That server does not answer, or is down. If it leads, there will have to be an election.
+    /// Reports an unresponsive server. If it is the leader, the election timer starts.
     void suspect(node_id);
     /// A client waits for a leader.
     void wake();
-    /// The time of the lease that began with that round is over, or of the last promise.
+    /// Report the expiry of the lease that began with `round`, or of the last promise.
     void end_lease(std::uint64_t round) { ended_round_ = std::max(ended_round_, round); }
     void end_promise() { promised_ = false; }
 
     /// Requires: leads().
     void propose(const request&);
-    /// `leased`: if the lease is not over, it answers at once.
+    /// With `leased`, answers immediately while the lease is valid.
     void read(std::uint64_t token, bool leased = false);
     [[nodiscard]] change_outcome change(node_id, bool joins);
 
     [[nodiscard]] server_output take_output() { return std::exchange(output_, {}); }
     [[nodiscard]] bool leads() const { return role_ == role::leader; }
     [[nodiscard]] node_id leader() const { return leader_; }
-    /// The leader; where nobody is known and this is no member, a member.
+    /// Returns the leader, or a member if the leader is unknown and this server is not a member.
     [[nodiscard]] node_id whom_to_ask() const;
     [[nodiscard]] const raft::ballot& ballot() const { return ballot_; }
     [[nodiscard]] const raft::log& log() const { return log_; }
@@ -103,7 +101,7 @@ class server {
     [[nodiscard]] const configuration& members() const { return members_; }
     /// A server with nothing outstanding sleeps, like CockroachDB's quiescent ranges.
     [[nodiscard]] pace next() const;
-    /// How often in a row the last pace was in vain; the next pause is to be longer.
+    /// The number of consecutive unsuccessful elections or heartbeats, for backoff.
     [[nodiscard]] std::uint32_t failures() const { return failures_; }
 
    private:
@@ -143,9 +141,9 @@ class server {
     void log_is_now();
     [[nodiscard]] const configuration& members_at(log_index) const;
     [[nodiscard]] bool was_removed(node_id, const request_vote&) const;
-    [[nodiscard]] static bool is_majority(const configuration& some, const configuration& all);
+    [[nodiscard]] static bool is_majority(const configuration& subset, const configuration& all);
 
-    [[nodiscard]] bool has(bug which) const { return options_.planted == which; }
+    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
     template <typename Message>
     void send(node_id receiver, Message&& message) {
         output_.messages.emplace_back(receiver, std::forward<Message>(message));
@@ -155,7 +153,7 @@ class server {
     raft::ballot ballot_;
     raft::log log_;
     configuration members_;
-    log_index members_at_ = 0;  ///< where in the log they are from
+    log_index members_at_ = 0;  ///< the log index of members_
     log_index commit_ = 0;
     role role_ = role::follower;
     node_id leader_;
@@ -165,7 +163,7 @@ class server {
     std::map<node_id, follower_state> followers_;
     std::vector<waiting_read> reads_;
     std::uint64_t round_ = 0;
-    std::uint64_t ended_round_ = 0;  ///< leases of rounds up to there are over
+    std::uint64_t ended_round_ = 0;  ///< leases up to this round have expired
     bool promised_ = false;
     server_output output_;
 };

@@ -4,7 +4,7 @@
 
 namespace partita::replication {
 
-/// Those of primary_backup().
+/// The planted bugs of primary_backup().
 inline constexpr planted_bug bugs[] = {
     {"P1", "early-commit", "a write is answered and seen once the primary has it",
      "Partisan protocols/alsberg_day.erl", R"(app primary-backup variant=acked bug=early-commit

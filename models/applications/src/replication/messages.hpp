@@ -11,7 +11,7 @@
 
 namespace partita::replication {
 
-/// Names a client's request for ever: the node it was made at, that node's life, a count.
+/// A unique request id: originating node, its incarnation, and a sequence number.
 struct request_number {
     node_id origin;
     std::uint64_t life = 0;
@@ -30,23 +30,23 @@ struct entry {
 };
 PARTITA_MESSAGE(entry, place, by, key, value)
 
-/// Who replicates for whom during one epoch.
+/// The primary and members of one epoch.
 struct view {
     std::uint64_t epoch = 0;
     node_id primary;
-    std::set<node_id> members;  ///< the primary among them
+    std::set<node_id> members;  ///< including the primary
     bool operator==(const view&) const = default;
 };
 PARTITA_MESSAGE(view, epoch, primary, members)
 
-/// All that a replica knows, and what its storage keeps.
+/// The persistent state of a replica.
 struct replica_state {
     std::uint64_t promised = 0;  ///< no message of an earlier epoch is obeyed
-    view now;                    ///< the view that `log` is of
+    view now;                    ///< the view that `log` belongs to
     std::vector<entry> log;
     std::uint64_t committed = 0;  ///< all members had the entries up to here
     bool operator==(const replica_state&) const = default;
-    /// Of several the greatest has every write that all members of a view had.
+    /// The highest-ranked log contains every write that all members of a view had.
     [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> rank() const {
         return {now.epoch, log.empty() ? 0 : log.back().place};
     }
@@ -72,7 +72,7 @@ struct forward {
     std::string value;
 };
 PARTITA_MESSAGE(forward, by, reads, key, value)
-/// Comes to the client as well.
+/// Also relayed to the client.
 struct answered {
     request_number by;
     std::string value;
@@ -85,13 +85,13 @@ struct replicate {
     entry what;
 };
 PARTITA_MESSAGE(replicate, epoch, what)
-/// I have all entries up to that place.
+/// Acknowledges all entries up to `place`.
 struct replicated {
     std::uint64_t epoch = 0;
     std::uint64_t place = 0;
 };
 PARTITA_MESSAGE(replicated, epoch, place)
-/// Is that still the epoch, now that somebody wants to read?
+/// Checks before a read that the epoch is still current.
 struct confirm {
     std::uint64_t epoch = 0;
     request_number reader;
@@ -105,13 +105,13 @@ PARTITA_MESSAGE(confirmed, epoch, reader)
 /// To a node outside the view.
 struct probe {};
 PARTITA_MESSAGE(probe)
-/// Answers a probe, and whatever comes of an epoch that is over.
+/// The reply to a probe or to a message from an old epoch.
 struct alive {
     std::uint64_t promised = 0;
 };
 PARTITA_MESSAGE(alive, promised)
 
-// Of a change of view.
+// View changes.
 struct join_epoch {
     std::uint64_t epoch = 0;
 };

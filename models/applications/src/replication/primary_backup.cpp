@@ -24,32 +24,32 @@ replica_options options_of(const settings& settings) {
     return {variant, bug(settings)};
 }
 
-// ---- what clients do ---------------------------------------------------------------------------
+// ---- client commands ---------------------------------------------------------------------------
 
-response run_read(fiber_context& self, const command& asked) {
-    const auto told =
-        self.call<answered>(self.local(replica_name), client_read{asked.arguments[0]}, client_time);
-    return told ? response::ok(told->value) : response::unknown("timeout");
+response run_read(fiber_context& self, const command& request) {
+    const auto reply = self.call<answered>(self.local(replica_name),
+                                           client_read{request.arguments[0]}, client_time);
+    return reply ? response::ok(reply->value) : response::unknown("timeout");
 }
 
-response run_write(fiber_context& self, const command& asked) {
-    const client_write wanted{asked.arguments[0], asked.arguments[1]};
+response run_write(fiber_context& self, const command& request) {
+    const client_write message{request.arguments[0], request.arguments[1]};
     return common::ok_or_timeout(
-        self.call<answered>(self.local(replica_name), wanted, client_time).has_value());
+        self.call<answered>(self.local(replica_name), message, client_time).has_value());
 }
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
-/// Of those that are up, the one whose log a change of view would choose. Requires: any is up.
+/// Returns the replica whose log a view change would choose. Requires: `up` is not empty.
 const std::pair<const node_id, replica_is>& newest_of(const std::map<node_id, replica_is>& up) {
     return *std::max_element(up.begin(), up.end(), [](const auto& one, const auto& other) {
         return one.second.known.rank() < other.second.known.rank();
     });
 }
 
-std::optional<finding> linearizable(const evidence& seen) {
+std::optional<finding> linearizable(const evidence& trial) {
     return finding_of(
-        check_stock_model("register", kept_order::real_time, common::registers_of(seen.history)));
+        check_stock_model("register", kept_order::real_time, common::registers_of(trial.history)));
 }
 
 /// How many writes of one value to one key there were.
@@ -59,45 +59,46 @@ std::ptrdiff_t equal_writes(const history& all, const command& write) {
     });
 }
 
-/// The acknowledged write that this log has not, or has more often than it was asked for.
-std::optional<finding> wrong_in(const evidence& seen, node_id at, const std::vector<entry>& log) {
-    for (const operation& each : seen.history) {
+/// Finds an acknowledged write that the log lacks, or a write logged more often than requested.
+std::optional<finding> wrong_in(const evidence& trial, node_id node,
+                                const std::vector<entry>& log) {
+    for (const operation& each : trial.history) {
         if (each.command.name != "write") continue;
-        const auto times = std::count_if(log.begin(), log.end(), [&](const entry& kept) {
-            return kept.key == each.command.arguments[0] && kept.value == each.command.arguments[1];
+        const auto times = std::count_if(log.begin(), log.end(), [&](const entry& item) {
+            return item.key == each.command.arguments[0] && item.value == each.command.arguments[1];
         });
         command plain = each.command;
         plain.background = false;
         const std::string text = "'" + to_text(plain) + "'";
         if (times == 0 && each.response.kind == response_kind::ok)
-            return finding{"acknowledged write lost", at.name() + " has no " + text};
-        if (times > equal_writes(seen.history, each.command))
-            return finding{"write done twice", at.name() + " did " + text + " twice"};
+            return finding{"acknowledged write lost", node.name() + " has no " + text};
+        if (times > equal_writes(trial.history, each.command))
+            return finding{"write done twice", node.name() + " did " + text + " twice"};
     }
     return std::nullopt;
 }
 
-std::optional<finding> kept(const evidence& seen) {
-    if (!options_of(seen.settings).changes_views()) {
-        std::map<node_id, replica_state> last;  // of those that are down, too: it is on their disks
-        for (auto& each : seen.trace.notes<replica_is>())
+std::optional<finding> kept(const evidence& trial) {
+    if (!options_of(trial.settings).changes_views()) {
+        std::map<node_id, replica_state> last;  // includes the disks of nodes that are down
+        for (auto& each : trial.trace.notes<replica_is>())
             last[each.node] = std::move(each.value.known);
-        for (const auto& [at, state] : last) {
-            if (auto wrong = wrong_in(seen, at, state.log)) return wrong;
+        for (const auto& [node, state] : last) {
+            if (auto violation = wrong_in(trial, node, state.log)) return violation;
         }
         return std::nullopt;
     }
-    const auto up = common::last_notes<replica_is>(seen.trace);
-    if (up.size() <= seen.nodes.size() / 2) return std::nullopt;
-    return wrong_in(seen, newest_of(up).first, newest_of(up).second.known.log);
+    const auto up = common::last_notes<replica_is>(trial.trace);
+    if (up.size() <= trial.nodes.size() / 2) return std::nullopt;
+    return wrong_in(trial, newest_of(up).first, newest_of(up).second.known.log);
 }
 
-/// Liveness, so only for what is up in the end.
-std::optional<finding> converged(const evidence& seen) {
-    const replica_options options = options_of(seen.settings);
-    const auto up = common::last_notes<replica_is>(seen.trace);
-    const bool all_up = up.size() == seen.nodes.size();
-    const bool enough = options.changes_views() ? up.size() > seen.nodes.size() / 2 : all_up;
+/// A liveness property, so it covers only nodes that are up at the end.
+std::optional<finding> converged(const evidence& trial) {
+    const replica_options options = options_of(trial.settings);
+    const auto up = common::last_notes<replica_is>(trial.trace);
+    const bool all_up = up.size() == trial.nodes.size();
+    const bool enough = options.changes_views() ? up.size() > trial.nodes.size() / 2 : all_up;
     if (!enough) return std::nullopt;
     const replica_state& newest = newest_of(up).second.known;
     const auto primary = up.find(newest.now.primary);
@@ -106,22 +107,25 @@ std::optional<finding> converged(const evidence& seen) {
         return finding{"stuck write", "place " + std::to_string(newest.log.back().place) + " of " +
                                           newest.now.primary.name() + " is still not committed"};
     }
-    for (const auto& [at, said] : up) {
-        if (all_up && said.known.log != newest.log)
-            return finding{"replicas differ", at.name() + " and " + newest_of(up).first.name()};
+    for (const auto& [node, note] : up) {
+        if (all_up && note.known.log != newest.log)
+            return finding{"replicas differ", node.name() + " and " + newest_of(up).first.name()};
     }
     return std::nullopt;
 }
 
-std::optional<finding> quiet(const evidence& seen) {
-    // The timers of overlays that look for better neighbours go on for ever.
-    const std::set<std::string> restful{"none", "full-mesh", "client-server", "static", "ring"};
-    const auto& events = seen.trace.events();
+std::optional<finding> quiet(const evidence& trial) {
+    // Overlays that optimize their neighbours never stop their timers.
+    const std::set<std::string> quiet_overlays{"none", "full-mesh", "client-server", "static",
+                                               "ring"};
+    const auto& events = trial.trace.events();
     const bool was_changed = std::any_of(events.begin(), events.end(), [&](const auto& each) {
-        return each.kind == event_kind::fault && seen.trace.text(each).starts_with("fault switch ");
+        return each.kind == event_kind::fault &&
+               trial.trace.text(each).starts_with("fault switch ");
     });
-    if (was_changed || !restful.contains(seen.settings.value("overlay"))) return std::nullopt;
-    if (seen.quiescent || common::last_notes<replica_is>(seen.trace).size() != seen.nodes.size())
+    if (was_changed || !quiet_overlays.contains(trial.settings.value("overlay")))
+        return std::nullopt;
+    if (trial.quiescent || common::last_notes<replica_is>(trial.trace).size() != trial.nodes.size())
         return std::nullopt;
     return finding{"retries for ever", "all nodes are up, and yet timers go on"};
 }

@@ -14,14 +14,14 @@ constexpr int tries_most = 4;     // then the client has given up
 constexpr int tries_patient = 2;  // then the primary is suspected
 
 constexpr std::chrono::milliseconds last_call{100};  // for more than a majority to join an epoch
-constexpr std::chrono::milliseconds stagger{250};    // so that candidates do not meet for ever
+constexpr std::chrono::milliseconds stagger{250};    // avoids duelling candidates
 
 }  // namespace
 
 void replica::on_start(context& self) {
     state_.now = {0, nodes_.front(), {nodes_.begin(), nodes_.end()}};
-    if (auto kept = common::kept_at<replica_state>(self.storage(), state_key)) {
-        state_ = std::move(*kept);
+    if (auto state = common::kept_at<replica_state>(self.storage(), state_key)) {
+        state_ = std::move(*state);
     }
     self.note(replica_is{state_});
     if (restless()) arm_election(self);
@@ -42,7 +42,7 @@ std::set<node_id> replica::backups(const context& self) const {
     return all;
 }
 
-/// As far as all members have it.
+/// Returns the last committed value.
 std::string replica::value_of(const std::string& key) const {
     for (auto each = state_.log.rbegin(); each != state_.log.rend(); ++each) {
         if (each->place <= state_.committed && each->key == key) return each->value;
@@ -58,27 +58,27 @@ void replica::save(context& self) {
 
 // ---- for the clients of this node --------------------------------------------------------------
 
-void replica::on_message(context& self, const client_write& asked) {
-    begin(self, {{}, false, asked.key, asked.value});
+void replica::on_message(context& self, const client_write& request) {
+    begin(self, {{}, false, request.key, request.value});
 }
 
-void replica::on_message(context& self, const client_read& asked) {
-    begin(self, {{}, true, asked.key, {}});
+void replica::on_message(context& self, const client_read& request) {
+    begin(self, {{}, true, request.key, {}});
 }
 
-void replica::begin(context& self, forward what) {
+void replica::begin(context& self, forward request) {
     const std::uint64_t number = ++last_number_;
-    what.by = {self.node(), life_, number};
-    pending_[number] = {self.caller(), what};
+    request.by = {self.node(), incarnation_, number};
+    pending_[number] = {self.caller(), request};
     if (options_.retries()) self.send_after(retry_time, forward_again{number});
-    pass_on(self, what);
+    pass_on(self, request);
 }
 
-void replica::pass_on(context& self, const forward& what) {
+void replica::pass_on(context& self, const forward& request) {
     if (leads(self)) {
-        serve(self, what);
+        serve(self, request);
     } else if (!restless() && state_.now.primary != self.node()) {
-        self.send(self.peer(state_.now.primary), what);
+        self.send(self.peer(state_.now.primary), request);
     }
 }
 
@@ -88,11 +88,11 @@ void replica::pass_on_all(context& self) {
     for (const forward& each : all) pass_on(self, each);
 }
 
-void replica::on_message(context& self, const answered& told) {
-    if (told.by.life != life_) return;
-    const auto found = pending_.find(told.by.number);
+void replica::on_message(context& self, const answered& reply) {
+    if (reply.by.life != incarnation_) return;
+    const auto found = pending_.find(reply.by.number);
     if (found == pending_.end()) return;
-    self.reply(found->second.client, told);
+    self.reply(found->second.client, reply);
     pending_.erase(found);
 }
 
@@ -109,46 +109,46 @@ void replica::on_message(context& self, const forward_again& due) {
     pass_on(self, forward(found->second.what));
 }
 
-void replica::answer(context& self, const request_number& by, std::string value) {
-    const answered told{by, std::move(value)};
-    if (by.origin == self.node()) return on_message(self, told);
-    self.send(self.peer(by.origin), told);
+void replica::answer(context& self, const request_number& id, std::string value) {
+    const answered reply{id, std::move(value)};
+    if (id.origin == self.node()) return on_message(self, reply);
+    self.send(self.peer(id.origin), reply);
 }
 
 // ---- primary -----------------------------------------------------------------------------------
 
-void replica::on_message(context& self, const forward& what) {
-    if (leads(self)) serve(self, what);
+void replica::on_message(context& self, const forward& request) {
+    if (leads(self)) serve(self, request);
 }
 
-void replica::serve(context& self, const forward& what) {
-    if (what.reads) return serve_read(self, what);
-    serve_write(self, what);
+void replica::serve(context& self, const forward& request) {
+    if (request.reads) return serve_read(self, request);
+    serve_write(self, request);
 }
 
-void replica::serve_write(context& self, const forward& what) {
-    const auto same = [&](const entry& each) { return each.by == what.by; };
-    const auto known = std::find_if(state_.log.begin(), state_.log.end(), same);
-    if (known != state_.log.end() && !has("double-apply")) {
-        if (known->place <= state_.committed) answer(self, what.by, {});
+void replica::serve_write(context& self, const forward& request) {
+    const auto same = [&](const entry& each) { return each.by == request.by; };
+    const auto it = std::find_if(state_.log.begin(), state_.log.end(), same);
+    if (it != state_.log.end() && !has("double-apply")) {
+        if (it->place <= state_.committed) answer(self, request.by, {});
         return;
     }
-    const entry fresh{last_place() + 1, what.by, what.key, what.value};
-    state_.log.push_back(fresh);
-    writes_[fresh.place];
+    const entry item{last_place() + 1, request.by, request.key, request.value};
+    state_.log.push_back(item);
+    writes_[item.place];
     save(self);
-    self.send_peers(backups(self), replicate{state_.now.epoch, fresh});
+    self.send_peers(backups(self), replicate{state_.now.epoch, item});
     if (options_.retries()) arm_retry(self);
     complete(self);
 }
 
-/// Where nobody else can have become primary, nobody has to be asked.
-void replica::serve_read(context& self, const forward& what) {
+/// Without view changes the primary is fixed, so a read needs no confirmation.
+void replica::serve_read(context& self, const forward& request) {
     if (!options_.changes_views() || has("unconfirmed-read")) {
-        return answer(self, what.by, value_of(what.key));
+        return answer(self, request.by, value_of(request.key));
     }
-    reads_.try_emplace(what.by, open_read{what.key, {}});
-    self.send_peers(backups(self), confirm{state_.now.epoch, what.by});
+    reads_.try_emplace(request.by, open_read{request.key, {}});
+    self.send_peers(backups(self), confirm{state_.now.epoch, request.by});
     arm_retry(self);
     finish_reads(self);
 }
@@ -159,10 +159,10 @@ void replica::on_message(context& self, const replicated& ack) {
     complete(self);
 }
 
-void replica::count_reply(node_id backup, std::uint64_t place) {
+void replica::count_reply(node_id backup, std::uint64_t index) {
     silent_[backup] = 0;
-    for (auto& [at, each] : writes_) {
-        if (at > place) break;
+    for (auto& [position, each] : writes_) {
+        if (position > index) break;
         const bool is_new = std::count(each.replies.begin(), each.replies.end(), backup) == 0;
         if (is_new || has("duplicate-acks")) each.replies.push_back(backup);
     }
@@ -171,14 +171,14 @@ void replica::count_reply(node_id backup, std::uint64_t place) {
 /// In order: an entry is committed with all before it.
 void replica::complete(context& self) {
     const std::size_t needed = has("early-commit") ? 0 : state_.now.members.size() - 1;
-    for (auto at = writes_.begin(); at != writes_.end() && at->second.replies.size() >= needed;) {
-        const std::uint64_t place = at->first;
-        state_.committed = std::max(state_.committed, place);
+    for (auto it = writes_.begin(); it != writes_.end() && it->second.replies.size() >= needed;) {
+        const std::uint64_t index = it->first;
+        state_.committed = std::max(state_.committed, index);
         save(self);
-        const auto is_it = [&](const entry& each) { return each.place == place; };
-        answer(self, std::find_if(state_.log.begin(), state_.log.end(), is_it)->by, {});
-        const bool forgets = !at->second.retried || !has("never-forgotten");
-        at = forgets ? writes_.erase(at) : std::next(at);
+        const auto matches = [&](const entry& each) { return each.place == index; };
+        answer(self, std::find_if(state_.log.begin(), state_.log.end(), matches)->by, {});
+        const bool forgets = !it->second.retried || !has("never-forgotten");
+        it = forgets ? writes_.erase(it) : std::next(it);
     }
     finish_reads(self);
 }
@@ -193,13 +193,13 @@ void replica::on_message(context& self, const confirmed& ack) {
 
 void replica::finish_reads(context& self) {
     if (state_.committed < served_from_) return;
-    for (auto at = reads_.begin(); at != reads_.end();) {
-        if (at->second.confirmers.size() + 1 < majority()) {
-            ++at;
+    for (auto it = reads_.begin(); it != reads_.end();) {
+        if (it->second.confirmers.size() + 1 < majority()) {
+            ++it;
             continue;
         }
-        answer(self, at->first, value_of(at->second.key));
-        at = reads_.erase(at);
+        answer(self, it->first, value_of(it->second.key));
+        it = reads_.erase(it);
     }
 }
 
@@ -224,7 +224,7 @@ void replica::on_message(context& self, const retry&) {
     if (waits && !has("one-retry")) arm_retry(self);
 }
 
-/// Whatever that backup has not answered yet; false when it has answered all.
+/// Resends all messages that the backup has not answered. Returns false if there are none.
 bool replica::send_again(context& self, node_id backup) {
     if (!installed_.contains(backup)) {
         self.send(self.peer(backup), install{state_.now, state_.log, state_.committed});
@@ -232,13 +232,13 @@ bool replica::send_again(context& self, node_id backup) {
     }
     bool any = false;
     for (const entry& each : state_.log) {
-        const auto at = writes_.find(each.place);
-        if (at == writes_.end()) continue;
-        const auto& replies = at->second.replies;
+        const auto it = writes_.find(each.place);
+        if (it == writes_.end()) continue;
+        const auto& replies = it->second.replies;
         if (std::count(replies.begin(), replies.end(), backup) != 0 && !has("never-forgotten")) {
             continue;
         }
-        at->second.retried = any = true;
+        it->second.retried = any = true;
         self.send(self.peer(backup), replicate{state_.now.epoch, each});
     }
     for (const auto& [reader, each] : reads_) {
@@ -257,7 +257,7 @@ void replica::arm_retry(context& self) {
 
 // ---- backup ------------------------------------------------------------------------------------
 
-/// Whether a message of that epoch is to be obeyed; tells the sender of one that is over.
+/// Returns true if `epoch` is current. Notifies the sender if it is stale.
 bool replica::obeys(context& self, std::uint64_t epoch) {
     if (epoch < state_.promised) self.send(self.sender(), alive{state_.promised});
     return epoch == state_.promised && epoch == state_.now.epoch;
@@ -284,11 +284,11 @@ void replica::on_message(context& self, const confirm& question) {
 // ---- changes of view ---------------------------------------------------------------------------
 
 /// Each epoch has one node that may be its primary.
-std::uint64_t replica::next_epoch(const context& self, std::uint64_t above) const {
-    const auto place = std::find(nodes_.begin(), nodes_.end(), self.node()) - nodes_.begin();
-    const auto mine = static_cast<std::uint64_t>(place);
-    std::uint64_t next = above + 1;
-    while (next % nodes_.size() != mine) ++next;
+std::uint64_t replica::next_epoch(const context& self, std::uint64_t floor) const {
+    const auto index = std::find(nodes_.begin(), nodes_.end(), self.node()) - nodes_.begin();
+    const auto slot = static_cast<std::uint64_t>(index);
+    std::uint64_t next = floor + 1;
+    while (next % nodes_.size() != slot) ++next;
     return next;
 }
 
@@ -300,10 +300,10 @@ void replica::step_down() {
     candidacy_.reset();
 }
 
-/// What a primary begins with: entries that are not known to be committed yet.
+/// Initializes the primary's pending writes from the entries not known to be committed.
 void replica::open_log() {
     step_down();
-    // A view of all from the start needs no word.
+    // The initial view needs no install message.
     if (state_.now.epoch == 0) installed_ = state_.now.members;
     for (const entry& each : state_.log) {
         if (each.place > state_.committed) writes_[each.place];
@@ -314,13 +314,13 @@ void replica::open_log() {
 void replica::arm_election(context& self) {
     if (election_armed_) return;
     election_armed_ = true;
-    const auto place = std::find(nodes_.begin(), nodes_.end(), self.node()) - nodes_.begin();
-    self.send_after(retry_time + stagger * place, elect{});
+    const auto index = std::find(nodes_.begin(), nodes_.end(), self.node()) - nodes_.begin();
+    self.send_after(retry_time + stagger * index, elect{});
 }
 
-void replica::begin_election(context& self, std::uint64_t above) {
+void replica::begin_election(context& self, std::uint64_t floor) {
     step_down();
-    state_.promised = next_epoch(self, std::max({above, heard_of_, state_.promised}));
+    state_.promised = next_epoch(self, std::max({floor, heard_of_, state_.promised}));
     save(self);
     candidacy_ = candidacy{state_.promised, {{self.node(), state_}}};
     self.send_peers(others(self), join_epoch{state_.promised});
@@ -340,27 +340,27 @@ void replica::on_message(context& self, const elect&) {
     arm_election(self);
 }
 
-void replica::on_message(context& self, const join_epoch& asked) {
-    if (asked.epoch < state_.promised) {
+void replica::on_message(context& self, const join_epoch& request) {
+    if (request.epoch < state_.promised) {
         self.send(self.sender(), alive{state_.promised});
         return;
     }
-    if (asked.epoch == state_.now.epoch) return;
-    if (asked.epoch > state_.promised) {
+    if (request.epoch == state_.now.epoch) return;
+    if (request.epoch > state_.promised) {
         step_down();
-        state_.promised = asked.epoch;
+        state_.promised = request.epoch;
         save(self);
         arm_election(self);
     }
-    self.send(self.sender(), epoch_joined{asked.epoch, state_});
+    self.send(self.sender(), epoch_joined{request.epoch, state_});
 }
 
-void replica::on_message(context& self, const epoch_joined& told) {
-    if (!candidacy_ || candidacy_->epoch != told.epoch) return;
-    candidacy_->joined[self.sender().node] = told.known;
+void replica::on_message(context& self, const epoch_joined& reply) {
+    if (!candidacy_ || candidacy_->epoch != reply.epoch) return;
+    candidacy_->joined[self.sender().node] = reply.known;
     if (candidacy_->joined.size() == nodes_.size()) return form_view(self);
     if (candidacy_->joined.size() == majority()) {
-        self.send_after(last_call, enough_joined{told.epoch});
+        self.send_after(last_call, enough_joined{reply.epoch});
     }
 }
 
@@ -369,13 +369,13 @@ void replica::on_message(context& self, const enough_joined& due) {
 }
 
 void replica::form_view(context& self) {
-    const candidacy won = *std::exchange(candidacy_, std::nullopt);
-    const replica_state* best = &won.joined.at(self.node());
-    view next{won.epoch, self.node(), {}};
-    for (const auto& [member, known] : won.joined) {
+    const candidacy election = *std::exchange(candidacy_, std::nullopt);
+    const replica_state* best = &election.joined.at(self.node());
+    view next{election.epoch, self.node(), {}};
+    for (const auto& [member, state] : election.joined) {
         next.members.insert(member);
-        state_.committed = std::max(state_.committed, known.committed);
-        if (known.rank() > best->rank() && !has("no-transfer")) best = &known;
+        state_.committed = std::max(state_.committed, state.committed);
+        if (state.rank() > best->rank() && !has("no-transfer")) best = &state;
     }
     state_.log = best->log;
     state_.now = std::move(next);
@@ -410,22 +410,21 @@ void replica::on_message(context& self, const installed& ack) {
     complete(self);
 }
 
-// ---- who is there ------------------------------------------------------------------------------
+// ---- probes ------------------------------------------------------------------------------------
 
 void replica::on_message(context& self, const probe&) {
     self.send(self.sender(), alive{state_.promised});
 }
 
-/// A node that is not in the view is there, or one that is has joined a later epoch: either takes a
-/// new view.
-void replica::on_message(context& self, const alive& told) {
-    heard_of_ = std::max(heard_of_, told.promised);
+/// Starts a view change if the sender is outside the view or has joined a later epoch.
+void replica::on_message(context& self, const alive& reply) {
+    heard_of_ = std::max(heard_of_, reply.promised);
     if (!leads(self) || !options_.changes_views()) return;
     const bool outside = !state_.now.members.contains(self.sender().node);
-    if (outside || told.promised > state_.promised) begin_election(self, told.promised);
+    if (outside || reply.promised > state_.promised) begin_election(self, reply.promised);
 }
 
-/// The bug acks_alone: the primary goes on without those that are silent, and asks nobody.
+/// The bug acks-alone: the primary drops silent members without a view change.
 void replica::drop_silent(context& self) {
     for (const auto& [each, times] : silent_) {
         if (times > 2) state_.now.members.erase(each);

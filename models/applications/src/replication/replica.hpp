@@ -11,7 +11,7 @@
 
 namespace partita::replication {
 
-/// The three shapes, as in Partisan's protocols/alsberg_day*.erl.
+/// The three variants of Partisan's protocols/alsberg_day*.erl.
 enum class variant { plain, acked, membership };
 
 struct replica_options {
@@ -26,30 +26,30 @@ inline constexpr std::string_view replica_name = "primary-backup";
 inline constexpr std::chrono::seconds client_time{4};
 inline constexpr std::chrono::seconds retry_time{1};
 
-/// One replica: stands for the clients of its node, and is backup or primary as the view says. What
-/// it acknowledges is on disk. Timers run only while there is something to wait for.
+/// A proxy for local clients, and primary or backup according to the view. It syncs before it
+/// acknowledges. Timers run only while work is pending.
 ///
-/// Invariant: a view has a majority of all nodes, and a node that joined an epoch obeys no earlier
-/// one. So whoever a majority joins hears of every entry that all members of a view had, and the
-/// log of the latest view, the longest of these, has them all.
+/// Invariant: a view has a majority of all nodes, and a node that joined an epoch rejects earlier
+/// ones. A candidate with a majority therefore receives every entry that all members of a view had,
+/// and the longest log of the latest view contains them all.
 class replica {
    public:
     using accepts = messages<client_write, client_read, forward, answered, replicate, replicated,
                              confirm, confirmed, probe, alive, join_epoch, epoch_joined, install,
                              installed, forward_again, retry, elect, enough_joined>;
 
-    replica(const replica_options& options, std::vector<node_id> nodes, std::uint64_t life)
-        : options_(options), nodes_(std::move(nodes)), life_(life) {}
+    replica(const replica_options& options, std::vector<node_id> nodes, std::uint64_t incarnation)
+        : options_(options), nodes_(std::move(nodes)), incarnation_(incarnation) {}
 
     void on_start(context&);
 
-    // Of clients, and for them.
+    // Client requests.
     void on_message(context&, const client_write&);
     void on_message(context&, const client_read&);
     void on_message(context&, const answered&);
     void on_message(context&, const forward_again&);
 
-    // Of primary and backups.
+    // Replication.
     void on_message(context&, const forward&);
     void on_message(context&, const replicate&);
     void on_message(context&, const replicated&);
@@ -57,7 +57,7 @@ class replica {
     void on_message(context&, const confirmed&);
     void on_message(context&, const retry&);
 
-    // Of views.
+    // View changes.
     void on_message(context&, const probe&);
     void on_message(context&, const alive&);
     void on_message(context&, const join_epoch&);
@@ -86,9 +86,9 @@ class replica {
         std::map<node_id, replica_state> joined;
     };
 
-    [[nodiscard]] bool has(bug which) const { return options_.planted == which; }
+    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
     [[nodiscard]] std::size_t majority() const { return nodes_.size() / 2 + 1; }
-    /// I am the primary, as far as I know.
+    /// Returns true if this node considers itself the primary.
     [[nodiscard]] bool leads(const context& self) const {
         return state_.now.primary == self.node() && !restless();
     }
@@ -110,15 +110,15 @@ class replica {
     void serve_write(context&, const forward&);
     void serve_read(context&, const forward&);
     void answer(context&, const request_number&, std::string value);
-    void count_reply(node_id backup, std::uint64_t place);
+    void count_reply(node_id backup, std::uint64_t index);
     void complete(context&);
     void finish_reads(context&);
     [[nodiscard]] bool send_again(context&, node_id backup);
     void arm_retry(context&);
 
-    [[nodiscard]] std::uint64_t next_epoch(const context&, std::uint64_t above) const;
+    [[nodiscard]] std::uint64_t next_epoch(const context&, std::uint64_t floor) const;
     void step_down();
-    void begin_election(context&, std::uint64_t above);
+    void begin_election(context&, std::uint64_t floor);
     void form_view(context&);
     void open_log();
     void drop_silent(context&);
@@ -126,18 +126,18 @@ class replica {
 
     replica_options options_;
     std::vector<node_id> nodes_;
-    std::uint64_t life_;
+    std::uint64_t incarnation_;
     replica_state state_;
 
     std::uint64_t last_number_ = 0;
     std::map<std::uint64_t, pending_request> pending_;
 
-    // Of a primary.
+    // Primary state.
     std::map<std::uint64_t, open_write> writes_;  // by place
     std::map<request_number, open_read> reads_;
     std::uint64_t served_from_ = 0;  // reads wait until this place is committed
-    std::set<node_id> installed_;    // who has the view
-    std::map<node_id, int> silent_;  // how many retries it has not answered
+    std::set<node_id> installed_;    // members that installed the view
+    std::map<node_id, int> silent_;  // unanswered retries per backup
     bool retry_armed_ = false;
 
     std::optional<candidacy> candidacy_;

@@ -18,11 +18,11 @@
 namespace partita::sqlite {
 namespace {
 
-// Rows are long against pages, and pages against sectors, caches and the WAL: a few transactions
-// are enough for all that SQLite does. Copies show which rows were written in part.
+// Rows are large relative to pages, and pages relative to sectors, the cache and the WAL, so a few
+// transactions exercise all of SQLite's mechanisms. The copies reveal partially written rows.
 #define PARTITA_COPIES(value) "replace(printf('%99c', ' '), ' ', " value ")"
 
-// A new database is made with care, whatever comes after.
+// The database is always created with synchronous=extra, regardless of the parameter.
 constexpr const char* small =
     "PRAGMA page_size = 1024; PRAGMA cache_size = 5; PRAGMA wal_autocheckpoint = 9; "
     "PRAGMA synchronous = extra";
@@ -98,16 +98,17 @@ class keeper {
         (void)run(schema);
         (void)run(synchronous_.c_str());
         const executed found = run(contents);
-        // What a failing disk refuses to tell is no fault of the database.
+        // A disk error is not a bug in the database.
         if (disk_failed_) return self.exit();
         self.note(recovered{check.answer, found.done ? found.answer : "nothing readable"});
     }
-    void on_message(context& self, const execute& asked) {
+    void on_message(context& self, const execute& request) {
         const sqlite_turn turn(self);
-        const statement& it = statements.at(asked.statement);
-        if (!it.is_transaction) return self.reply(self.caller(), run(it.sql, asked.arguments));
+        const statement& query = statements.at(request.statement);
+        if (!query.is_transaction)
+            return self.reply(self.caller(), run(query.sql, request.arguments));
         executed answer = run("BEGIN IMMEDIATE");
-        if (answer.done) answer = run(it.sql, asked.arguments);
+        if (answer.done) answer = run(query.sql, request.arguments);
         if (answer.done) answer = run(contents);
         if (answer.done) {
             self.note(committing{answer.answer});
@@ -119,24 +120,24 @@ class keeper {
 
    private:
     executed run(const char* sql, const std::vector<std::string>& arguments = {}) {
-        sqlite3_stmt* prepared = nullptr;
-        int code = sqlite3_prepare_v2(database_, sql, -1, &prepared, nullptr);
-        for (int at = 0; const std::string& each : arguments)
-            sqlite3_bind_text(prepared, ++at, each.c_str(), -1, SQLITE_STATIC);
-        executed made;
+        sqlite3_stmt* handle = nullptr;
+        int code = sqlite3_prepare_v2(database_, sql, -1, &handle, nullptr);
+        for (int index = 0; const std::string& each : arguments)
+            sqlite3_bind_text(handle, ++index, each.c_str(), -1, SQLITE_STATIC);
+        executed result;
         while (code == SQLITE_OK || code == SQLITE_ROW) {
-            code = sqlite3_step(prepared);
-            if (code == SQLITE_ROW && made.answer.empty() && sqlite3_column_text(prepared, 0))
-                made.answer = reinterpret_cast<const char*>(sqlite3_column_text(prepared, 0));
+            code = sqlite3_step(handle);
+            if (code == SQLITE_ROW && result.answer.empty() && sqlite3_column_text(handle, 0))
+                result.answer = reinterpret_cast<const char*>(sqlite3_column_text(handle, 0));
         }
-        made.done = code == SQLITE_DONE;
-        if (!made.done) made.answer = sqlite3_errmsg(database_);
+        result.done = code == SQLITE_DONE;
+        if (!result.done) result.answer = sqlite3_errmsg(database_);
         constexpr int basic = 0xff;  // of an extended code
         if (const int error = code & basic;
             error == SQLITE_IOERR || error == SQLITE_FULL || error == SQLITE_CANTOPEN)
             disk_failed_ = true;
-        sqlite3_finalize(prepared);
-        return made;
+        sqlite3_finalize(handle);
+        return result;
     }
 
     std::string journal_;
@@ -145,55 +146,56 @@ class keeper {
     bool disk_failed_ = false;
 };
 
-// ---- what must hold ----------------------------------------------------------------------------
+// ---- properties --------------------------------------------------------------------------------
 
-std::optional<finding> whole(const evidence& seen) {
-    for (const auto& each : seen.trace.notes<recovered>()) {
+std::optional<finding> whole(const evidence& trial) {
+    for (const auto& each : trial.trace.notes<recovered>()) {
         if (each.value.check != "ok")
             return finding{"corrupt database", each.node.name() + " found: " + each.value.check};
     }
     return std::nullopt;
 }
 
-std::optional<finding> durable(const evidence& seen) {
+std::optional<finding> durable(const evidence& trial) {
     struct known {
         std::vector<std::string> acknowledged{"nothing"};
-        std::vector<std::string> since;  ///< not acknowledged: each may be there, or not
+        std::vector<std::string> since;  ///< unacknowledged; each may or may not survive
     };
     std::map<node_id, known> all;
-    for (const traced_event& event : seen.trace.events()) {
-        known& here = all[event.node];
-        if (const auto begun = common::note_in<committing>(seen.trace, event))
-            here.since.push_back(begun->contents);
-        if (common::note_in<committed>(seen.trace, event)) {
-            here.acknowledged.push_back(here.since.back());
-            here.since.clear();
+    for (const traced_event& event : trial.trace.events()) {
+        known& state = all[event.node];
+        if (const auto note = common::note_in<committing>(trial.trace, event))
+            state.since.push_back(note->contents);
+        if (common::note_in<committed>(trial.trace, event)) {
+            state.acknowledged.push_back(state.since.back());
+            state.since.clear();
         }
-        const auto back = common::note_in<recovered>(seen.trace, event);
-        if (!back) continue;
-        const std::string& found = back->contents;
-        const std::string& last = here.acknowledged.back();
-        if (found != last && std::ranges::count(here.since, found) == 0) {
-            const bool older = std::ranges::count(here.acknowledged, found) != 0;
+        const auto recovery = common::note_in<recovered>(trial.trace, event);
+        if (!recovery) continue;
+        const std::string& found = recovery->contents;
+        const std::string& last = state.acknowledged.back();
+        if (found != last && std::ranges::count(state.since, found) == 0) {
+            const bool older = std::ranges::count(state.acknowledged, found) != 0;
             return finding{older ? "lost transaction" : "half a transaction",
                            event.node.name() + " holds " + found + ", but had committed " + last};
         }
-        here = {{found}, {}};
+        state = {{found}, {}};
     }
     return std::nullopt;
 }
 
 command_definition command_of(std::uint32_t number, const argument_generator& arguments) {
-    const statement& it = statements.at(number);
-    return {.usage = it.usage,
-            .about = it.about,
+    const statement& query = statements.at(number);
+    return {.usage = query.usage,
+            .about = query.about,
             .run =
-                [number](fiber_context& self, const command& asked) {
-                    const auto done = self.call<executed>(self.local("database"),
-                                                          execute{number, asked.arguments},
-                                                          std::chrono::seconds(1));
-                    if (!done) return response::unknown("timeout");
-                    return done->done ? response::ok(done->answer) : response::fail(done->answer);
+                [number](fiber_context& self, const command& request) {
+                    const auto reply = self.call<executed>(self.local("database"),
+                                                           execute{number, request.arguments},
+                                                           std::chrono::seconds(1));
+                    if (!reply) return response::unknown("timeout");
+                    return reply->done ? response::ok(reply->answer)
+                                       : response::fail(reply->answer);
                 },
             .arguments = arguments};
 }

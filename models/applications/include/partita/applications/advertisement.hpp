@@ -7,24 +7,23 @@
 
 namespace partita::advertisement {
 
-/// The advertisement counter of the SyncFree project, as an application under test,
-/// `advertisement` (Meiklejohn and Van Roy, Lasp, PPDP 2015, section 6). An advertisement is paid
-/// for `threshold` impressions. Every client shows it every so often, counts that in a grow-only
-/// counter, which it gossips to its neighbours, and stops once the counter has reached the
-/// threshold. Clients need no connection to all others: who their neighbours are is up to the
-/// overlay.
+/// The application `advertisement`: the advertisement counter of the SyncFree project (Meiklejohn
+/// and Van Roy, Lasp, PPDP 2015, section 6). An advertisement has a budget of `threshold`
+/// impressions. Each client shows it periodically, increments a grow-only counter, gossips the
+/// counter to its neighbours, and stops when it reaches the threshold. The overlay chooses the
+/// neighbours; a full mesh is not required.
 ///
-/// A client shows the advertisement again only when its neighbours have heard of the last time:
-/// that bounds how often it is shown too often by who has not heard yet.
+/// A client shows the advertisement again only after its neighbours have acknowledged the previous
+/// impression. This bounds the excess caused by stale counters.
 ///
-/// Properties: agree (in the end all know of equally many impressions), counted (none is lost or
-/// counted twice), enough (at most one a life of a client more than was paid for; groups that lost
-/// each other go on by themselves, each up to the threshold).
+/// Properties: agree (all final counts are equal), counted (no impression is lost or counted
+/// twice), enough (the budget is exceeded by at most one impression per client incarnation; each
+/// disconnected group may reach the threshold on its own).
 ///
-/// `bug=NAME` plants one of the mistakes that `partita zoo --list` tells of.
+/// `bug=NAME` enables one of the bugs listed by `partita zoo --list`.
 [[nodiscard]] application counter();
 
-/// Those of counter().
+/// The planted bugs of counter().
 extern const std::span<const planted_bug> bugs;
 
 }  // namespace partita::advertisement

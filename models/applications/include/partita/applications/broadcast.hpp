@@ -2,34 +2,33 @@
 
 #include <partita/trials/application.hpp>
 
-/// Values that go to all nodes, over whatever connects them.
+/// Broadcast over any overlay.
 namespace partita::broadcast {
 
-/// Broadcasts over any overlay as an application under test, `broadcast`. Who keeps the trees is
-/// `by`:
+/// The application `broadcast`. The parameter `by` selects the implementation:
 ///
-///     runtime   self.broadcast(), reliable: a message to each where all nodes know all, else the
-///               runtime's own broadcast trees
-///     actor     an actor that runs the same state machine, `plumtree`, among the nodes that its
-///               node is connected with, on every overlay
+///     runtime   reliable self.broadcast(): direct messages if all nodes know each other, otherwise
+///               the runtime's broadcast trees
+///     actor     an actor that runs the same state machine, `plumtree`, over the connections of its
+///               node, on any overlay
 ///
-/// Commands: `NODE broadcast VALUE`; `NODE delivered`, the values that NODE has, in the order in
-/// which they came; `NODE idle DURATION`, a client that does nothing for a while.
+/// Commands: `NODE broadcast VALUE`; `NODE delivered` returns the node's values in delivery order;
+/// `NODE idle DURATION` makes the client wait.
 ///
-/// What is true of it once faults are gone, with messages lost, late, reordered and repeated,
-/// partitions, pauses, crashes and restarts before:
+/// Guarantees after message loss, delay, reordering and duplication, partitions, pauses, crashes
+/// and restarts have ended:
 ///
-///     no-creation      what is delivered was broadcast
-///     no-duplication   a node delivers a value once in each of its lives
-///     reliable         what a node that has been up ever since has, all deliver that have been up
-///                      as long and that connections lead to from there. Where a message goes to
-///                      each, only its sender passes it on, to those it knew. Promised where the
-///                      last trouble was soon after the broadcast: trees keep it for a minute, and
-///                      tell each neighbour of it in turn, one in 10 s
-///     thrifty          (actor) once all had one in peace, the next costs a message a node
-///     asks-the-living  (actor) nobody asks a node for a message that it knows to be gone
+///     no-creation      every delivered value was broadcast
+///     no-duplication   a node delivers a value at most once per incarnation
+///     reliable         among the nodes that have been up since a broadcast, if one has the value,
+///                      all that are reachable from it deliver it. Direct messages come only from
+///                      the origin and go to the nodes it knew. Holds if the last fault was soon
+///                      after the broadcast: trees retain a value for a minute and announce it to
+///                      one neighbour every 10 s
+///     thrifty          (actor) after an undisturbed broadcast, the next costs one message per node
+///     asks-the-living  (actor) no node requests a message from a peer that it knows to be down
 ///
-/// `bug=NAME` plants one of the mistakes that `partita zoo --list` tells of, in the actor.
+/// `bug=NAME` enables one of the bugs listed by `partita zoo --list`, in the actor.
 [[nodiscard]] application to_all();
 
 }  // namespace partita::broadcast

@@ -6,30 +6,28 @@
 /// (ACM TOCS 9(3), 1991), section 5.1.
 namespace partita::causal_broadcast {
 
-/// The protocol as an application under test, `causal-broadcast`. A message bears the vector clock
-/// of its sender; a receiver delivers it when it is the next of that sender, and everything its
-/// sender had delivered before is delivered here too; until then it waits. The paper has it over
-/// channels that lose nothing: here each node keeps what it delivered on disk, and passes it on
-/// until every other one has said that it has it. A node that comes back goes on with its clock,
-/// and gets from the others what it lost or missed.
+/// The application `causal-broadcast`. A message carries its sender's vector clock. A receiver
+/// buffers it until it is the sender's next message and everything the sender had delivered has
+/// been delivered locally. The paper assumes reliable channels; here each node persists delivered
+/// messages and resends them until all others acknowledge them. A restarted node recovers its clock
+/// and receives missing messages from the others.
 ///
-/// Commands: `NODE broadcast VALUE`; `NODE reply VALUE`, broadcast once the node has delivered a
-/// message of another that it has not answered yet (TIMEOUT after 3 s: it may still happen);
-/// `NODE read`, the values delivered here, in order. A broadcast is acknowledged once it is on disk
-/// at its sender. Each value is broadcast once.
+/// Commands: `NODE broadcast VALUE`; `NODE reply VALUE` broadcasts once the node has delivered an
+/// unanswered message from another node (TIMEOUT after 3 s; it may still take effect); `NODE read`
+/// returns the values in delivery order. A broadcast is acknowledged once it is on the sender's
+/// disk. Each value is broadcast once.
 ///
-/// What is true of it, with messages lost, late, reordered and repeated, partitions, pauses,
-/// crashes and restarts:
-/// - `causal-order`: nobody delivers a message before everything that its sender had broadcast or
-///   delivered before it. What comes before what is taken from the order in which the nodes did
-///   things, and not from the clocks under test;
-/// - `no-duplication`, `no-creation`: a node delivers a message once in all its lives, and only
-///   what was broadcast;
-/// - `agreement`: once faults are gone, all nodes that are up have delivered the same;
-/// - `validity`: among that is everything that such a node was asked to broadcast and acknowledged.
+/// Guarantees under message loss, delay, reordering and duplication, partitions, pauses, crashes
+/// and restarts:
+/// - `causal-order`: a message is delivered after all that its sender had broadcast or delivered
+///   before it. Causality is derived from the trace, not from the clocks under test;
+/// - `no-duplication`, `no-creation`: a node delivers a message at most once, even across restarts,
+///   and only if it was broadcast;
+/// - `agreement`: after faults end, all live nodes have delivered the same messages;
+/// - `validity`: these include every broadcast that a live node acknowledged.
 ///
-/// Messages that do not know of each other are delivered in any order, and what a node that stays
-/// down had told nobody is lost.
+/// Concurrent messages are delivered in any order. A message is lost if its only copy is on a node
+/// that stays down.
 [[nodiscard]] application bss();
 
 }  // namespace partita::causal_broadcast

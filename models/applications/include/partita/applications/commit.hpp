@@ -2,18 +2,18 @@
 
 #include <partita/trials/application.hpp>
 
-/// The atomic commitment protocols of Partisan (protocols/*.erl), as applications under test: node
-/// 1 (or whichever is asked) coordinates and takes part, messages to itself never touch the
-/// network. Command: `NODE broadcast VALUE`. Property: reliable_broadcast.
+/// The atomic commitment protocols of Partisan (protocols/*.erl). The node that receives the
+/// command coordinates and participates; its messages to itself bypass the network. Command: `NODE
+/// broadcast VALUE`. Property: reliable_broadcast.
 ///
-/// Defects kept from Partisan: the caller is told ok before the commits are out, a vote that comes
-/// after the decision to abort still counts, and the commit that follows delivers at nodes that
-/// were told to abort, so that delays alone break all three. With `late-commit=ignored` a node that
-/// has aborted ignores it.
+/// Partisan's defects are preserved: the caller receives ok before the commits are sent, a vote
+/// that arrives after the abort still counts, and the resulting commit is delivered on nodes that
+/// have aborted. Delays alone therefore break all three protocols. With `late-commit=ignored`, a
+/// node that has aborted ignores the commit.
 namespace partita::commit {
 
 /// Two-phase commit (Lampson and Sturgis, 1976). Participants have no timer: one that misses the
-/// decision waits for ever.
+/// decision waits indefinitely.
 [[nodiscard]] application lampson_2pc();
 
 /// Two-phase commit with cooperative termination (Bernstein, Hadzilacos and Goodman, 1987, 7.4): a

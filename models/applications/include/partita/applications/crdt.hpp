@@ -6,41 +6,39 @@
 /// of convergent and commutative replicated data types (INRIA RR-7506, 2011).
 namespace partita::crdt {
 
-/// One replicated object as an application under test, `crdt`. Every node holds a replica, takes
-/// updates without asking anybody, and tells the others later.
+/// The application `crdt`: one object with a replica on every node. A replica accepts updates
+/// without coordination and propagates them later.
 ///
 ///     type          updates                          value
 ///     g-counter     increment N                      the sum (specification 6)
 ///     pn-counter    increment N, decrement N         the sum (specification 7)
-///     g-set         add V                            all that was added (specification 11)
-///     or-set        add V, remove V                  what has an add that no remove saw: an add at
-///                                                    the same time as a remove wins (spec. 15)
-///     lww-register  write V                          what was written last, by Lamport clocks
-///                                                    (spec. 8)
+///     g-set         add V                            all added elements (specification 11)
+///     or-set        add V, remove V                  elements with an add that no remove observed:
+///                                                    a concurrent add wins (specification 15)
+///     lww-register  write V                          the last write by Lamport time (spec. 8)
 ///
-/// `transport=state`: replicas send their whole state and merge; the OR-set without tombstones
-/// (Bieniusa et al.: An optimized conflict-free replicated set, 2012). `transport=op`: they send
-/// each update once it is on disk, in causal order, every replica passes on what another lacks, and
-/// the OR-set needs no more than its tags. Both go on until each node heard that every other one
-/// has what it has, and then are silent; while a node is down they try again every 8 s. An update
-/// is acknowledged once it is on the disk of its node, which is all that a restart needs.
+/// With `transport=state`, replicas send and merge whole states; the OR-set has no tombstones
+/// (Bieniusa et al.: An optimized conflict-free replicated set, 2012). With `transport=op`, they
+/// send each persisted update in causal order and forward updates that a peer lacks; the OR-set
+/// needs only its tags. Both stop sending once all peers are known to be up to date, and retry
+/// every 8 s while a node is down. An update is acknowledged once it is on the local disk, which
+/// suffices for a restart.
 ///
 /// Commands: `NODE increment N`, `decrement N`, `add V`, `remove V`, `write V`; `NODE read`; `NODE
-/// idle DURATION`, a client that does nothing for a while, so that news can spread. An update that
-/// the type does not have, or the remove of what is not there, is a FAIL.
+/// idle DURATION` waits so that updates can spread. An update that the type does not support, or
+/// the removal of an absent element, returns FAIL.
 ///
-/// What is true of it, with messages lost, late, reordered and repeated, partitions, pauses,
-/// crashes and restarts:
-/// - `value`: at any time a replica's value is what the updates that it knows of say, by the
-///   specification of the type from which update saw which (Burckhardt, Gotsman, Yang, Zawirski:
-///   Replicated data types, POPL 2014); replicas that know of the same updates are equal (strong
-///   eventual consistency);
-/// - `converges`: once faults are gone, every node that is up has the value that all updates of
-///   such nodes come to;
-/// - `counts`: counters and the g-set pass check_counter and check_set, with what each node holds
-///   in the end as a last read. An update of a node that stays down may be seen or not.
+/// Guarantees under message loss, delay, reordering and duplication, partitions, pauses, crashes
+/// and restarts:
+/// - `value`: a replica's value always matches the type's specification, applied to the updates it
+///   has received and their visibility relation (Burckhardt, Gotsman, Yang, Zawirski: Replicated
+///   data types, POPL 2014); replicas with the same updates are equal (strong eventual
+///   consistency);
+/// - `converges`: after faults end, the value on each live node reflects all updates of live nodes;
+/// - `counts`: counters and the g-set pass check_counter and check_set, with each node's final
+///   value as a last read. An update from a node that stays down may or may not be visible.
 ///
-/// Nothing is promised of when an update is seen elsewhere, and nothing about damaged messages.
+/// There is no bound on propagation time and no guarantee under message corruption.
 [[nodiscard]] application replicated();
 
 }  // namespace partita::crdt

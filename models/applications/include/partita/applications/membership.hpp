@@ -7,28 +7,28 @@
 
 namespace partita::membership {
 
-/// What a strategy says of its views, besides that they connect all nodes.
+/// What a strategy guarantees about its views, in addition to connecting all nodes.
 struct promises {
-    bool symmetric = false;             ///< neighbours have each other
+    bool symmetric = false;             ///< the neighbour relation is symmetric
     bool disjoint = false;              ///< no neighbour is among known()
-    std::size_t view_most = SIZE_MAX;   ///< neighbours
-    std::size_t known_most = SIZE_MAX;  ///< known()
-    bool forgets = false;               ///< in the end nobody who is gone is among known()
+    std::size_t view_most = SIZE_MAX;   ///< maximum number of neighbours
+    std::size_t known_most = SIZE_MAX;  ///< maximum size of known()
+    bool forgets = false;               ///< departed nodes eventually leave known()
 };
 
-/// Nodes that run nothing but an overlay, as an application under test, `membership`: any
-/// membership strategy, in any schedule of crashes, partitions and lost messages, and of nodes that
-/// leave and join (`NODE leave`, `NODE join`). Some time after the last fault:
+/// The application `membership`: nodes that run only an overlay. It tests any membership strategy
+/// under crashes, partitions, message loss, `NODE leave` and `NODE join`. Some time after the last
+/// fault, these properties must hold:
 ///
-///     connected   from each node that belongs there is a way to each other one
-///     in-step     no view has a node that left or is down, nor its own
-///     bounds      views are as large, disjoint and symmetric as promised, unless the nodes moved
-///                 to another overlay
+///     connected   there is a path from each member to every other member
+///     in-step     no view contains its own node, or one that has left or is down
+///     bounds      views have the promised size, disjointness and symmetry, unless the nodes
+///                 switched to another overlay
 ///
-/// `explore(tested(strategy_row<latest>("latest")), ...)` tests one of yours.
+/// `explore(tested(strategy_row<latest>("latest")), ...)` tests your own strategy.
 [[nodiscard]] application tested(const overlay_row&, const promises& = {});
 
-/// The same for an overlay of the table: `membership overlay=hyparview:active=3`.
+/// Like tested(), for an entry of the overlay table: `membership overlay=hyparview:active=3`.
 [[nodiscard]] application views();
 
 }  // namespace partita::membership

@@ -13,10 +13,9 @@ struct delivered {
 };
 PARTITA_MESSAGE(delivered, value)
 
-/// Reliable broadcast, as Partisan checks it (test/prop_partisan_reliable_broadcast.erl): when the
-/// caller of `broadcast VALUE` was told ok, every node has delivered the value; when it was told
-/// that it failed, none has; and it is told one or the other in time. Nodes that crashed are
-/// excused from delivering, and a caller that crashed from being told.
+/// Checks reliable broadcast as Partisan does (test/prop_partisan_reliable_broadcast.erl). If
+/// `broadcast VALUE` returned ok, every node has delivered the value; if it failed, none has; and
+/// it does not time out. Crashed nodes need not deliver, and a crashed caller needs no reply.
 [[nodiscard]] std::optional<finding> reliable_broadcast(const evidence&);
 
 }  // namespace partita

@@ -8,13 +8,13 @@ namespace partita::replication {
 
 /// A replicated register per key as an application under test, `primary-backup`.
 ///
-/// Commands: `NODE write KEY VALUE` and `NODE read KEY`, on any node, which asks the primary. After
-/// 4 s the client goes (TIMEOUT): the write may have happened, or yet happen.
+/// Commands: `NODE write KEY VALUE` and `NODE read KEY`. Any node forwards them to the primary. The
+/// client gives up after 4 s (TIMEOUT); the write may take effect, even later.
 ///
-/// The primary gives each write a place in one order, a backup takes it only after the one before,
-/// and it is seen by readers and acknowledged once all members have it on disk. What differs is
-/// what happens when messages or nodes are missing. All of it holds under omission, delay,
-/// reordering, duplication, partitions, pauses, crashes, and restarts, at any time:
+/// The primary orders the writes and backups accept them in that order. A write becomes visible and
+/// is acknowledged once all members have it on disk. The variants differ in how they handle
+/// failures. Guarantees under message loss, delay, reordering and duplication, partitions, pauses,
+/// crashes and restarts:
 ///
 ///     variant     promises
 ///     plain       linearizable; each node has every acknowledged write
@@ -22,24 +22,22 @@ namespace partita::replication {
 ///     membership  linearizable; no acknowledged write is lost; and while a majority is up and
 ///                 connected, clients are served again after a few seconds
 ///
-/// plain sends everything once: after one lost message no write is ever acknowledged again. It and
-/// acked have n1 for primary, and wait for a backup that is gone. membership changes the view (who
-/// is primary, who are members) when somebody is silent for about 2 s, and so goes on without. A
-/// silent node may be alive behind a partition, so that both sides would do so; Alsberg and Day
-/// left that open and Partisan's heartbeats do split there. Here a view has a majority of all
-/// nodes, which promise (on disk) to obey no earlier one; its primary begins with the most recent
-/// log among theirs (as in Viewstamped Replication, Oki and Liskov 1988), and asks a majority
-/// before each read whether it still is primary. A node that comes back is taken in by a new view.
+/// `plain` never resends: after one lost message no further write is acknowledged. `plain` and
+/// `acked` use n1 as primary and wait for a failed backup. `membership` changes the view (primary
+/// and members) to exclude a node that is silent for about 2 s. Both sides of a partition could do
+/// so; Alsberg and Day left this open, and Partisan's heartbeats cause split brain. Here a view
+/// needs a majority of all nodes, which durably promise to reject earlier views. Its primary starts
+/// from their most recent log (as in Viewstamped Replication, Oki and Liskov 1988) and confirms its
+/// role with a majority before each read. A returning node joins through a new view.
 ///
-/// Properties: linearizable; kept (with membership: by the log that a change of view would choose,
-/// when a majority is up in the end); converged (no write stays open, and logs are equal when all
-/// are up; with plain only when it is asked for by name, and one lost message breaks it); quiet
-/// (when all are up, no timer goes on for ever). How soon clients are served again is not checked.
-/// Logs are never cut; names and number of the nodes are fixed. Retries go on while a node is
-/// missing.
+/// Properties: linearizable; kept (for `membership`: checked on the log that a view change would
+/// choose, if a majority is up at the end); converged (no write stays pending, and logs are equal
+/// if all nodes are up; for `plain` checked only on request, and one lost message violates it);
+/// quiet (all timers stop when all nodes are up). Recovery time is not checked. Logs are never
+/// compacted, and the set of nodes is fixed. Retries continue while a node is missing.
 ///
-/// `bug=NAME` plants one of the mistakes that `partita zoo --list` tells of;
-/// tests/scenarios/replication has stories of some.
+/// `bug=NAME` enables one of the bugs listed by `partita zoo --list`; tests/scenarios/replication
+/// demonstrates some of them.
 [[nodiscard]] application primary_backup();
 
 }  // namespace partita::replication

@@ -6,14 +6,14 @@ namespace partita::sqlite {
 
 /// The packaged SQLite library, unmodified, on the disk of each node: the application `sqlite`.
 ///
-/// Each command is one transaction on a small database of that node. A node that starts lets SQLite
-/// recover, and check itself.
+/// Each command is one transaction on a small local database. A starting node runs SQLite's
+/// recovery and integrity check.
 ///
-/// Properties: whole (`PRAGMA integrity_check` says ok), durable (a restarted node has every
-/// transaction that had been committed, none in part, and at most what was under way besides). Both
-/// hold with `synchronous=full` whatever of the unsynced writes a crash leaves, except that
-/// `journal=delete` needs `extra` to be durable. With less, transactions may be lost, and databases
-/// without a WAL corrupted (SQLite's manual, PRAGMA synchronous).
+/// Properties: whole (`PRAGMA integrity_check` returns ok), durable (a restarted node has every
+/// committed transaction, no partial one, and otherwise at most those in progress). Both hold with
+/// `synchronous=full` regardless of which unsynced writes survive a crash, except that
+/// `journal=delete` needs `extra` to be durable. Weaker settings may lose transactions and corrupt
+/// databases without a WAL (SQLite's manual, PRAGMA synchronous).
 [[nodiscard]] application database();
 
 }  // namespace partita::sqlite

@@ -12,23 +12,23 @@
 
 namespace partita {
 
-/// The bugs of one application. All of a family are hunted alike, so that no hunt knows its bug.
+/// The bugs of one application. They share one search, so that it is not tailored to any bug.
 struct bug_family {
     partita::application application;
     fault_plan plan;
-    /// Applications without a bug, as `raft nodes=3`, in which the same hunt must find nothing.
+    /// Bug-free configurations, such as `raft nodes=3`, in which the search must find nothing.
     std::vector<std::string> correct;
     std::span<const planted_bug> bugs;
 };
 
-/// Its plan for the application with those parameters. Over `client-server` no fault is at n1: it
-/// is the only server, and without it nobody speaks with anybody.
+/// Returns the family's fault plan for these parameters. On `client-server` it excludes n1, the
+/// only server, without which no nodes can communicate.
 [[nodiscard]] fault_plan plan_of(const bug_family&, const application_reference&);
 
-/// That schedule as a value. Throws std::invalid_argument when the text is none.
+/// Parses the bug's schedule. Throws std::invalid_argument if it is malformed.
 [[nodiscard]] schedule least_schedule(const planted_bug&);
 
-/// Steps and deviations: what a person has to read.
+/// Returns the number of steps and deviations.
 [[nodiscard]] std::size_t size_of(const schedule&);
 
 /// All families.

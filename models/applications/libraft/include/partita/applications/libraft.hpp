@@ -5,22 +5,21 @@
 /// Canonical's Raft library in C, as Debian packages it.
 namespace partita::libraft {
 
-/// An append-only list replicated by it, as an application under test, `libraft`. It is there where
-/// libraft-dev was when Partita was built.
+/// The application `libraft`: a replicated append-only list. Available only if Partita was built
+/// with libraft-dev.
 ///
-/// Commands: `NODE write VALUE`, `NODE transfer SERVER` (is to lead) and `NODE assign SERVER ROLE`
-/// (voter, standby or spare) ask whoever leads, for up to 5 s; `NODE read` tells what the library
-/// has applied on that node. What was refused is asked again, nothing else is, so each value is in
-/// the list once at most.
+/// Commands: `NODE write VALUE`, `NODE transfer SERVER` (leadership) and `NODE assign SERVER ROLE`
+/// (voter, standby or spare) try to reach the leader for up to 5 s; `NODE read` returns the locally
+/// applied entries. Only rejected requests are retried, so each value is appended at most once.
 ///
-/// Checked, and not always true; docs/found.md tells what breaks it:
+/// Properties (docs/found.md describes known violations):
 ///
 ///     state-machines-agree       no two nodes apply different entries at one index
 ///     one-leader-a-term          a term has one leader at most
 ///     acknowledged-writes-stay   a leader has what was written in earlier terms
 ///     sends-have-addresses       the library sends nothing to a null address
 ///
-/// A heartbeat every 500 ms instead of 100; the library's other times are its usual ones.
+/// The heartbeat interval is 500 ms instead of 100 ms; other timeouts are the library's defaults.
 [[nodiscard]] application replicated_list();
 
 }  // namespace partita::libraft
