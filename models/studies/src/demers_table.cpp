@@ -1,6 +1,6 @@
-// Rumour mongering as Demers et al. measured it. Cycles are simultaneous: what a partner answers is
-// what it knew when the cycle began, and k contacts that were of no use end a rumour only when none
-// between them was (which the paper says for pull, and which its numbers show for push).
+// Rumour mongering as Demers et al. measured it. Cycles are synchronous: a partner replies with its
+// state at the start of the cycle. A rumour ends after k consecutive useless contacts (the paper
+// states this for pull, and its numbers imply it for push).
 
 #include <algorithm>
 #include <array>
@@ -25,7 +25,7 @@ struct new_cycle {};
 PARTITA_MESSAGE(new_cycle)
 struct rumour {};
 PARTITA_MESSAGE(rumour)
-/// "Have you news?"
+/// Requests the rumour.
 struct pull {
     bool needy = false;  ///< it knew nothing when the cycle began
 };
@@ -39,14 +39,14 @@ enum class variant : std::uint8_t {
     push_feedback_counter,
     push_blind_coin,
     pull_feedback_counter,
-    // Anti-entropy: everybody compares with a partner in every cycle, without end.
+    // Anti-entropy: every node compares with a partner in every cycle, indefinitely.
     compare_push,
     compare_pull,
     compare_both
 };
-[[nodiscard]] constexpr bool compares(variant how) { return how >= variant::compare_push; }
+[[nodiscard]] constexpr bool compares(variant mode) { return mode >= variant::compare_push; }
 
-/// What one rumour came to, and what all its nodes share.
+/// The parameters and statistics of one rumour, shared by all nodes.
 struct spreading {
     variant how;
     std::uint32_t k = 1;
@@ -87,17 +87,17 @@ class monger {
         if (!knows_) learn(self);
         if (all_->how == variant::push_feedback_counter) self.send(self.sender(), feedback{useful});
     }
-    void on_message(context& self, const pull& asked) {
+    void on_message(context& self, const pull& request) {
         if (!infective_ || !knew(self)) return;
         ++all_->sent;
         asked_ = true;
-        wanted_ = wanted_ || asked.needy;
+        wanted_ = wanted_ || request.needy;
         self.send(self.sender(), rumour{});
     }
-    void on_message(context&, const feedback& said) { judge(said.useful); }
+    void on_message(context&, const feedback& message) { judge(message.useful); }
 
    private:
-    /// Has something to do in every cycle, infective or not.
+    /// Returns true if the node acts in every cycle, even when not infective.
     [[nodiscard]] bool goes_on() const {
         return compares(all_->how) || all_->how == variant::pull_feedback_counter;
     }
@@ -116,8 +116,8 @@ class monger {
     [[nodiscard]] actor_id partner(context& self) const {
         const std::vector<node_id>& nodes = all_->nodes;
         for (;;) {
-            const node_id chosen = nodes[self.random().below(nodes.size())];
-            if (chosen != self.node()) return self.peer(chosen);
+            const node_id peer = nodes[self.random().below(nodes.size())];
+            if (peer != self.node()) return self.peer(peer);
         }
     }
     void wait_for_next(context& self) {
@@ -132,7 +132,7 @@ class monger {
         all_->sum += static_cast<double>(learned_);
         if (!goes_on()) wait_for_next(self);
     }
-    /// All who pulled in one cycle count as one contact (footnote to table 3).
+    /// All pulls in one cycle count as one contact (footnote to table 3).
     void judge_cycle() {
         if (std::exchange(asked_, false)) judge(std::exchange(wanted_, false));
     }
@@ -153,9 +153,9 @@ class monger {
     bool wanted_ = false;  // by one that was needy
 };
 
-spreading spread(variant how, std::uint32_t k, std::size_t nodes, std::uint64_t seed,
+spreading spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t seed,
                  workspace& space) {
-    spreading all{.how = how, .k = k, .nodes = {}};
+    spreading all{.how = mode, .k = k, .nodes = {}};
     for (std::size_t number = 1; number <= nodes; ++number)
         all.nodes.emplace_back("n" + std::to_string(number));
     world_options options;
@@ -163,12 +163,12 @@ spreading spread(variant how, std::uint32_t k, std::size_t nodes, std::uint64_t 
     options.events_max = std::numeric_limits<std::uint64_t>::max();
     options.detail = trace_detail::notes;
     options.numbers = false;
-    world around(options, space);
-    around.start(all.nodes, [&](node& fresh) { fresh.spawn<monger>(monger_name, all); });
-    (void)around.run_until(
+    world cluster(options, space);
+    cluster.start(all.nodes, [&](node& fresh) { fresh.spawn<monger>(monger_name, all); });
+    (void)cluster.run_until(
         [&] {
-            return compares(how) ? all.knowing == nodes
-                                 : all.infective == 0 && all.sent == all.arrived;
+            return compares(mode) ? all.knowing == nodes
+                                  : all.infective == 0 && all.sent == all.arrived;
         },
         time_point::max());
     return all;
@@ -199,11 +199,11 @@ void make_comparisons(const study_options& options) {
     }
 }
 
-/// What the paper gives, and how far the mean of 300 runs may be from it.
+/// Published values, and tolerances for the mean of 300 runs.
 struct line {
     std::uint32_t k;
     double residue;
-    double residue_band;  ///< share of it
+    double residue_band;  ///< relative to `residue`
     double traffic;
     double last;
     double last_band;
@@ -215,7 +215,7 @@ std::string in_words(double value) {
     return text;
 }
 
-void make_rumours(const study_options& options, variant how, const std::vector<line>& lines) {
+void make_rumours(const study_options& options, variant mode, const std::vector<line>& lines) {
     const std::size_t runs = options.scaled(300);
     workspace space;
     for (const line& each : lines) {
@@ -224,18 +224,18 @@ void make_rumours(const study_options& options, variant how, const std::vector<l
         double last = 0;
         constexpr std::size_t nodes = 1000;
         for (std::size_t run = 0; run < runs; ++run) {
-            const spreading done =
-                spread(how, each.k, nodes, mix_bits(options.seed * 1000 + run), space);
-            residue += 1 - static_cast<double>(done.knowing) / nodes;
-            traffic += static_cast<double>(done.sent) / nodes;
-            last += static_cast<double>(done.last);
+            const spreading result =
+                spread(mode, each.k, nodes, mix_bits(options.seed * 1000 + run), space);
+            residue += 1 - static_cast<double>(result.knowing) / nodes;
+            traffic += static_cast<double>(result.sent) / nodes;
+            last += static_cast<double>(result.last);
         }
         const auto mean = [&](double sum) { return sum / static_cast<double>(runs); };
         const std::string k = "k = " + std::to_string(each.k) + ": ";
-        const auto row = [&](const std::string& what, double published, double band, double ours,
+        const auto row = [&](const std::string& label, double published, double band, double value,
                              int digits) {
-            options.row({k + what, in_words(published), std::max(0.0, published - band),
-                         published + band, ours, digits});
+            options.row({k + label, in_words(published), std::max(0.0, published - band),
+                         published + band, value, digits});
         };
         row("residue", each.residue, each.residue * each.residue_band, mean(residue), 5);
         row("updates sent a node", each.traffic, 0.1, mean(traffic), 2);
@@ -264,8 +264,8 @@ constinit const published_table rumours_blind_table{
     .source = "Demers et al., PODC 1987, table 2",
     .make = [](const study_options& options) {
         make_rumours(options, variant::push_blind_coin,
-                     // With k = 1 it is a walk until it meets somebody who knows: 39.3 steps, and
-                     // the mean of 300 of them is off by 1.2.
+                     // With k = 1 this is a random walk until it revisits a node: 39.3 steps, with
+                     // a standard error of 1.2 over 300 runs.
                      {{1, 0.96, 0.1, 0.04, 38, 4},
                       {2, 0.20, 0.1, 1.6, 33, 1.5},
                       {3, 0.060, 0.1, 2.8, 32, 1.5},

@@ -1,5 +1,5 @@
-// Plain gossip over the views that Cyclon and SCAMP made: who hears of a message passes it on once,
-// to a few of its view at random, and does not notice who is gone.
+// Plain gossip over the views of Cyclon and SCAMP: each node forwards a message once to a few
+// random members of its view, without failure detection.
 
 #include <algorithm>
 #include <array>
@@ -12,14 +12,14 @@
 namespace partita {
 namespace {
 
-/// Of the nodes that are up, what share each of so many messages reaches, in %, in order.
+/// Returns the percentage of live nodes that each message reaches, sorted.
 std::vector<double> shares(overlay_study& study, const view_graph& views, std::size_t fanout,
                            std::size_t messages) {
-    const std::vector<bool> gone = study.gone();
+    const std::vector<bool> down = study.gone();
     const auto up = static_cast<double>(study.up());
     std::vector<double> all;
     for (; messages > 0; --messages) {
-        const std::size_t reached = views.gossip(study.any_up(), fanout, gone, study.random());
+        const std::size_t reached = views.gossip(study.any_up(), fanout, down, study.random());
         all.push_back(100 * static_cast<double>(reached) / up);
     }
     std::sort(all.begin(), all.end());
@@ -53,7 +53,7 @@ void make_cyclon_gossip(const study_options& options) {
     }
     study.crash(0.5);
     const std::vector<double> after = shares(study, study.known(), 4, 60);
-    // Some messages die at their first steps, so that the mean says less than the median.
+    // Some messages die out in the first hops, so the median is more informative than the mean.
     options.add("half crash, to 4 each: mean, %", "73", 65, 82, mean_of(after), 1);
     options.add("half crash, to 4 each: median, %", "", 79, 83, after[after.size() / 2], 1);
 }

@@ -8,21 +8,21 @@
 namespace partita {
 namespace {
 
-/// That share of all, at random.
+/// Marks a random `share` of the nodes.
 std::vector<bool> chosen(std::size_t all, double share, random_source& random) {
-    std::vector<bool> gone(all, false);
-    std::fill_n(gone.begin(), static_cast<std::size_t>(share * static_cast<double>(all)), true);
+    std::vector<bool> down(all, false);
+    std::fill_n(down.begin(), static_cast<std::size_t>(share * static_cast<double>(all)), true);
     for (std::size_t left = all; left > 1; --left) {
         const std::size_t other = random.below(left);
-        const bool one = gone[left - 1];
-        gone[left - 1] = gone[other];
-        gone[other] = one;
+        const bool one = down[left - 1];
+        down[left - 1] = down[other];
+        down[other] = one;
     }
-    return gone;
+    return down;
 }
 
-/// What a flood reaches while nobody has noticed yet who is gone: all in the part of the graph that
-/// it begins in. A random graph of degree 5 holds together until three quarters are gone.
+/// Measures a flood before failures are detected: it reaches the component of its source. A random
+/// graph of degree 5 keeps a giant component until three quarters of the nodes fail.
 void add_unrepaired(const study_options& options, const view_graph& views, random_source& random) {
     struct level {
         int percent;
@@ -35,10 +35,10 @@ void add_unrepaired(const study_options& options, const view_graph& views, rando
                               level{60, "56..84", 80.2, 88.2}, level{80, "0", 0, 1}}) {
         double reached = 0;
         for (std::size_t left = draws; left > 0; --left) {
-            const std::vector<bool> gone = chosen(views.size(), each.percent / 100.0, random);
-            const auto up = static_cast<double>(std::count(gone.begin(), gone.end(), false));
-            const std::vector<std::size_t> parts = views.without(gone).parts();
-            // From most places where there is one great part, and else from any.
+            const std::vector<bool> down = chosen(views.size(), each.percent / 100.0, random);
+            const auto up = static_cast<double>(std::count(down.begin(), down.end(), false));
+            const std::vector<std::size_t> parts = views.without(down).parts();
+            // Use the giant component if there is one, otherwise the mean over all sources.
             double largest = 0;
             double mean = 0;
             for (const std::size_t part : parts) {
@@ -46,7 +46,7 @@ void add_unrepaired(const study_options& options, const view_graph& views, rando
                 largest = std::max(largest, share);
                 mean += share * share;
             }
-            // Who is gone is a part of one.
+            // Exclude failed nodes, which are components of size one.
             mean -= static_cast<double>(views.size()) / up / up - 1 / up;
             reached += 100 * (largest > 0.5 ? largest : mean) / draws;
         }
@@ -77,8 +77,8 @@ void make_views(const study_options& options) {
         delivered += static_cast<double>(each.delivered);
         redundancy += each.redundancy();
         hops += static_cast<double>(each.hops);
-        const std::size_t now = study.views().edges();
-        exact = exact && each.messages == now - (each.delivered - 1);
+        const std::size_t edges = study.views().edges();
+        exact = exact && each.messages == edges - (each.delivered - 1);
     }
     const auto nodes = static_cast<double>(study.up());
     options.add("flood: delivered, %", "100", 100, 100, 100 * delivered / floods / nodes, 3);
@@ -92,7 +92,7 @@ struct crash_level {
     int percent;
     std::string_view published;
     double least;
-    double healed = 0;             ///< what is to be delivered again, %; 0: not measured
+    double healed = 0;             ///< delivery rate that counts as recovery, %; 0: not measured
     std::string_view cycles = {};  ///< until then: section 5.3 and figure 4
 };
 
@@ -114,7 +114,7 @@ void make_crashes(const study_options& options) {
         study.join_all();
         study.run(warm_up);
         study.crash(each.percent / 100.0);
-        // Who loses a connection looks for another neighbour before the first message.
+        // Let nodes replace lost neighbours before the first message.
         study.run_for(std::chrono::seconds(1));
         constexpr std::size_t floods = 50;
         const std::string crash = std::to_string(each.percent) + " % crash: ";

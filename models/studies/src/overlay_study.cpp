@@ -14,11 +14,11 @@ namespace {
 
 struct flood_word {
     std::uint64_t number = 0;
-    std::uint32_t hops = 0;  ///< that it has taken when it arrives
+    std::uint32_t hops = 0;  ///< on arrival
 };
 PARTITA_MESSAGE(flood_word, number, hops)
 
-/// The same by the runtime: who is to begin, and what goes round.
+/// For runtime broadcasts: the request to the source, and the payload.
 struct broadcast_asked {
     std::uint64_t number = 0;
 };
@@ -30,60 +30,61 @@ PARTITA_MESSAGE(broadcast_word, number)
 
 constexpr std::string_view flooder_name = "flooder";
 
-/// Which of the messages it is whose number that is.
+/// Returns the number in a message of type Word, or 0 for any other message.
 template <described Word>
 std::uint64_t number_in(const envelope& message) {
-    Word said;
+    Word body;
     const bool is_one = *message.type == message_type_of<Word>;
-    return is_one && decode(message.payload, said) ? said.number : 0;
+    return is_one && decode(message.payload, body) ? body.number : 0;
 }
 
-/// `from` has to outlive the world.
-world_options options_of(const overlay_study_options& from, observer& listener) {
-    world_options made;
-    made.seed = from.seed;
-    made.latency = from.latency;
-    made.events_max = std::numeric_limits<std::uint64_t>::max();
-    made.pending_max = std::numeric_limits<std::size_t>::max();
-    made.overlay = from.overlay;
-    made.detail = trace_detail::notes;
-    made.numbers = false;
-    made.node.broadcast = &from.broadcast;
-    made.listener = &listener;
-    return made;
+/// `study` must outlive the world.
+world_options options_of(const overlay_study_options& study, observer& listener) {
+    world_options result;
+    result.seed = study.seed;
+    result.latency = study.latency;
+    result.events_max = std::numeric_limits<std::uint64_t>::max();
+    result.pending_max = std::numeric_limits<std::size_t>::max();
+    result.overlay = study.overlay;
+    result.detail = trace_detail::notes;
+    result.numbers = false;
+    result.node.broadcast = &study.broadcast;
+    result.listener = &listener;
+    return result;
 }
 
 }  // namespace
 
-/// Takes down for its study what it gets.
+/// Forwards floods and records their deliveries in the study.
 class overlay_study::flooder {
    public:
     using accepts = messages<flood_word, broadcast_asked, broadcast_word>;
-    explicit flooder(overlay_study& study, const overlay& ways) : study_(&study), ways_(&ways) {}
+    explicit flooder(overlay_study& study, const overlay& routes)
+        : study_(&study), routes_(&routes) {}
 
-    void on_message(context& self, const flood_word& heard) {
+    void on_message(context& self, const flood_word& message) {
         const bool begins = self.sender().node == self.node();
         if (!begins) ++study_->flood_.messages;
-        if (heard.number <= last_) return;
-        last_ = heard.number;
+        if (message.number <= last_) return;
+        last_ = message.number;
         ++study_->flood_.delivered;
         study_->flood_.parents[study_->place_of(self.node())] =
             study_->place_of(self.sender().node);
-        study_->flood_.hops = std::max<std::size_t>(study_->flood_.hops, heard.hops);
-        for (const node_id each : ways_->neighbours()) {
+        study_->flood_.hops = std::max<std::size_t>(study_->flood_.hops, message.hops);
+        for (const node_id each : routes_->neighbours()) {
             if (each != self.sender().node && each != self.node())
-                self.send(self.peer(each), flood_word{heard.number, heard.hops + 1});
+                self.send(self.peer(each), flood_word{message.number, message.hops + 1});
         }
     }
 
-    void on_message(context& self, const broadcast_asked& asked) {
-        self.broadcast(broadcast_word{asked.number});
+    void on_message(context& self, const broadcast_asked& request) {
+        self.broadcast(broadcast_word{request.number});
     }
     void on_message(context&, const broadcast_word&) {}  // the watcher sees it
 
    private:
     overlay_study* study_;
-    const overlay* ways_;
+    const overlay* routes_;
     std::uint64_t last_ = 0;
 };
 
@@ -92,12 +93,12 @@ class overlay_study::watcher final : public observer {
    public:
     explicit watcher(const overlay_study& study) : study_(&study) {}
 
-    void begin(std::uint64_t number, view_graph::place from) {
+    void begin(std::uint64_t number, view_graph::place source) {
         number_ = number;
-        seen_ = {};
-        seen_.delivered = 1;
-        seen_.parents.assign(study_->names_.size(), view_graph::unreached);
-        seen_.parents[from] = from;
+        result_ = {};
+        result_.delivered = 1;
+        result_.parents.assign(study_->names_.size(), view_graph::unreached);
+        result_.parents[source] = source;
         hops_.assign(study_->names_.size(), 0);
     }
     event_id record(const trace_event& event) override {
@@ -106,29 +107,29 @@ class overlay_study::watcher final : public observer {
         if (event.kind == event_kind::deliver) arrive(*event.message);
         return {};
     }
-    [[nodiscard]] const broadcast_result& seen() const { return seen_; }
+    [[nodiscard]] const broadcast_result& seen() const { return result_; }
 
    private:
-    void count(const envelope& sent) {
-        if (number_in<broadcast_word>(sent) == number_) ++seen_.messages;
-        if (*sent.type == message_type_of<i_have>) ++seen_.announced;
-        if (*sent.type == message_type_of<graft>) ++seen_.asked;
-        if (*sent.type == message_type_of<prune>) ++seen_.refused;
+    void count(const envelope& message) {
+        if (number_in<broadcast_word>(message) == number_) ++result_.messages;
+        if (*message.type == message_type_of<i_have>) ++result_.announced;
+        if (*message.type == message_type_of<graft>) ++result_.asked;
+        if (*message.type == message_type_of<prune>) ++result_.refused;
     }
-    /// Only what comes for the first time gets as far as an actor.
-    void arrive(const envelope& got) {
-        if (number_in<broadcast_word>(got) != number_) return;
-        const view_graph::place by = study_->place_of(got.source.node);
-        const view_graph::place at = study_->place_of(got.destination.node);
-        ++seen_.delivered;
-        seen_.parents[at] = by;
-        hops_[at] = hops_[by] + 1;
-        seen_.hops = std::max(seen_.hops, hops_[at]);
+    /// Only the first copy is delivered to an actor.
+    void arrive(const envelope& message) {
+        if (number_in<broadcast_word>(message) != number_) return;
+        const view_graph::place sender = study_->place_of(message.source.node);
+        const view_graph::place receiver = study_->place_of(message.destination.node);
+        ++result_.delivered;
+        result_.parents[receiver] = sender;
+        hops_[receiver] = hops_[sender] + 1;
+        result_.hops = std::max(result_.hops, hops_[receiver]);
     }
 
     const overlay_study* study_;
     std::uint64_t number_ = 0;
-    broadcast_result seen_;
+    broadcast_result result_;
     std::vector<std::size_t> hops_;
 };
 
@@ -139,8 +140,8 @@ overlay_study::overlay_study(const overlay_study_options& options)
       random_(mix_bits(options.seed)) {
     for (std::size_t number = 1; number <= options_.nodes; ++number)
         names_.emplace_back("n" + std::to_string(number));
-    for (view_graph::place place = 0; place < names_.size(); ++place)
-        places_.insert(names_[place].bits()).value = place;
+    for (view_graph::place index = 0; index < names_.size(); ++index)
+        places_.insert(names_[index].bits()).value = index;
     world_.start(names_, [this](node& fresh) {
         fresh.spawn<flooder>(flooder_name, *this, fresh.overlay());
         if (options_.start) options_.start(fresh);
@@ -149,13 +150,13 @@ overlay_study::overlay_study(const overlay_study_options& options)
 
 overlay_study::~overlay_study() = default;
 
-void overlay_study::join_all(contact through, duration pause) {
-    join_up_to(names_.size(), through, pause);
+void overlay_study::join_all(contact mode, duration pause) {
+    join_up_to(names_.size(), mode, pause);
 }
 
-void overlay_study::join_up_to(std::size_t nodes, contact through, duration pause) {
+void overlay_study::join_up_to(std::size_t nodes, contact mode, duration pause) {
     for (; joined_ < nodes; ++joined_) {
-        const std::size_t other = through == contact::first ? 0 : random_.below(joined_);
+        const std::size_t other = mode == contact::first ? 0 : random_.below(joined_);
         world_.find(names_[joined_])->join(contact_named(names_[other].name()));
         world_.run_for(pause);
     }
@@ -176,8 +177,8 @@ std::vector<bool> overlay_study::gone() {
 view_graph::place overlay_study::any_up() {
     if (up() == 0) throw std::logic_error("all nodes of the study have crashed");
     for (;;) {
-        const auto chosen = static_cast<view_graph::place>(random_.below(names_.size()));
-        if (world_.find(names_[chosen]) != nullptr) return chosen;
+        const auto index = static_cast<view_graph::place>(random_.below(names_.size()));
+        if (world_.find(names_[index]) != nullptr) return index;
     }
 }
 
@@ -186,66 +187,67 @@ void overlay_study::crash(double share) {
 }
 
 void overlay_study::crash_some(std::size_t nodes) {
-    std::vector<node_id> left;
+    std::vector<node_id> victims;
     for (const node_id each : names_) {
-        if (world_.find(each) != nullptr) left.push_back(each);
+        if (world_.find(each) != nullptr) victims.push_back(each);
     }
-    random_.shuffle(left);
-    left.resize(std::min(nodes, left.size()));
-    for (const node_id each : left) world_.control().crash(each);
+    random_.shuffle(victims);
+    victims.resize(std::min(nodes, victims.size()));
+    for (const node_id each : victims) world_.control().crash(each);
 }
 
 view_graph overlay_study::views() {
     std::vector<std::vector<view_graph::place>> views(names_.size());
-    for (std::size_t place = 0; place < names_.size(); ++place) {
-        node* const running = world_.find(names_[place]);
-        if (running == nullptr) continue;
-        for (const node_id each : running->overlay().neighbours())
-            views[place].push_back(place_of(each));
+    for (std::size_t index = 0; index < names_.size(); ++index) {
+        node* const member = world_.find(names_[index]);
+        if (member == nullptr) continue;
+        for (const node_id each : member->overlay().neighbours())
+            views[index].push_back(place_of(each));
     }
     return view_graph(std::move(views));
 }
 
 view_graph overlay_study::known() {
     std::vector<std::vector<view_graph::place>> views(names_.size());
-    for (std::size_t place = 0; place < names_.size(); ++place) {
-        node* const running = world_.find(names_[place]);
-        if (running == nullptr) continue;
-        for (const peer_address& each : running->overlay().strategy()->known())
-            views[place].push_back(place_of(each.id));
+    for (std::size_t index = 0; index < names_.size(); ++index) {
+        node* const member = world_.find(names_[index]);
+        if (member == nullptr) continue;
+        for (const peer_address& each : member->overlay().strategy()->known())
+            views[index].push_back(place_of(each.id));
     }
     return view_graph(std::move(views));
 }
 
-overlay_study::flood_result overlay_study::flood(view_graph::place from) {
+overlay_study::flood_result overlay_study::flood(view_graph::place source) {
     flood_ = {};
     flood_.parents.assign(names_.size(), view_graph::unreached);
-    running_node& first = *world_.find(names_[from]);
+    running_node& first = *world_.find(names_[source]);
     const flood_word word{++floods_, 0};
     first.spawn_fiber("",
                       [word](fiber_context& self) { self.send(self.local(flooder_name), word); });
-    // Until a while passes in which nobody got it.
+    // Run until a whole interval passes without a delivery.
     for (std::size_t before = 0; before != flood_.messages || before == 0;) {
         before = flood_.messages;
         world_.run_for(options_.silence);
-        if (flood_.messages == 0) break;  // nobody is left to tell
+        if (flood_.messages == 0) break;  // the source has no live neighbour
     }
     return flood_;
 }
 
-overlay_study::broadcast_result overlay_study::broadcast(view_graph::place from, duration silence) {
-    const broadcast_asked asked{++floods_};
-    watcher_->begin(asked.number, from);
-    world_.find(names_[from])->spawn_fiber("", [asked](fiber_context& self) {
-        self.send(self.local(flooder_name), asked);
+overlay_study::broadcast_result overlay_study::broadcast(view_graph::place source,
+                                                         duration silence) {
+    const broadcast_asked request{++floods_};
+    watcher_->begin(request.number, source);
+    world_.find(names_[source])->spawn_fiber("", [request](fiber_context& self) {
+        self.send(self.local(flooder_name), request);
     });
-    const broadcast_result& seen = watcher_->seen();
+    const broadcast_result& result = watcher_->seen();
     std::size_t before = 0;
     do {
-        before = seen.messages;
+        before = result.messages;
         world_.run_for(silence);
-    } while (seen.messages != before);
-    return seen;
+    } while (result.messages != before);
+    return result;
 }
 
 double overlay_study::reliability(std::size_t floods) {

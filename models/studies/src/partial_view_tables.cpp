@@ -23,14 +23,14 @@ double spread_of(const std::vector<std::size_t>& numbers) {
     return std::sqrt(squares / count - sum / count * sum / count);
 }
 
-/// Of all that is known, what is down.
+/// Returns the share of view entries that refer to crashed nodes.
 double dead_share(overlay_study& study) {
     std::size_t all = 0;
     std::size_t dead = 0;
     for (const node_id each : study.names()) {
-        node* const running = study.nodes().find(each);
-        if (running == nullptr) continue;
-        for (const peer_address& other : running->overlay().strategy()->known()) {
+        node* const member = study.nodes().find(each);
+        if (member == nullptr) continue;
+        for (const peer_address& other : member->overlay().strategy()->known()) {
             ++all;
             dead += study.nodes().find(other.id) == nullptr ? 1 : 0;
         }
@@ -39,13 +39,13 @@ double dead_share(overlay_study& study) {
 }
 
 std::size_t cycles_until_clean(const study_options& options, const std::string& text) {
-    constexpr std::size_t most = 300;
+    constexpr std::size_t limit = 300;
     overlay_study study = study_of(options, text);
     study.join_all();
     study.run(50);
     study.crash(0.5);
     std::size_t cycles = 0;
-    while (cycles < most && dead_share(study) > 0) {
+    while (cycles < limit && dead_share(study) > 0) {
         study.run(1);
         ++cycles;
     }
@@ -82,9 +82,9 @@ void make_scamp(const study_options& options) {
         constexpr int seeds = 3;
         double mean = 0;
         for (int number = 0; number < seeds; ++number) {
-            study_options mine = options;
-            mine.seed += static_cast<std::uint64_t>(number);
-            overlay_study study = study_of(mine, "scamp:copies=" + std::to_string(copies));
+            study_options config = options;
+            config.seed += static_cast<std::uint64_t>(number);
+            overlay_study study = study_of(config, "scamp:copies=" + std::to_string(copies));
             study.join_all(overlay_study::contact::any);
             mean += study.views().mean_degree() / seeds;
         }

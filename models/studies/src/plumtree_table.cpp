@@ -1,9 +1,9 @@
 // What broadcasts over the runtime's trees cost, on its HyParView.
 //
-// With many senders the paper has 50 to 75 hops to the last node, and we have 16. Links of equal
-// delay make a tree of shortest ways from the first sender, in which no way is longer than twice
-// its depth of 8 or 9; the paper's tree must have been another. The band is that bound, not the
-// paper's number.
+// With many senders the paper reports 50 to 75 hops to the last node; we measure 16. Equal link
+// delays produce a shortest-path tree from the first sender, in which no path exceeds twice the
+// depth of 8 or 9. The paper's tree must have been different, so the accepted range uses this bound
+// instead.
 
 #include <algorithm>
 #include <string>
@@ -13,10 +13,10 @@
 namespace partita {
 namespace {
 
-/// Links are known to both ends.
+/// Assumes symmetric links.
 std::size_t links_of(overlay_study& study) { return study.views().edges() / 2; }
 
-/// Of several broadcasts.
+/// Sums over several broadcasts.
 struct averages {
     double count = 0;
     double delivered = 0;  ///< share of the nodes that are up
@@ -31,7 +31,7 @@ struct averages {
     }
 };
 
-/// One a cycle, from any node.
+/// Broadcasts once per cycle from a random node.
 averages by_many(overlay_study& study, std::size_t broadcasts) {
     averages sum;
     for (std::size_t left = broadcasts; left > 0; --left) {
@@ -41,13 +41,13 @@ averages by_many(overlay_study& study, std::size_t broadcasts) {
     return sum;
 }
 
-/// The first floods, and leaves a tree. The numbers of messages follow from those of links (E) and
-/// nodes (N), so that they have to be exact.
+/// The first broadcast floods and builds the tree. Message counts follow from the numbers of links
+/// (E) and nodes (N), so they must match exactly.
 void add_single_sender(const study_options& options, overlay_study& study) {
-    const auto exactly = [&](std::string what, std::string published, std::size_t wanted,
-                             std::size_t ours) {
-        const auto band = static_cast<double>(wanted);
-        options.add(std::move(what), std::move(published), band, band, static_cast<double>(ours),
+    const auto exactly = [&](std::string label, std::string published, std::size_t target,
+                             std::size_t value) {
+        const auto band = static_cast<double>(target);
+        options.add(std::move(label), std::move(published), band, band, static_cast<double>(value),
                     0);
     };
     constexpr view_graph::place root = 0;

@@ -12,11 +12,11 @@ std::size_t study_options::scaled(std::size_t whole) const {
 
 overlay_study study_of(const study_options& options, std::string_view overlay,
                        const broadcast_options& trees) {
-    const overlay_options chosen = parse_overlay(overlay).value();
+    const overlay_options config = parse_overlay(overlay).value();
     return overlay_study({.nodes = options.scaled(10'000),
                           .overlay =
-                              [chosen](const peer_spec& self, std::uint64_t incarnation) {
-                                  return make_overlay(chosen, self, incarnation);
+                              [config](const peer_spec& self, std::uint64_t incarnation) {
+                                  return make_overlay(config, self, incarnation);
                               },
                           .seed = options.seed,
                           .broadcast = trees});

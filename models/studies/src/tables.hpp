@@ -10,7 +10,7 @@ namespace partita {
 /// Cycles before anything is measured, as in the papers on HyParView and Plumtree.
 inline constexpr std::size_t warm_up = 50;
 
-/// Ten thousand nodes, or fewer as the scale has it, of an overlay in words: `cyclon:view=35`.
+/// Returns a study of 10,000 nodes, scaled, on an overlay such as `cyclon:view=35`.
 [[nodiscard]] overlay_study study_of(const study_options&, std::string_view overlay,
                                      const broadcast_options& = {});
 

@@ -19,11 +19,11 @@ view_graph view_graph::undirected() const {
     return view_graph(std::move(both));
 }
 
-view_graph view_graph::without(const std::vector<bool>& gone) const {
+view_graph view_graph::without(const std::vector<bool>& down) const {
     std::vector<std::vector<place>> left = views_;
-    for (place from = 0; from < size(); ++from) {
-        if (gone[from]) left[from].clear();
-        std::erase_if(left[from], [&](place to) { return gone[to]; });
+    for (place node = 0; node < size(); ++node) {
+        if (down[node]) left[node].clear();
+        std::erase_if(left[node], [&](place peer) { return down[peer]; });
     }
     return view_graph(std::move(left));
 }
@@ -41,15 +41,15 @@ double view_graph::mean_degree() const {
 std::vector<std::size_t> view_graph::in_degrees() const {
     std::vector<std::size_t> all(size(), 0);
     for (const auto& each : views_) {
-        for (const place to : each) ++all[to];
+        for (const place peer : each) ++all[peer];
     }
     return all;
 }
 
 double view_graph::share_with_degree(std::size_t degree) const {
-    const auto those = std::count_if(views_.begin(), views_.end(),
+    const auto count = std::count_if(views_.begin(), views_.end(),
                                      [&](const auto& each) { return each.size() == degree; });
-    return static_cast<double>(those) / static_cast<double>(size());
+    return static_cast<double>(count) / static_cast<double>(size());
 }
 
 double view_graph::symmetry() const {
@@ -62,16 +62,16 @@ double view_graph::symmetry() const {
     return edges() == 0 ? 1 : static_cast<double>(both) / static_cast<double>(edges());
 }
 
-std::vector<std::uint32_t> view_graph::distances(place from) const {
+std::vector<std::uint32_t> view_graph::distances(place source) const {
     std::vector<std::uint32_t> steps(size(), unreached);
-    std::vector<place> reached{from};
-    steps[from] = 0;
-    for (std::size_t next = 0; next < reached.size(); ++next) {
-        const place at = reached[next];
-        for (const place to : views_[at]) {
-            if (steps[to] != unreached) continue;
-            steps[to] = steps[at] + 1;
-            reached.push_back(to);
+    std::vector<place> queue{source};
+    steps[source] = 0;
+    for (std::size_t next = 0; next < queue.size(); ++next) {
+        const place node = queue[next];
+        for (const place peer : views_[node]) {
+            if (steps[peer] != unreached) continue;
+            steps[peer] = steps[node] + 1;
+            queue.push_back(peer);
         }
     }
     return steps;
@@ -79,32 +79,32 @@ std::vector<std::uint32_t> view_graph::distances(place from) const {
 
 double view_graph::mean_path(std::size_t sources, random_source random) const {
     double sum = 0;
-    double ways = 0;
+    double paths = 0;
     for (std::size_t left = sources; left > 0; --left) {
-        const auto from = static_cast<place>(random.below(size()));
-        for (const std::uint32_t steps : distances(from)) {
+        const auto source = static_cast<place>(random.below(size()));
+        for (const std::uint32_t steps : distances(source)) {
             if (steps == 0 || steps == unreached) continue;
             sum += steps;
-            ++ways;
+            ++paths;
         }
     }
-    return ways == 0 ? 0 : sum / ways;
+    return paths == 0 ? 0 : sum / paths;
 }
 
 std::vector<std::size_t> view_graph::parts() const {
     const view_graph both = undirected();
-    std::vector<bool> seen(size(), false);
+    std::vector<bool> marks(size(), false);
     std::vector<std::size_t> sizes;
     std::vector<place> part;
     for (place first = 0; first < size(); ++first) {
-        if (seen[first]) continue;
-        seen[first] = true;
+        if (marks[first]) continue;
+        marks[first] = true;
         part.assign(1, first);
         for (std::size_t next = 0; next < part.size(); ++next) {
-            const place at = part[next];
-            for (const place to : both.views_[at]) {
-                if (!seen[to]) part.push_back(to);
-                seen[to] = true;
+            const place node = part[next];
+            for (const place peer : both.views_[node]) {
+                if (!marks[peer]) part.push_back(peer);
+                marks[peer] = true;
             }
         }
         sizes.push_back(part.size());
@@ -112,21 +112,21 @@ std::vector<std::size_t> view_graph::parts() const {
     return sizes;
 }
 
-std::size_t view_graph::gossip(place from, std::size_t fanout, const std::vector<bool>& gone,
+std::size_t view_graph::gossip(place source, std::size_t fanout, const std::vector<bool>& down,
                                random_source& random) const {
-    std::vector<bool> has(size(), false);
-    has[from] = true;
-    std::vector<place> reached{from};
-    for (std::size_t next = 0; next < reached.size(); ++next) {
-        std::vector<place> view = views_[reached[next]];
+    std::vector<bool> marks(size(), false);
+    marks[source] = true;
+    std::vector<place> queue{source};
+    for (std::size_t next = 0; next < queue.size(); ++next) {
+        std::vector<place> view = views_[queue[next]];
         random.shuffle(view);
         view.resize(std::min(view.size(), fanout));
-        for (const place to : view) {
-            if (!has[to] && !gone[to]) reached.push_back(to);
-            has[to] = true;
+        for (const place peer : view) {
+            if (!marks[peer] && !down[peer]) queue.push_back(peer);
+            marks[peer] = true;
         }
     }
-    return reached.size();
+    return queue.size();
 }
 
 double view_graph::clustering() const {

@@ -1,6 +1,6 @@
-// X-BOT on HyParView, as the paper describes it. We could not read its figures; the bands are what
-// an independent simulation of the same protocol gives, and say whether ours does what it promises:
-// nearer neighbours, and as many of them.
+// X-BOT on HyParView, as the paper describes it. We could not read its figures, so the accepted
+// ranges come from an independent simulation. They check that neighbours get closer while the
+// degree stays the same.
 
 #include <cmath>
 #include <memory>
@@ -14,7 +14,7 @@
 namespace partita {
 namespace {
 
-/// Where a node is, in a square of 1 by 1.
+/// Returns the node's position in the unit square.
 std::pair<double, double> place_of(node_id node) {
     const std::uint64_t bits = mix_bits(node.bits());
     constexpr double most = 4294967296;
@@ -31,9 +31,9 @@ std::unique_ptr<overlay> make_node(const peer_spec& self, std::uint64_t incarnat
     hyparview_options options;
     options.xbot = true;
     auto strategy = std::make_unique<hyparview>(options);
-    strategy->take_distances_from([here = self.id](const peer_address& there) {
+    strategy->take_distances_from([here = self.id](const peer_address& peer) {
         constexpr double side = 1e9;  // nanoseconds
-        return duration(static_cast<std::int64_t>(side * distance_between(here, there.id)));
+        return duration(static_cast<std::int64_t>(side * distance_between(here, peer.id)));
     });
     return make_strategy_overlay(std::move(strategy), self, incarnation, {});
 }

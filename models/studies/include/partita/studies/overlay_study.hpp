@@ -19,76 +19,76 @@ struct overlay_study_options {
     std::size_t nodes = 10'000;
     overlay_factory overlay;
     std::uint64_t seed = 1;
-    duration cycle = std::chrono::seconds(10);  ///< how often the overlay does what it repeats
+    duration cycle = std::chrono::seconds(10);  ///< the overlay's maintenance period
     latency_model latency = constant_latency{};
-    /// A flood is over once nobody got anything of it for so long: more than a message takes.
+    /// A flood ends after this long without a delivery. Must exceed the message latency.
     duration silence = std::chrono::milliseconds(20);
-    std::function<void(node&)> start{};  ///< spawns what else runs on each node
+    std::function<void(node&)> start{};  ///< spawns additional actors on each node
     broadcast_options broadcast{};
 };
 
-/// Nodes that run nothing but an overlay, in one world: what papers make their tables of.
+/// A world of nodes that run only an overlay, for reproducing published measurements.
 class overlay_study {
    public:
     explicit overlay_study(const overlay_study_options&);
     ~overlay_study();
 
-    /// One after the other, with that pause, each through the first, or through any that is there.
+    /// Nodes join one at a time, `pause` apart, through the first node or a random member.
     enum class contact : std::uint8_t { first, any };
     void join_all(contact = contact::first, duration pause = std::chrono::milliseconds(5));
-    /// The same for the next ones, until so many are joined.
+    /// Like join_all(), but stops when `nodes` nodes have joined.
     void join_up_to(std::size_t nodes, contact = contact::first,
                     duration pause = std::chrono::milliseconds(5));
     void run(std::size_t cycles) { run_for(static_cast<std::int64_t>(cycles) * options_.cycle); }
     void run_for(duration time) { world_.run_for(time); }
-    /// So many of those that are up, at once, at random.
+    /// Crashes a share or a number of the live nodes at once, chosen at random.
     void crash(double share);
     void crash_some(std::size_t nodes);
 
-    /// The neighbours of each that is up and can be one.
+    /// Returns the neighbours of each live node.
     [[nodiscard]] view_graph views();
-    /// Whom each that is up knows besides, connected or not. Requires: it follows a strategy.
+    /// Returns each live node's known() peers. Requires: the overlay uses a membership strategy.
     [[nodiscard]] view_graph known();
-    /// How many are up.
+    /// Returns the number of live nodes.
     [[nodiscard]] std::size_t up();
-    /// Who is not, by place.
+    /// Returns, by node index, whether the node is down.
     [[nodiscard]] std::vector<bool> gone();
 
-    /// A message that every node passes on to all neighbours but the one it has it from.
+    /// In a flood, every node forwards the message to all neighbours except its sender.
     struct flood_result {
         std::size_t delivered = 0;  ///< nodes, the sender included
         std::size_t messages = 0;
-        std::size_t hops = 0;  ///< of the last first copy
-        /// From whom each has its first copy: the tree that the flood makes. The sender has it from
-        /// itself, and who did not get it from `unreached`.
+        std::size_t hops = 0;  ///< the maximum over all first deliveries
+        /// The sender of each node's first copy: the spanning tree of the flood. The source is its
+        /// own parent; nodes that missed the message have `unreached`.
         std::vector<view_graph::place> parents{};
         [[nodiscard]] double redundancy() const {
             return static_cast<double>(messages) / static_cast<double>(delivered - 1) - 1;
         }
     };
-    /// One that is up, at random.
+    /// Returns a random live node.
     [[nodiscard]] view_graph::place any_up();
-    /// From any_up(). Time goes on until nothing of it is under way.
+    /// Floods from any_up() and runs until no copy is in flight.
     [[nodiscard]] flood_result flood() { return flood(any_up()); }
-    /// From that one, which must be up.
-    [[nodiscard]] flood_result flood(view_graph::place from);
-    /// A broadcast by the runtime, context::broadcast: by its trees where nodes know a few others.
+    /// Requires: `source` is up.
+    [[nodiscard]] flood_result flood(view_graph::place source);
+    /// The result of context::broadcast, which uses trees on overlays with partial views.
     struct broadcast_result : flood_result {
         std::size_t announced = 0;  ///< i_have
         std::size_t asked = 0;      ///< graft
         std::size_t refused = 0;    ///< prune
     };
-    /// Time goes on until nobody got anything of it for that long.
-    [[nodiscard]] broadcast_result broadcast(view_graph::place from, duration silence);
-    /// The same until those have it, too, who only heard of it and ask.
-    [[nodiscard]] broadcast_result broadcast(view_graph::place from) {
-        return broadcast(from, patience());
+    /// Broadcasts and runs until no copy has been sent for `silence`.
+    [[nodiscard]] broadcast_result broadcast(view_graph::place source, duration silence);
+    /// Like the above, but waits long enough for grafts to complete.
+    [[nodiscard]] broadcast_result broadcast(view_graph::place source) {
+        return broadcast(source, patience());
     }
     [[nodiscard]] broadcast_result broadcast() { return broadcast(any_up()); }
     [[nodiscard]] duration patience() const {
         return options_.silence + 2 * options_.broadcast.graft_after;
     }
-    /// The mean of the shares of the nodes that are up and got it.
+    /// Returns the mean share of live nodes that a flood reaches.
     [[nodiscard]] double reliability(std::size_t floods);
 
     [[nodiscard]] world& nodes() { return world_; }

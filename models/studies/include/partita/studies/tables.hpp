@@ -11,35 +11,35 @@
 
 namespace partita {
 
-/// One number that a paper gives, and what comes out here.
+/// A published figure and our measurement of it.
 struct study_row {
     std::string what;       ///< `degree 5`
-    std::string published;  ///< as the source has it; empty where it gives none
-    double least = 0;  ///< the band that it is to be in; see docs/tables.md for where it is from
+    std::string published;  ///< as printed in the source; may be empty
+    double least = 0;       ///< the accepted range; docs/tables.md explains its origin
     double most = 0;
     double ours = 0;
-    int digits = 3;  ///< after the point, when it is printed
+    int digits = 3;  ///< decimal places to print
     [[nodiscard]] bool holds() const { return least <= ours && ours <= most; }
 };
 
-/// What a table is made with. Equal options give equal rows.
+/// Options for computing a table. Equal options give equal rows.
 struct study_options {
     std::uint64_t seed = 1;
-    /// Of all the numbers of nodes, rounds and repetitions that the paper has, in (0, 1]: less is
-    /// for a quick look, and the bands are not for it.
+    /// Scales the paper's numbers of nodes, rounds and repetitions; in (0, 1]. Smaller values are
+    /// faster, but the accepted ranges apply only to 1.
     double scale = 1;
-    /// Takes each row as soon as there is one.
+    /// Called with each row as soon as it is computed.
     std::function<void(const study_row&)> row;
     [[nodiscard]] std::size_t scaled(std::size_t whole) const;
     /// The same as row(), field by field.
-    void add(std::string what, std::string published, double least, double most, double ours,
+    void add(std::string label, std::string reference, double low, double high, double value,
              int digits) const {
-        row({std::move(what), std::move(published), least, most, ours, digits});
+        row({std::move(label), std::move(reference), low, high, value, digits});
     }
 };
 
-/// A published table, and how it is made again. Add one as a row in tables.cpp and a file
-/// NAME_table.cpp.
+/// A published table and the function that reproduces it. To add one, write NAME_table.cpp and list
+/// it in tables.cpp.
 struct published_table {
     std::string_view name;
     std::string_view about;
