@@ -8,13 +8,13 @@
 
 namespace partita {
 
-/// An address as text, for logs, files and command lines: `n2/3.17` (incarnation and ordinal) or,
-/// by name, `n2/@` and the digest of the name in hexadecimal digits. parse_actor reads it back.
-/// (Traces show less of it, so as to be the same in every life.)
+/// Formats an address for logs, files and command lines: `n2/3.17` (incarnation and ordinal), or
+/// `n2/@` followed by the hexadecimal digest of the name. Traces use a shorter form that is the
+/// same in every incarnation.
 [[nodiscard]] std::string to_text(actor_id);
 
-/// Reads what to_text writes; also `n2/kv`, whoever bears the name `kv` on n2, for names that begin
-/// with neither a digit nor `@`. Nothing when it is no address.
+/// Parses the output of to_text, or `n2/kv` for the actor named `kv` on n2 (the name must not start
+/// with a digit or `@`). Returns nullopt if the text is not an address.
 [[nodiscard]] std::optional<actor_id> parse_actor(std::string_view);
 
 }  // namespace partita

@@ -7,13 +7,13 @@
 
 namespace partita {
 
-/// Of a node on sockets: `host:port`, `[::1]:port`; the host may be a name.
+/// A node's socket address: `host:port` or `[::1]:port`. The host may be a name.
 struct socket_address {
     std::string host;
     std::string port;
 };
 
-/// An error says what was expected. Whether there is such a host, nobody asks.
+/// Does not resolve the host. An error describes the expected form.
 [[nodiscard]] tl::expected<socket_address, std::string> parse_address(std::string_view);
 [[nodiscard]] std::string to_text(const socket_address&);
 

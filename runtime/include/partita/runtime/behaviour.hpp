@@ -12,21 +12,21 @@ namespace partita {
 
 class context;
 
-/// What an actor made of an envelope.
+/// The result of passing an envelope to an actor.
 enum class handling : std::uint8_t { handled, not_accepted, undecodable };
 
-/// A handler actor as its node sees it.
+/// The interface through which a node runs a handler actor.
 class behaviour {
    public:
     virtual ~behaviour() = default;
     virtual void on_start(context&) = 0;
     virtual handling on_envelope(context&, const envelope&) = 0;
-    /// Hints that a message comes soon: what it works with may be on its way from memory. First
-    /// what it holds itself, later what that points to.
+    /// Prefetch hint for an upcoming message: the actor's own memory if `later` is false, otherwise
+    /// the memory it points to.
     virtual void expect(bool later) const { (void)later; }
-    /// Where the actor declares its state (`auto state() const { return std::tie(a_, b_); }`, of
-    /// types that messages may have): a copy of the actor, and a digest of that state. A search can
-    /// then leave out orders of messages that make no difference to the actor.
+    /// Return a copy of the actor and a digest of its state, if it declares one (`auto state()
+    /// const { return std::tie(a_, b_); }`, with message field types). A search can then skip
+    /// message orders that make no difference to the actor.
     [[nodiscard]] virtual std::unique_ptr<behaviour> copy() const { return nullptr; }
     [[nodiscard]] virtual std::uint64_t state_digest() const { return 0; }
 };
@@ -52,7 +52,7 @@ template <typename Handler, typename... Types>
     return answer;
 }
 
-/// Turns into any message that is not listed, and of which no listed one is a kind.
+/// Converts to any message type that is neither listed nor a base of a listed type.
 template <typename List>
 struct unlisted_message;
 template <typename... Types>
@@ -63,19 +63,18 @@ struct unlisted_message<messages<Types...>> {
 struct nobody {};
 
 template <typename Handler, typename Message>
-concept hears = requires(Handler& it, context& self, const Message& message) {
-    it.on_message(self, message);
+concept hears = requires(Handler& handler, context& self, const Message& message) {
+    handler.on_message(self, message);
 };
 
-/// A handler that hears everything, unless two overloads are as good as each other.
+/// A handler that accepts any argument unless overload resolution is ambiguous.
 template <typename Handler>
 struct overheard : Handler {
     using Handler::on_message;
     void on_message(context&, ...);
 };
 
-/// Whether some on_message takes a message that is not listed; one that takes anything does not
-/// count.
+/// Whether an on_message overload, other than a catch-all, takes an unlisted message.
 template <typename Handler, typename Accepted>
 [[nodiscard]] consteval bool hears_unlisted() {
     using other = unlisted_message<Accepted>;
@@ -91,8 +90,8 @@ void expect_tie(const std::tuple<const Members&...>&);
 
 /// Only a state() that returns std::tie() of members declares one: others are ordinary getters.
 template <typename Handler>
-concept declares_state = std::is_copy_constructible_v<Handler> && requires(const Handler& it) {
-    detail::expect_tie(it.state());
+concept declares_state = std::is_copy_constructible_v<Handler> && requires(const Handler& handler) {
+    detail::expect_tie(handler.state());
 };
 
 /// A class with `accepts` and on_message overloads, as a behaviour.

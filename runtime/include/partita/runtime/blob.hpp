@@ -10,16 +10,16 @@
 namespace partita {
 namespace detail {
 
-/// Memory for bytes with a count of its owners, aligned for fast copies. Blocks of 64 KiB and more
-/// are kept when the last owner lets go and handed out again: touching 8 MB of fresh memory costs
-/// ten times what copying them does. May be let go of on any thread.
+/// A reference-counted buffer, aligned for fast copies. Blocks of 64 KiB or more are cached for
+/// reuse, because touching 8 MB of fresh memory costs ten times as much as copying it. May be
+/// released on any thread.
 class memory_block {
    public:
     static constexpr std::size_t alignment = 64;
 
-    /// Of at least that many bytes, with one owner. Throws std::bad_alloc.
+    /// Returns a block of at least `bytes` with one owner. Throws std::bad_alloc.
     [[nodiscard]] static memory_block* make(std::size_t bytes);
-    /// What is kept for reuse at most, in bytes, over all threads.
+    /// Maximum size of the cache, which all threads share.
     static constexpr std::size_t kept_bytes_max = std::size_t{256} << 20;
 
     [[nodiscard]] std::byte* data() {
@@ -41,12 +41,12 @@ class memory_block {
     std::size_t capacity_;
 };
 
-/// One owner of a block, or none.
+/// A nullable owning reference to a block.
 class block_ref {
    public:
     block_ref() = default;
-    /// Takes over the ownership that memory_block::make gave.
-    explicit block_ref(memory_block* made) : block_(made) {}
+    /// Adopts the reference returned by memory_block::make.
+    explicit block_ref(memory_block* block) : block_(block) {}
     block_ref(const block_ref& other) : block_(other.block_) {
         if (block_ != nullptr) block_->add_owner();
     }

@@ -13,19 +13,18 @@ namespace partita {
 
 struct client_options {
     std::string address;              ///< `host:port` of any node
-    std::string cluster = "partita";  ///< as the node has it
-    /// How it presents itself; with TLS its certificate has to name it.
+    std::string cluster = "partita";  ///< must match the node's
+    /// The client's name. With TLS, its certificate must contain this name.
     std::string name = "guest";
     security_options security;
     duration connect_max = std::chrono::seconds(5);  ///< until it is connected and accepted
 };
 
-/// One that is no node and asks one: over a connection like those between nodes, with the same
-/// proofs, and without becoming a member of anything. A question that gets no answer may have been
-/// heard all the same. For one thread at a time.
+/// Sends requests to a node without joining the cluster, using the same protocol and authentication
+/// as nodes do. An unanswered request may still have been processed. Not thread-safe.
 class client {
    public:
-    /// What went wrong, as one line.
+    /// A value or a one-line error message.
     template <typename T>
     using result = tl::expected<T, std::string>;
 
@@ -34,21 +33,21 @@ class client {
     client(const client&) = delete;
     client& operator=(const client&) = delete;
 
-    /// Whether the node has not ended the connection, as it does with one that is quiet for long.
+    /// False once the node has closed the connection, for example after a long idle time.
     [[nodiscard]] bool is_connected();
 
-    /// Sends it, and waits for the answer. After an error the connection may be gone: open another.
+    /// Sends a request and waits for the reply. An error may close the connection; open a new one.
     template <described Answer, described Question>
-    [[nodiscard]] result<Answer> ask(const Question& asked, duration timeout) {
+    [[nodiscard]] result<Answer> ask(const Question& question, duration timeout) {
         (void)detail::registered_type<Answer>::done;
         payload content;
-        encode(content, asked);
-        const auto back = ask(message_type_of<Question>, std::move(content), timeout);
-        if (!back) return tl::unexpected(back.error());
+        encode(content, question);
+        const auto reply = ask(message_type_of<Question>, std::move(content), timeout);
+        if (!reply) return tl::unexpected(reply.error());
         Answer answer{};
-        if ((*back)->type->hash != message_type_of<Answer>.hash ||
-            !decode((*back)->payload, answer)) {
-            return tl::unexpected<std::string>("it answered " + std::string((*back)->type->name));
+        if ((*reply)->type->hash != message_type_of<Answer>.hash ||
+            !decode((*reply)->payload, answer)) {
+            return tl::unexpected<std::string>("it answered " + std::string((*reply)->type->name));
         }
         return answer;
     }

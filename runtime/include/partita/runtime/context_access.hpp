@@ -12,17 +12,16 @@ class node;
 
 namespace partita::detail {
 
-/// What the stock actors (supervisor, server, state_machine) may do to their own context, and
-/// applications may not.
+/// Context operations reserved for the built-in actors (supervisor, server, state_machine).
 struct context_access {
     /// Ends the actor for exactly that reason.
     static void end(context&, std::string_view reason);
-    /// What actors linked with it throw ends them, and is no failure of the application; nor is
-    /// what those throw that are spawned while it is the one who starts others.
+    /// An exception in an actor linked with this one, or spawned while this one is the starting
+    /// actor, only ends that actor. It is not an application failure.
     static void tolerate_exceptions(context&);
     [[nodiscard]] static actor_id exchange_starting(context&, actor_id);
     [[nodiscard]] static bool ended(const context&);
-    /// What is handled from now on came from these.
+    /// Sets the values of sender() and caller().
     static void set_origin(context&, actor_id sender, const partita::caller&);
     [[nodiscard]] static partita::node& node_of(context&);
 };
@@ -40,7 +39,7 @@ template <typename... First, typename... Second, typename... Rest>
 struct joined<messages<First...>, messages<Second...>, Rest...> {
     using type = typename joined<messages<First..., Second...>, Rest...>::type;
 };
-/// All types of several lists of messages.
+/// Concatenates message lists.
 template <typename... Lists>
 using joined_t = typename joined<Lists...>::type;
 

@@ -6,12 +6,12 @@
 
 namespace partita {
 
-/// What an actor notes at a place in its code that some trial ought to reach:
+/// A note that marks a point in the code that some trial should reach:
 ///
 ///     self.note(reached{"hint handed over"});
 ///
-/// The application declares it (application_builder::reachable), and a search says in how many
-/// trials it was reached.
+/// Declare the mark with application_builder::reachable. A search reports how many trials reached
+/// it.
 struct reached {
     std::string mark;
 };

@@ -10,11 +10,11 @@ namespace partita {
 
 /// As in the paper's experiments.
 struct cyclon_options {
-    std::uint32_t view = 20;      ///< nodes known (c)
-    std::uint32_t shuffle = 8;    ///< of them exchanged at once (l)
+    std::uint32_t view = 20;      ///< view size (c)
+    std::uint32_t shuffle = 8;    ///< entries per shuffle (l)
     std::uint32_t walk = 5;       ///< steps of a join, about the average path length
-    std::uint32_t connected = 5;  ///< of them kept connected, as neighbours
-    bool basic = false;           ///< the shuffle without ages, with any node
+    std::uint32_t connected = 5;  ///< entries kept connected as neighbours
+    bool basic = false;           ///< ignore ages; shuffle with a random node
     duration every = std::chrono::seconds(10);
     [[nodiscard]] std::string_view wrong() const {
         if (view == 0 || shuffle == 0 || shuffle > view) return "1 <= shuffle <= view";
@@ -24,29 +24,29 @@ struct cyclon_options {
 };
 PARTITA_MESSAGE(cyclon_options, view, shuffle, walk, connected, basic, every)
 
-/// What Cyclon nodes say to each other.
+/// Cyclon protocol messages.
 namespace cyclon_words {
 
 struct entry {
     peer_address peer;
-    std::uint32_t age = 0;  ///< shuffles since it was made, by its own node
+    std::uint32_t age = 0;  ///< shuffles since `peer` created the entry
 };
 PARTITA_MESSAGE(entry, peer, age)
 
-/// "I am new."
+/// Sent by a new node to its contact.
 struct join {
     peer_address who;
 };
 PARTITA_MESSAGE(join, who)
 
-/// One of the walks that a join starts: where it ends, the new node takes a place.
+/// A random walk started by a join. Its last node adds the new node to its view.
 struct walk {
     peer_address who;
-    std::uint32_t steps = 0;  ///< left to go
+    std::uint32_t steps = 0;  ///< remaining
 };
 PARTITA_MESSAGE(walk, who, steps)
 
-/// Whom the new node knows in exchange for that place.
+/// The entry that the new node receives in exchange.
 struct welcome {
     entry known;
 };
@@ -63,15 +63,15 @@ PARTITA_MESSAGE(shuffle_reply, nodes)
 
 }  // namespace cyclon_words
 
-/// Cyclon (Voulgaris, Gavidia, van Steen, JNSM 2005): a view, known(), that changes all the time
-/// and makes of all nodes a random graph. Its shuffles are letters, since a connection would be of
-/// use once; neighbours are a few of the nodes that were known at some time, renewed now and then.
+/// Cyclon (Voulgaris, Gavidia, van Steen, JNSM 2005): constantly changing views, known(), form a
+/// random graph. Shuffles are datagrams, since a connection would be used only once. Neighbours are
+/// a few current or former view entries, replaced periodically.
 class cyclon
     : public strategy_of<cyclon, cyclon_words::join, cyclon_words::walk, cyclon_words::welcome,
                          cyclon_words::shuffle, cyclon_words::shuffle_reply> {
    public:
     using options = cyclon_options;
-    explicit cyclon(const cyclon_options& given = {}) : options_(given) {}
+    explicit cyclon(const cyclon_options& config = {}) : options_(config) {}
 
     void start() override;
     void join(const peer_address& contact) override;
@@ -82,24 +82,24 @@ class cyclon
     [[nodiscard]] std::vector<peer_address> known() const override;
     [[nodiscard]] bool is_alone() const override { return entries_.empty(); }
 
-    virtual void on(node_id from, const cyclon_words::join&);
-    virtual void on(node_id from, const cyclon_words::walk&);
-    virtual void on(node_id from, const cyclon_words::welcome&);
-    virtual void on(node_id from, const cyclon_words::shuffle&);
-    virtual void on(node_id from, const cyclon_words::shuffle_reply&);
+    virtual void on(node_id sender, const cyclon_words::join&);
+    virtual void on(node_id sender, const cyclon_words::walk&);
+    virtual void on(node_id sender, const cyclon_words::welcome&);
+    virtual void on(node_id sender, const cyclon_words::shuffle&);
+    virtual void on(node_id sender, const cyclon_words::shuffle_reply&);
 
    protected:
     using entry = cyclon_words::entry;
-    /// Takes whom to shuffle with out of the view. Requires: it is not empty.
+    /// Removes and returns the next shuffle partner. Requires: the view is not empty.
     [[nodiscard]] virtual entry take_partner();
     [[nodiscard]] std::vector<entry>& entries() { return entries_; }
 
    private:
     [[nodiscard]] bool knows(const peer_address&) const;
-    /// As many as there are, at most, without repetition.
-    [[nodiscard]] std::vector<entry> some(std::size_t most);
-    /// What is new in the first, at free places and then at those of what was given away.
-    void take_in(const std::vector<entry>&, std::vector<entry>& given_away);
+    /// Returns up to `limit` distinct entries.
+    [[nodiscard]] std::vector<entry> some(std::size_t limit);
+    /// Merges new entries into free slots first, then into the slots of `sent`.
+    void take_in(const std::vector<entry>&, std::vector<entry>& sent);
     void fill();
     void renew();
 

@@ -12,7 +12,7 @@
 
 namespace partita {
 
-/// What can be done to a file, or to the names of a directory, besides reading.
+/// Operations that modify a file or directory.
 enum class disk_verb : std::uint8_t { create, write, resize, rename, remove, sync };
 inline constexpr std::array<std::string_view, 6> disk_verbs{"create", "write",  "resize",
                                                             "rename", "remove", "sync"};
@@ -20,43 +20,43 @@ inline constexpr std::array<std::string_view, 6> disk_verbs{"create", "write",  
     return disk_verbs.at(static_cast<std::size_t>(verb));
 }
 
-/// A disk writes this many bytes whole, or not at all.
+/// The unit of atomic disk writes.
 inline constexpr std::uint64_t sector_bytes = 512;
 
-/// Something that is about to be done to a disk, for faults to see and to alter.
+/// A pending disk operation that faults may inspect and modify.
 struct disk_operation {
     disk_verb verb = disk_verb::write;
-    std::string_view file;      ///< `.`: the directory itself; empty: of no file, see below
-    std::uint64_t ordinal = 1;  ///< of that verb and file, over all lives of the node
+    std::string_view file;      ///< `.`: the directory; empty: see `of_storage`
+    std::uint64_t ordinal = 1;  ///< per verb and file, across incarnations
     std::uint64_t offset = 0;   ///< of a write; may be altered
-    std::uint64_t bytes = 0;    ///< that it writes
-    /// Whoever asked for it waits until it is done.
+    std::uint64_t bytes = 0;    ///< length of a write
+    /// The caller blocks until the operation completes.
     bool awaited = true;
-    /// It was done, but not synced, and now the node crashes: is anything of it left?
+    /// The node is crashing and this completed operation was not synced; see `kept`.
     bool unsynced = false;
-    /// Without a file: a sync of storage(); otherwise a batch of context::write().
+    /// If `file` is empty: true for a sync of storage(), false for a context::write() batch.
     bool of_storage = false;
 
-    // What faults make of it.
-    duration delay{0};                       ///< it takes that much longer
-    std::optional<disk_error> error{};       ///< it is not done
-    bool lost = false;                       ///< it is not done, and nobody is told
-    std::optional<std::uint64_t> flipped{};  ///< that bit of what it writes
-    /// Of what was not synced: whether that sector of it is on the disk, from 1. Null: nothing is.
+    // Set by faults.
+    duration delay{0};                       ///< added latency
+    std::optional<disk_error> error{};       ///< fails with this error
+    bool lost = false;                       ///< silently skipped
+    std::optional<std::uint64_t> flipped{};  ///< index of a written bit to flip
+    /// Whether a sector (from 1) of an unsynced operation survives. Null: none does.
     std::function<bool(std::uint64_t)> kept{};
 
-    /// How many sectors it touches; 1 for what writes no bytes.
+    /// The number of sectors touched; 1 if no bytes are written.
     [[nodiscard]] std::uint64_t sectors() const {
         return bytes == 0 ? 1 : (offset + bytes - 1) / sector_bytes - offset / sector_bytes + 1;
     }
 };
 
-/// `sync db #3`, as schedules name it after `NODE at`; `sync #3` for storage().sync(). Other files
-/// have other labels: blanks and backslashes are written `\x20` and so on, and a file named `batch`
-/// is `./batch`.
+/// Returns the label used after `NODE at` in schedules: `sync db #3`, or `sync #3` for
+/// storage().sync(). To keep labels unique, spaces and backslashes are escaped (`\x20`) and a file
+/// named `batch` becomes `./batch`.
 [[nodiscard]] std::string label_of(const disk_operation&);
 
-/// Asked before each operation, and at a crash for each that was not synced.
+/// Called before each operation, and at a crash for each unsynced one.
 using disk_watcher = std::function<void(node_id, disk_operation&)>;
 
 }  // namespace partita

@@ -12,7 +12,7 @@
 namespace partita {
 
 struct envelope;
-/// Gives an envelope back to the pool it came from.
+/// Returns an envelope to its pool.
 struct envelope_release {
     void operator()(envelope*) const noexcept;
 };
@@ -31,25 +31,24 @@ struct envelope {
     /// Chooses the connection within the channel; by default that of the sending actor, so that its
     /// messages keep their order.
     std::uint64_t partition_key = 0;
-    /// The link it is on: from the source's node to the destination's, unless others relay it.
+    /// The current hop. Differs from source and destination if the message is relayed.
     node_id link_from;
     node_id link_to;
     std::uint8_t relays = 0;  ///< how many nodes have relayed it
-    /// The how-manieth of this type from source node to destination node on this channel, from 1:
-    /// the part of a message's identity that survives edits of the program. 0 = never left its
-    /// node.
+    /// Sequence number, from 1, per type, source node, destination node and channel. Identifies the
+    /// message in a way that survives program edits. 0 for local messages.
     std::uint64_t ordinal = 0;
     /// Pairs a reply with its call; 0 = neither.
     std::uint64_t correlation = 0;
     bool is_reply = false;
     bool is_timer = false;
-    /// Of an overlay: goes to the node of its destination, connected or not.
+    /// An overlay datagram: sent directly to the destination node, even if not connected.
     bool is_letter = false;
-    /// A repetition that a fault made; it bears the original's ordinal.
+    /// A duplicate injected by a fault. Has the original's ordinal.
     bool is_copy = false;
     timer_id timer;  ///< when is_timer
     event_id cause;  ///< the trace event that sent it
-    /// What reliable and causal delivery keep about it; null when it has neither.
+    /// Metadata for reliable and causal delivery; null if neither applies.
     std::shared_ptr<const delivery_stamp> delivery;
     partita::payload payload;
 
@@ -60,7 +59,7 @@ struct envelope {
     friend class envelope_pool;
     friend struct envelope_release;
     friend envelope_ptr detached(envelope_ptr);
-    /// What an earlier use left behind must not reach a trace: trials share pools.
+    /// Trials share pools, so stale values must not leak into a trace.
     void clear_header() {
         source = destination = actor_id{};
         type = nullptr;
@@ -76,7 +75,7 @@ struct envelope {
     envelope_pool* home_ = nullptr;
 };
 
-/// The same message in an envelope of no pool, which may go to another thread.
+/// Moves the message into an unpooled envelope, which may be passed to another thread.
 [[nodiscard]] envelope_ptr detached(envelope_ptr);
 
 /// Recycles envelopes. Used by one thread; outlives every envelope it handed out.
@@ -95,15 +94,15 @@ class envelope_pool {
     }
     /// A copy with its own payload, for duplication.
     [[nodiscard]] envelope_ptr copy(const envelope&);
-    /// Envelopes that are out now.
-    [[nodiscard]] std::size_t in_use() const { return made_ - free_.size(); }
+    /// The number of envelopes not yet returned.
+    [[nodiscard]] std::size_t in_use() const { return total_ - free_.size(); }
 
    private:
     friend struct envelope_release;
     void grow();
     std::vector<std::unique_ptr<envelope[]>> blocks_;
     std::vector<envelope*> free_;
-    std::size_t made_ = 0;
+    std::size_t total_ = 0;
 };
 
 }  // namespace partita

@@ -43,22 +43,22 @@ template <typename Result, typename First, typename... Rest>
     }
 }
 
-/// What ends a wait: a message of one of the types, or the reply that bears the correlation.
+/// Selects what ends a wait: a message of one of `types`, or a reply with `correlation`.
 struct awaited {
     std::span<const std::uint64_t> types;
     std::uint64_t correlation = 0;
-    std::uint64_t correlations = 1;  ///< that many, from the one given
+    std::uint64_t correlations = 1;  ///< length of the range starting at `correlation`
 };
 
 }  // namespace detail
 
 struct multicall_options {
     send_options send{};
-    std::size_t quorum = SIZE_MAX;  ///< replies that are enough
-    bool monitored = true;          ///< as of request_options
+    std::size_t quorum = SIZE_MAX;  ///< stop after this many replies
+    bool monitored = true;          ///< see request_options
 };
 
-/// What became of one of the requests of a multicall.
+/// The result of one request of a multicall.
 template <typename... Replies>
 struct call_result {
     actor_id actor;
@@ -66,42 +66,44 @@ struct call_result {
         tl::unexpected(call_error::timeout);
 };
 
-/// What a fiber actor may do besides: wait, in the middle of its code.
+/// The context of a fiber actor, which adds blocking operations.
 class fiber_context : public context {
    public:
     using context::context;
 
-    /// The next message of one of these types; others stay in the mailbox, in order. Nothing when
-    /// `timeout` passes first. Waits for ever without one: a deadlock then ends the trial as
-    /// violated.
+    /// Returns the next message of one of `Types`, or nullopt on timeout. Other messages stay in
+    /// the mailbox, in order. Without a timeout it waits indefinitely, and a deadlock ends the
+    /// trial as violated.
     template <described... Types>
     [[nodiscard]] std::optional<detail::one_of_t<Types...>> receive(
         std::optional<duration> timeout = {}) {
         return take<Types...>(0, timeout);
     }
-    /// Sends a request and waits for the reply to it and no other: a late reply to an earlier call
-    /// is dropped. call<ok, error>(to, request, 4s) gives a variant, call<ok>(...) an ok.
+    /// Sends a request and waits for its reply. Late replies to earlier calls are dropped.
+    /// `call<ok, error>(target, request, 4s)` yields a variant, `call<ok>(...)` an `ok`.
     template <described... Replies, described Request>
     [[nodiscard]] tl::expected<detail::one_of_t<Replies...>, call_error> call(
-        actor_id to, const Request& request, duration timeout, const send_options& options = {}) {
+        actor_id target, const Request& request, duration timeout,
+        const send_options& options = {}) {
         const std::uint64_t correlation = next_correlation();
-        ask(to, encoded(request), correlation, options);
+        ask(target, encoded(request), correlation, options);
         auto answer = take<Replies...>(correlation, timeout);
         expect_no_reply();
         if (!answer) return tl::unexpected(call_error::timeout);
         return std::move(*answer);
     }
-    /// The same, and monitors the actor meanwhile: fails early with no_actor or node_down. Costs a
-    /// message before and one after.
+    /// Like call(), but monitors the actor and fails early with no_actor or node_down. Costs two
+    /// extra messages.
     template <described... Replies, described Request>
     [[nodiscard]] tl::expected<detail::one_of_t<Replies...>, call_error> call_monitored(
-        actor_id to, const Request& request, duration timeout, const send_options& options = {}) {
-        const actor_id only[] = {to};
-        auto results = multicall<Replies...>(only, request, timeout, {.send = options});
+        actor_id target, const Request& request, duration timeout,
+        const send_options& options = {}) {
+        const actor_id targets[] = {target};
+        auto results = multicall<Replies...>(targets, request, timeout, {.send = options});
         return std::move(results.front().answer);
     }
-    /// One request to all of these, and what became of each, in their order. Waits until every
-    /// actor answered or is known to be gone, until a quorum replied, or for `timeout`.
+    /// Sends `request` to all `actors` and returns the results in the same order. Waits until each
+    /// has replied or is known to be down, a quorum has replied, or `timeout` expires.
     template <described... Replies, typename Actors, described Request>
     [[nodiscard]] std::vector<call_result<Replies...>> multicall(
         const Actors& actors, const Request& request, duration timeout,
@@ -109,21 +111,21 @@ class fiber_context : public context {
     void sleep(duration);
     /// Writes a batch, as write() does, and waits until it is durable or failed.
     [[nodiscard]] disk_result<void> sync_write(const storage_batch&);
-    /// Joins, and waits until the contact is connected on all channels and both have become members
-    /// of one overlay. After a timeout it is still tried.
+    /// Joins and waits until the contact is connected on all channels and both nodes are members of
+    /// one overlay. The join continues after a timeout.
     [[nodiscard]] tl::expected<void, join_error> sync_join(const peer_spec& contact,
                                                            duration timeout);
 
    private:
-    /// The next of these that fits: bears the correlation, if there is one.
+    /// Returns the next message of one of `Types` that matches `correlation`, if nonzero.
     template <typename... Types>
     [[nodiscard]] std::optional<detail::one_of_t<Types...>> take(std::uint64_t correlation,
                                                                  std::optional<duration> timeout) {
         static constexpr std::uint64_t hashes[] = {message_type_of<Types>.hash...};
-        const detail::awaited wanted{hashes, correlation};
+        const detail::awaited filter{hashes, correlation};
         const std::optional<time_point> deadline = deadline_after(timeout);
         for (;;) {
-            const envelope_ptr message = wait(wanted, deadline);
+            const envelope_ptr message = wait(filter, deadline);
             if (!message) return std::nullopt;
             std::optional<detail::one_of_t<Types...>> value;
             if (detail::decode_as<detail::one_of_t<Types...>, Types...>(*message, value))
@@ -133,7 +135,7 @@ class fiber_context : public context {
     }
     [[nodiscard]] std::optional<time_point> deadline_after(std::optional<duration>) const;
     [[nodiscard]] envelope_ptr wait(const detail::awaited&, std::optional<time_point> deadline);
-    /// The first of that many; replies that bear them are kept until expect_no_reply.
+    /// Reserves `count` ids and returns the first. Their replies are kept until expect_no_reply.
     [[nodiscard]] std::uint64_t next_correlation(std::uint64_t count = 1);
     void expect_no_reply();
     void ask(actor_id, envelope_ptr&&, std::uint64_t correlation, const send_options&);
@@ -155,9 +157,9 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
     std::vector<call_result<Replies...>> results;
     for (const actor_id each : actors) results.push_back({each});
     const std::uint64_t first = next_correlation(results.size());
-    for (std::size_t at = 0; at < results.size(); ++at) {
-        if (options.monitored) watch_call(results[at].actor, first + at);
-        ask(results[at].actor, encoded(request), first + at, options.send);
+    for (std::size_t index = 0; index < results.size(); ++index) {
+        if (options.monitored) watch_call(results[index].actor, first + index);
+        ask(results[index].actor, encoded(request), first + index, options.send);
     }
 
     std::vector<bool> settled(results.size(), false);
@@ -168,27 +170,27 @@ std::vector<call_result<Replies...>> fiber_context::multicall(const Actors& acto
         const envelope_ptr message = wait({hashes, first, results.size()}, deadline);
         timed_out = message == nullptr;
         if (timed_out) break;
-        const std::size_t at = message->correlation - first;
-        if (settled[at]) continue;  // a repetition
+        const std::size_t index = message->correlation - first;
+        if (settled[index]) continue;  // duplicate
         std::optional<reply> value;
         std::optional<request_failed> failed;
         if (detail::decode_as<reply, Replies...>(*message, value)) {
-            results[at].answer = std::move(*value);
+            results[index].answer = std::move(*value);
             ++replies;
         } else if (detail::decode_as<request_failed, request_failed>(*message, failed)) {
-            results[at].answer = tl::unexpected(failed->why);
+            results[index].answer = tl::unexpected(failed->why);
         } else {
             reject(*message);
             continue;
         }
-        settled[at] = true;
+        settled[index] = true;
         --waiting;
-        if (options.monitored) unwatch_call(results[at].actor, first + at);
+        if (options.monitored) unwatch_call(results[index].actor, first + index);
     }
-    for (std::size_t at = 0; at < results.size(); ++at) {
-        if (settled[at]) continue;
-        if (options.monitored) unwatch_call(results[at].actor, first + at);
-        if (!timed_out) results[at].answer = tl::unexpected(call_error::unanswered);
+    for (std::size_t index = 0; index < results.size(); ++index) {
+        if (settled[index]) continue;
+        if (options.monitored) unwatch_call(results[index].actor, first + index);
+        if (!timed_out) results[index].answer = tl::unexpected(call_error::unanswered);
     }
     expect_no_reply();
     return results;

@@ -14,27 +14,27 @@ namespace partita {
 
 enum class disk_error : std::uint8_t {
     not_found,  ///< there is no such file (any more)
-    full,       ///< nothing of what was to be written is there
-    failed,     ///< the disk did not do it; of a sync, nobody knows what is durable
+    full,       ///< nothing was written
+    failed,     ///< I/O error; after a failed sync, durability is unknown
 };
 
 template <typename T>
 using disk_result = tl::expected<T, disk_error>;
 
-/// A file of a node. What was written can be read at once; a crash leaves of it what sync() made
-/// durable, and perhaps more.
+/// A node's file. Writes are readable immediately. Synced data survives a crash; unsynced data may
+/// or may not.
 class disk_file {
    public:
     virtual ~disk_file() = default;
-    /// How many bytes from there were read: fewer than asked for only at the end of the file.
+    /// Returns the number of bytes read, which is short only at the end of the file.
     [[nodiscard]] virtual disk_result<std::size_t> read(std::uint64_t offset,
-                                                        std::span<std::byte> into) = 0;
+                                                        std::span<std::byte> buffer) = 0;
     /// Bytes between the former end and `offset` are 0.
     [[nodiscard]] virtual disk_result<void> write(std::uint64_t offset,
                                                   std::span<const std::byte>) = 0;
     [[nodiscard]] virtual disk_result<void> resize(std::uint64_t bytes) = 0;
     [[nodiscard]] virtual disk_result<std::uint64_t> size() = 0;
-    /// Returns when contents and size are durable; the name is so after file_port::sync_names().
+    /// Makes contents and size durable. The name needs file_port::sync_names().
     [[nodiscard]] virtual disk_result<void> sync() = 0;
 };
 
@@ -42,7 +42,7 @@ class disk_file {
 class file_port {
    public:
     virtual ~file_port() = default;
-    /// An open file goes on to be that file when its name is removed or passes to another.
+    /// An open handle keeps referring to the same file after its name is removed or reused.
     [[nodiscard]] virtual disk_result<std::unique_ptr<disk_file>> open(std::string_view name,
                                                                        bool create) = 0;
     /// Replaces a file that has the new name.
@@ -50,7 +50,7 @@ class file_port {
     [[nodiscard]] virtual disk_result<void> remove(std::string_view name) = 0;
     /// In ascending order.
     [[nodiscard]] virtual std::vector<std::string> names() const = 0;
-    /// Returns when it is durable which names there are, and of which files.
+    /// Makes the directory entries durable.
     [[nodiscard]] virtual disk_result<void> sync_names() = 0;
     /// The directory in the file system; empty in simulation.
     [[nodiscard]] virtual std::string_view directory() const { return {}; }

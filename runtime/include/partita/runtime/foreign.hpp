@@ -13,37 +13,37 @@
 
 namespace partita {
 
-/// Comes back to a foreign_actor when something is due that it put off.
+/// Sent to a foreign_actor when a callback scheduled with after() is due.
 struct foreign_timer {
     std::uint32_t place = 0;
 };
 PARTITA_MESSAGE(foreign_timer, place)
 
-/// The base of a handler actor around a library in C, which keeps its state behind pointers, calls
-/// back through plain functions, and takes memory as it likes. What the library took goes with the
-/// actor, in a crash of its node in the middle of anything, too: so nothing is ever closed, and no
-/// callback outlives its node. All of it is malloc's, a block each, so that valgrind and sanitizers
-/// see what the library does wrong. It begins as zeros, so that a library that sends or keeps bytes
-/// it never wrote is no reason for trials to differ. docs/foreign-code.md tells how to port one.
+/// Base class for a handler actor that wraps a C library with opaque state, function-pointer
+/// callbacks and its own allocations. The library's memory is freed with the actor, even in a node
+/// crash, so nothing needs closing and no callback outlives its node. Each allocation is a separate
+/// malloc block, so valgrind and sanitizers detect the library's errors. Memory is zeroed, so
+/// trials stay deterministic if the library sends or stores uninitialised bytes. See
+/// docs/foreign-code.md.
 class foreign_actor {
    public:
     foreign_actor() = default;
     foreign_actor(const foreign_actor&) = delete;
     foreign_actor& operator=(const foreign_actor&) = delete;
 
-    /// As malloc, calloc, realloc and free, for the library's hooks: of the actor whose enter() is
-    /// under way. Requires: one is, and the same as when the block was taken.
+    /// malloc, calloc, realloc and free for the library's allocator hooks. Requires: called within
+    /// enter() of the actor that owns the block.
     [[nodiscard]] static void* allocate(std::size_t size) { return resize(nullptr, size); }
     [[nodiscard]] static void* allocate_cleared(std::size_t count, std::size_t size);
     [[nodiscard]] static void* resize(void* old, std::size_t size);
     static void release(void*);
-    /// The actor whose enter() is under way. Requires: it is an Actor.
+    /// The actor currently in enter(). Requires: it is an Actor.
     template <typename Actor>
     [[nodiscard]] static Actor& entered() {
         return static_cast<Actor&>(*current_);
     }
 
-    /// To be among those that the actor accepts, if it calls after().
+    /// An actor that calls after() must accept this message.
     void on_message(context&, const foreign_timer&);
     /// The same, if it calls write_disk().
     void on_message(context&, const written&);
@@ -51,32 +51,32 @@ class foreign_actor {
    protected:
     virtual ~foreign_actor();
 
-    /// Whatever calls the library does so in here. Behind it, what was put off meanwhile happens.
+    /// Must wrap every call into the library. Runs deferred callbacks afterwards.
     template <typename Call>
-    void enter(context& now, Call&& call) {
-        const visit here(*this, now);
+    void enter(context& current, Call&& call) {
+        const visit guard(*this, current);
         std::forward<Call>(call)();
         for (; !put_off_.empty(); put_off_.pop_front()) put_off_.front()();
         returned();
     }
-    /// The context of the enter() under way, for callbacks.
+    /// The context of the current enter(), for callbacks.
     [[nodiscard]] context& self() const { return *self_; }
-    /// Runs `callback` once the library has returned, as a library expects of whoever tells it that
-    /// something is done. Requires: within enter().
+    /// Defers `callback` until the library has returned, as libraries expect of completion
+    /// callbacks. Requires: within enter().
     void put_off(std::function<void()> callback) { put_off_.push_back(std::move(callback)); }
-    /// The same after that time, in an enter() of its own. Requires: within enter().
+    /// Runs `callback` after a delay, in a new enter(). Requires: within enter().
     void after(duration, std::function<void()> callback);
-    /// Writes to the disk of the node as context::write() does. `callback` learns in an enter() of
-    /// its own what became of it. Requires: within enter().
+    /// Writes like context::write(). `callback` receives the result in a new enter(). Requires:
+    /// within enter().
     using write_callback = std::function<void(std::optional<disk_error>)>;
     void write_disk(const storage_batch& batch, write_callback callback) {
         writes_[self().write(batch).value] = std::move(callback);
     }
-    /// At the end of each enter(): for notes on what became of the library's state.
+    /// Called at the end of each enter(), for example to note changes of the library's state.
     virtual void returned() {}
 
    private:
-    /// In front of what each allocate() gave; as large as malloc aligns.
+    /// Header of each allocation, padded to malloc's alignment.
     struct alignas(std::max_align_t) block {
         block* next = nullptr;
         block* previous = nullptr;
@@ -84,28 +84,28 @@ class foreign_actor {
     };
     class visit {
        public:
-        visit(foreign_actor& whose, context& now)
-            : whose_(whose),
-              context_(std::exchange(whose.self_, &now)),
-              actor_(std::exchange(current_, &whose)) {}
+        visit(foreign_actor& owner, context& current)
+            : owner_(owner),
+              context_(std::exchange(owner.self_, &current)),
+              actor_(std::exchange(current_, &owner)) {}
         ~visit() {
             current_ = actor_;
-            whose_.self_ = context_;
+            owner_.self_ = context_;
         }
         visit(const visit&) = delete;
         visit& operator=(const visit&) = delete;
 
        private:
-        foreign_actor& whose_;
+        foreign_actor& owner_;
         context* context_;
         foreign_actor* actor_;
     };
 
     static thread_local foreign_actor* current_;
     context* self_ = nullptr;
-    block blocks_{&blocks_, &blocks_};  // a ring, with this one in it
+    block blocks_{&blocks_, &blocks_};  // sentinel of a circular list
     std::deque<std::function<void()>> put_off_;
-    std::vector<std::function<void()>> timers_;  // by place; null: free
+    std::vector<std::function<void()>> timers_;  // by foreign_timer::place; null: free
     std::map<std::uint64_t, write_callback> writes_;
 };
 
@@ -135,9 +135,9 @@ struct callback_function<function> {
 
 }  // namespace detail
 
-/// A plain function for a library to call back, which calls that member function of the actor that
-/// entered the library: `io.send = callback<&server::send>;`. The first argument, the library's
-/// handle, is left out. The same of a static function.
+/// A C callback that calls a static function, or a member function of the actor that entered the
+/// library: `io.send = callback<&server::send>;`. The first argument, the library's handle, is
+/// dropped.
 template <auto function>
 inline constexpr detail::callback_function<function> callback{};
 

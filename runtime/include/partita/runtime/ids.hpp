@@ -22,16 +22,16 @@ struct node_clock {
 using duration = node_clock::duration;
 using time_point = node_clock::time_point;
 
-/// `from` plus a time of 0 or more, at most the last time there is. A clock that is behind may tell
-/// a time before 0.
-[[nodiscard]] constexpr time_point later(time_point from, duration by) {
-    const bool fits = from < time_point{} || by <= time_point::max() - from;
-    return fits ? from + by : time_point::max();
+/// Returns `start` + `delay`, saturating. Requires: delay >= 0. `start` may be negative on a clock
+/// that is behind.
+[[nodiscard]] constexpr time_point later(time_point start, duration delay) {
+    const bool fits = start < time_point{} || delay <= time_point::max() - start;
+    return fits ? start + delay : time_point::max();
 }
 
-/// One failure domain, by name. A plain value that means the same in every process: names of up to
-/// eight ASCII characters stand for themselves, and order by length, then letters (n2 before n10);
-/// longer ones are a 63-bit digest. The default is no node.
+/// Identifies a node by name, identically in every process. Names of up to eight ASCII characters
+/// are stored inline and sort by length, then alphabetically (n2 before n10). Other names are
+/// stored as a 63-bit digest. The default value is null.
 class node_id {
    public:
     constexpr node_id() = default;
@@ -42,13 +42,13 @@ class node_id {
         return id;
     }
     [[nodiscard]] constexpr std::uint64_t bits() const { return bits_; }
-    /// Whether some name has these bits. To be asked of what comes from outside.
+    /// Whether `bits` is a valid id. Use it to check external input.
     [[nodiscard]] static constexpr bool is_one(std::uint64_t bits) {
         const std::uint64_t length = bits >> 56;
-        const std::uint64_t letters = bits << 8 >> 8;
-        return bits >> 63 != 0 || (length <= 8 && letters >> (7 * length) == 0);
+        const std::uint64_t packed = bits << 8 >> 8;
+        return bits >> 63 != 0 || (length <= 8 && packed >> (7 * length) == 0);
     }
-    /// The name; of a long one that nobody told this process (names.hpp), `#` and its digest.
+    /// The name, or `#` and the digest for a long name unknown to this process (names.hpp).
     [[nodiscard]] std::string name() const;
     constexpr auto operator<=>(const node_id&) const = default;
 
@@ -57,20 +57,20 @@ class node_id {
     [[nodiscard]] static constexpr std::uint64_t bits_of(std::string_view name) {
         if (name.size() > 8) return digest_bit | (name_hash(name) >> 1);
         std::uint64_t bits = static_cast<std::uint64_t>(name.size());
-        std::uint64_t letters = 0;
-        for (const char letter : name) {
-            if (static_cast<unsigned char>(letter) > 127) {
+        std::uint64_t packed = 0;
+        for (const char character : name) {
+            if (static_cast<unsigned char>(character) > 127) {
                 return digest_bit | (name_hash(name) >> 1);
             }
-            letters = (letters << 7) | static_cast<unsigned char>(letter);
+            packed = (packed << 7) | static_cast<unsigned char>(character);
         }
-        return (bits << 56) | letters;
+        return (bits << 56) | packed;
     }
     std::uint64_t bits_ = 0;
 };
 
-/// The address of an actor: a plain, serialisable value. Either one spawned actor (dead once that
-/// actor or its node is) or whoever bears a registered name on a node (survives restarts).
+/// A serialisable actor address. Refers either to one spawned actor (dead once it or its node ends)
+/// or to the current holder of a registered name on a node (survives restarts).
 struct actor_id {
     node_id node;
     /// Spawned: incarnation of the node << 40 | thread << 33 | spawn ordinal (from 1). Named: top
@@ -86,7 +86,7 @@ struct actor_id {
 
     static constexpr int incarnation_shift = 40;
     static constexpr int thread_shift = 33;
-    /// Of a spawned actor: on which thread of its node, and its ordinal there.
+    /// The thread of a spawned actor, and its ordinal on that thread.
     [[nodiscard]] constexpr std::uint32_t thread() const {
         return static_cast<std::uint32_t>(local >> thread_shift & 127);
     }
@@ -109,13 +109,13 @@ struct channel {
     }
 };
 
-/// A timer of one actor. The default names no timer.
+/// Identifies a timer of one actor. The default value is null.
 struct timer_id {
     std::uint64_t value = 0;
     constexpr auto operator<=>(const timer_id&) const = default;
 };
 
-/// The number of a trace event, from 1 in order of happening; 0 = none.
+/// The sequence number of a trace event, from 1; 0 = none.
 struct event_id {
     std::uint64_t value = 0;
     constexpr auto operator<=>(const event_id&) const = default;

@@ -12,7 +12,7 @@
 
 namespace partita {
 
-/// Which way a message passes the hooks of a node. Messages that stay on their node never do.
+/// The direction in which a message passes a node's hooks. Local messages bypass hooks.
 enum class direction { send, receive };
 
 /// An interposer's answer about one message. The default passes it untouched.
@@ -20,37 +20,36 @@ struct disposition {
     bool dropped = false;
     bool overtakable = false;  ///< give up the lane's order for this message
     duration delay{0};
-    std::uint32_t copies = 0;  ///< beyond the message itself
-    duration copies_after{0};  ///< they leave that much later than the message; others may overtake
+    std::uint32_t copies = 0;               ///< in addition to the original
+    duration copies_after{0};               ///< extra delay of the copies; others may overtake them
     std::optional<std::uint64_t> ticket{};  ///< of receive hooks only: waits for node::release
     std::optional<partita::payload> rewritten{};
     std::string_view reason{};  ///< for the trace; must outlive the answer
 
     [[nodiscard]] static disposition pass() { return {}; }
-    [[nodiscard]] static disposition drop(std::string_view why);
-    /// Holds the message back and, by the lane's order, those behind it.
-    [[nodiscard]] static disposition hold(duration, std::string_view why);
-    /// Holds only this message back; others overtake it.
-    [[nodiscard]] static disposition reorder(duration, std::string_view why);
-    /// Holds the message back until node::release(ticket), and by the lane's order those behind it.
+    [[nodiscard]] static disposition drop(std::string_view cause);
+    /// Delays the message and the later messages of its lane.
+    [[nodiscard]] static disposition hold(duration, std::string_view cause);
+    /// Delays only this message; others overtake it.
+    [[nodiscard]] static disposition reorder(duration, std::string_view cause);
+    /// Blocks the message and the later messages of its lane until node::release(ticket).
     /// Only for receive hooks: on send it throws std::logic_error. A crash loses the message.
-    [[nodiscard]] static disposition wait(std::uint64_t ticket, std::string_view why);
-    [[nodiscard]] static disposition duplicate(std::uint32_t copies, std::string_view why,
+    [[nodiscard]] static disposition wait(std::uint64_t ticket, std::string_view cause);
+    [[nodiscard]] static disposition duplicate(std::uint32_t copies, std::string_view cause,
                                                duration later = duration{0});
-    [[nodiscard]] static disposition rewrite(partita::payload, std::string_view why);
+    [[nodiscard]] static disposition rewrite(partita::payload, std::string_view cause);
 };
 
 using pre_interposer = std::function<void(direction, const envelope&)>;
 using interposer = std::function<disposition(direction, const envelope&)>;
-/// Sees the message as it came in and what became of it (null: dropped).
+/// Observes the original message and the result (null if dropped).
 using post_interposer =
     std::function<void(direction, const envelope& original, const envelope* passed)>;
 
-/// The three-stage pipeline that every message between nodes passes, on send and on receive: pre
-/// observes, interposition answers, post records. Hooks are installed and removed by name while the
-/// node runs, also from inside a hook (it then counts from the next message on), and run in order
-/// of name, each seeing what those before made of the message; the first drop ends the second
-/// stage.
+/// The three-stage pipeline for every message between nodes, on send and on receive: pre observes,
+/// interposition decides, post records. Hooks may be installed and removed by name at any time; a
+/// change from inside a hook applies to the next message. Hooks run in name order and see the
+/// changes of earlier hooks. The first drop ends the second stage.
 class interposition {
    public:
     /// Installing under a name that is taken replaces that hook.
@@ -61,9 +60,9 @@ class interposition {
     bool remove(std::string_view name);
 
     [[nodiscard]] bool empty() const { return empty_; }
-    /// Passes a message through all stages. A rewritten payload is put into the envelope. Several
-    /// answers add up: delays and copies are summed, all copies leave when the latest do, and of
-    /// several tickets the last one counts.
+    /// Runs all stages and stores a rewritten payload in the envelope. Dispositions are combined:
+    /// delays and copies are summed, copies use the longest `copies_after`, and the last ticket
+    /// wins.
     [[nodiscard]] disposition apply(direction, envelope&);
 
    private:
@@ -74,9 +73,8 @@ class interposition {
     };
     template <typename Hook>
     struct hook_list;
-    /// Hooks of one stage, in order of name; null when there are none. Never changed, only
-    /// replaced: a pass holds on to the list it began with, so a hook may install and remove
-    /// meanwhile.
+    /// Hooks of one stage in name order; null if empty. Copy-on-write, so that a hook may install
+    /// or remove hooks during a pass.
     template <typename Hook>
     struct stage {
         std::shared_ptr<const hook_list<Hook>> hooks;

@@ -14,19 +14,19 @@
 
 namespace partita {
 
-/// The name of the actor that runs a dynamic overlay's protocol, one on each node. What it says to
-/// its namesakes goes over membership_channel and passes the hooks like all messages between nodes.
+/// The name of the actor on each node that runs a dynamic overlay's protocol. Its messages use
+/// membership_channel and pass the hooks like any other.
 inline constexpr std::string_view membership_name = "partita.membership";
 
-// ---- what the gossiped overlays say ------------------------------------------------------------
+// ---- messages of gossip overlays ---------------------------------------------------------------
 
-/// What is known of one node: the greater of two records by (incarnation, joining, left, version)
-/// counts, so records may arrive in any order and any number of times. Who left stays so until it
-/// joins again itself, with a greater `joining`, or in a later life.
+/// The membership state of one node. The greater record by (incarnation, joining, left, version)
+/// wins, so reordering and duplication are harmless. A node that left returns only with a greater
+/// `joining` or incarnation.
 struct membership_record {
     peer_spec node;
-    std::uint64_t incarnation = 0;  ///< the life of the node
-    std::uint64_t joining = 0;      ///< how often it came back in that life
+    std::uint64_t incarnation = 0;
+    std::uint64_t joining = 0;  ///< number of rejoins in this incarnation
     bool left = false;
     std::uint64_t version = 0;     ///< of `clients`, which only the node itself writes
     std::vector<node_id> clients;  ///< of a server: the clients connected to it, in order
@@ -34,28 +34,27 @@ struct membership_record {
 };
 PARTITA_MESSAGE(membership_record, node, incarnation, joining, left, version, clients)
 
-/// What the receiver may lack, told by one who is not sure that it knows as much. Always answered:
-/// with news, or with membership_equal.
+/// Records that the receiver may lack. Always answered, with news or membership_equal.
 struct membership_news {
     std::vector<membership_record> records;
-    std::uint64_t digest = 0;   ///< of all that the sender knows
-    std::uint64_t answers = 0;  ///< the digest in the news that this is the answer to; 0: to none
+    std::uint64_t digest = 0;   ///< of the sender's whole state
+    std::uint64_t answers = 0;  ///< digest of the news being answered, or 0
     std::uint64_t check = 0;    ///< see checked()
     bool operator==(const membership_news&) const = default;
 };
 PARTITA_MESSAGE(membership_news, records, digest, answers, check)
 
-/// "I know just what that digest is of." Never answered.
+/// Confirms that the sender's state has this digest. Never answered.
 struct membership_equal {
     std::uint64_t digest = 0;
-    bool all = false;              ///< all members of that state have known as much...
-    std::vector<node_id> besides;  ///< ...but these, as far as the sender knows
+    bool all = false;              ///< all members have reached this state...
+    std::vector<node_id> besides;  ///< ...except these, as far as the sender knows
     std::uint64_t check = 0;
     bool operator==(const membership_equal&) const = default;
 };
 PARTITA_MESSAGE(membership_equal, digest, all, besides, check)
 
-/// With the digest of all else in `check`: what is damaged on its way is not believed.
+/// Sets `check` to a digest of the other fields, so that receivers detect corruption.
 template <described Message>
 [[nodiscard]] Message checked(Message message) {
     message.check = 0;
@@ -65,23 +64,23 @@ template <described Message>
     return message;
 }
 
-// ---- what the static overlay says --------------------------------------------------------------
+// ---- messages of the static overlay ------------------------------------------------------------
 
-/// "Be linked with me": the how-manieth join of the sender in this life.
+/// Requests a link. `joining` counts the sender's joins in this incarnation.
 struct link_request {
     std::uint64_t incarnation = 0;
     std::uint64_t joining = 0;
 };
 PARTITA_MESSAGE(link_request, incarnation, joining)
 
-/// "We part": undoes the receiver's requests up to that one.
+/// Ends a link: cancels the receiver's requests up to this one.
 struct link_end {
     std::uint64_t incarnation = 0;
     std::uint64_t joining = 0;
 };
 PARTITA_MESSAGE(link_end, incarnation, joining)
 
-// ---- what its own node says to the membership actor --------------------------------------------
+// ---- local messages to the membership actor ----------------------------------------------------
 
 /// Answered with `membership_joined` when it is a call.
 struct membership_join {
@@ -111,13 +110,13 @@ struct membership_peer_down {
 };
 PARTITA_MESSAGE(membership_peer_down, peer)
 
-/// Its connection ended, for neither side asked for it any longer.
+/// The connection was closed because neither side needs it.
 struct membership_peer_parted {
     node_id peer;
 };
 PARTITA_MESSAGE(membership_peer_parted, peer)
 
-/// Whom a join gave by that address alone, once another connection told who it is.
+/// Identifies a contact joined by address only, once another connection has revealed its id.
 struct membership_contact {
     std::string address;
     node_id who;

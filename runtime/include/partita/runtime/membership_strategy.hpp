@@ -15,32 +15,32 @@ namespace partita {
 
 struct overlay_actions;
 
-/// Another node as a strategy knows it and passes it on: enough to reach it.
+/// The information that strategies exchange to reach a node.
 struct peer_address {
     node_id id;
     std::string address;  ///< `host:port`; empty in simulation
-    std::string tag{};    ///< what a strategy may tell nodes apart by
+    std::string tag{};    ///< lets a strategy distinguish kinds of nodes
     bool operator==(const peer_address& other) const { return id == other.id; }
 };
 PARTITA_MESSAGE(peer_address, id, address, tag)
 
-/// To learn how far a node is: answered by itself. The second time there is a connection.
+/// Echoed to measure round-trip time. The second probe excludes connection setup.
 struct distance_probe {
-    std::int64_t sent = 0;   ///< nanoseconds, of who measures
-    std::uint32_t time = 0;  ///< the how-manieth
+    std::int64_t sent = 0;   ///< nanoseconds on the prober's clock
+    std::uint32_t time = 0;  ///< probe number
     bool answered = false;
 };
 PARTITA_MESSAGE(distance_probe, sent, time, answered)
 
-/// Whom a node is connected with, where nobody knows all: HyParView, SCAMP, Cyclon, or yours. A
-/// state machine without ports. It is told what happens, and answers by words to its namesakes on
-/// other nodes, timers, and the connections it asks for; the runtime does the rest, in simulation
-/// and on sockets. Equal events and an equal seed give equal answers.
+/// Chooses a node's neighbours under partial membership: HyParView, SCAMP, Cyclon, or your own. A
+/// state machine without ports: it receives events and emits messages, timers and connection
+/// requests, which the runtime executes in simulation or on sockets. Deterministic for the same
+/// events and seed.
 ///
 ///     struct hello { peer_address who; };
 ///     PARTITA_MESSAGE(hello, who)
 ///
-///     /// Everybody is connected with the three nodes that it heard of last.
+///     /// Each node connects to the three nodes that it heard of last.
 ///     class latest final : public strategy_of<latest, hello> {
 ///        public:
 ///         void join(const peer_address& contact) override { say(contact, hello{self()}); }
@@ -52,78 +52,78 @@ PARTITA_MESSAGE(distance_probe, sent, time, answered)
 ///         }
 ///     };
 ///
-/// docs/overlays.md tells how an application, `partita node` and a test get it.
+/// See docs/overlays.md for using it in an application, `partita node` or a test.
 class membership_strategy {
    public:
     virtual ~membership_strategy() = default;
 
-    // ---- what happens --------------------------------------------------------------------------
+    // ---- events --------------------------------------------------------------------------------
 
-    /// The node runs: timers may be started. Joins come after it.
+    /// Called when the node starts, before any join. May start timers.
     virtual void start() {}
-    /// To become a member where that node is one. Asked again and again while is_alone().
+    /// Joins the contact's overlay. Called repeatedly while is_alone().
     virtual void join(const peer_address& contact) = 0;
-    /// This node is to belong no longer; afterwards all its connections are ended.
+    /// This node is leaving. All its connections are closed afterwards.
     virtual void leave() {}
-    /// A timer is over.
-    virtual void wake(std::uint32_t which) { (void)which; }
-    /// A connection is up, asked for by either side. Words need none.
+    /// A timer has expired.
+    virtual void wake(std::uint32_t id) { (void)id; }
+    /// A connection requested by either side is up. say() does not need one.
     virtual void found(const peer_address&) {}
-    /// A connection was lost, or could not be made, or a word not be delivered.
+    /// A connection was lost or failed, or a message could not be delivered.
     virtual void lost(const peer_address&) {}
-    /// A neighbour that was lost can be reached again, maybe with others that nobody here knows.
+    /// A lost neighbour is reachable again and may lead to nodes unknown on this side.
     virtual void regained(const peer_address& peer) { join(peer); }
-    /// How far a node is, there and back, as measure() asked.
+    /// Reports the round-trip time requested by measure().
     virtual void measured(const peer_address&, duration) {}
-    /// False: the content does not decode, or it speaks no such word.
-    [[nodiscard]] virtual bool hear(node_id from, const message_type&, const payload&) = 0;
+    /// Returns false if the type is unknown or the payload does not decode.
+    [[nodiscard]] virtual bool hear(node_id sender, const message_type&, const payload&) = 0;
 
-    // ---- what it answers -----------------------------------------------------------------------
+    // ---- queries -------------------------------------------------------------------------------
 
-    /// The nodes it wants to be connected with, in the order in which it asked for them.
+    /// The requested neighbours, in order of request.
     [[nodiscard]] const std::vector<peer_address>& view() const { return view_; }
-    /// Whom it knows besides, and could turn to.
+    /// Other known nodes, usable as fallback contacts.
     [[nodiscard]] virtual std::vector<peer_address> known() const { return {}; }
-    /// Whether it is to join anew.
+    /// Whether the node must join again.
     [[nodiscard]] virtual bool is_alone() const { return view_.empty(); }
 
-    /// Says how far nodes are from this one; without it letters measure that.
+    /// Returns the distance to a node. Without an oracle, probes measure it.
     using distance_oracle = std::function<duration(const peer_address&)>;
     void take_distances_from(distance_oracle oracle) { oracle_ = std::move(oracle); }
 
    protected:
     [[nodiscard]] const peer_address& self() const { return self_; }
-    /// What others are to know this node by; to be said in start().
+    /// Sets the tag that other nodes see. Call it in start().
     void bear_tag(const std::string& tag) { self_.tag = tag; }
-    /// Greater in each life of the node.
+    /// Increases with each restart.
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
     [[nodiscard]] random_source& random() { return random_; }
-    /// Of the node's clock, when what happens now happened.
+    /// The time of the current event on the node's clock.
     [[nodiscard]] time_point now() const { return now_; }
 
-    /// May be lost, as all messages may; needs no connection.
+    /// Sends a message, which may be lost. Needs no connection.
     template <described T>
-    void say(const peer_address& to, const T& word) {
-        encode(letter_to(to, message_type_of<T>), word);
+    void say(const peer_address& peer, const T& message) {
+        encode(letter_to(peer, message_type_of<T>), message);
     }
-    /// `which`: below 2^31.
-    void wake_after(duration, std::uint32_t which);
-    /// Answered by measured(), maybe at once, maybe never.
+    /// Requires: id < 2^31.
+    void wake_after(duration, std::uint32_t id);
+    /// Requests a call of measured(), which may come immediately, later or never.
     void measure(const peer_address&);
-    /// Keeps this node connected with that one from now on.
+    /// Adds the peer to the view and keeps it connected.
     void connect(const peer_address&);
-    /// The same for a node that is no neighbour yet, and could be one at once.
+    /// Keeps a non-neighbour connected, so that it can be promoted immediately.
     void keep_warm(const peer_address&);
-    /// Asks for the connection no longer; it lasts for as long as the other one does.
+    /// Stops requesting the connection. It stays open while the peer requests it.
     void release(const peer_address&);
-    /// Ends the connection, though the other one may still ask for it.
+    /// Closes the connection even if the peer still requests it.
     void disconnect(const peer_address&);
     [[nodiscard]] bool connects_to(const peer_address&) const;
 
    private:
     friend class strategy_overlay;
     [[nodiscard]] payload& letter_to(const peer_address&, const message_type&);
-    void hear_probe(node_id from, const distance_probe&);
+    void hear_probe(node_id sender, const distance_probe&);
 
     peer_address self_;
     std::uint64_t incarnation_ = 1;
@@ -131,29 +131,30 @@ class membership_strategy {
     time_point now_{};
     distance_oracle oracle_;
     std::vector<peer_address> view_;
-    overlay_actions* out_ = nullptr;  // what it answers to the event that it handles
+    overlay_actions* out_ = nullptr;  // output of the current event
 };
 
-/// A strategy whose words are these messages: it has an `on(node_id from, const Word&)` for each,
-/// or an `on(node_id from, Word&)` to change it and pass it on.
+/// A strategy with the message types `Words`. For each, `Self` defines `on(node_id sender, const
+/// Word&)`, or takes `Word&` to modify and forward it.
 template <typename Self, described... Words>
 class strategy_of : public membership_strategy {
    public:
-    [[nodiscard]] bool hear(node_id from, const message_type& type, const payload& content) final {
+    [[nodiscard]] bool hear(node_id sender, const message_type& type,
+                            const payload& content) final {
         (void)(detail::registered_type<Words>::done && ...);
-        bool understood = false;
+        bool decoded = false;
         (void)((type.hash == message_type_of<Words>.hash &&
-                (understood = take<Words>(from, content), true)) ||
+                (decoded = take<Words>(sender, content), true)) ||
                ...);
-        return understood;
+        return decoded;
     }
 
    private:
     template <typename Word>
-    [[nodiscard]] bool take(node_id from, const payload& content) {
-        Word word{};
-        if (!decode(content, word)) return false;
-        static_cast<Self&>(*this).on(from, word);
+    [[nodiscard]] bool take(node_id sender, const payload& content) {
+        Word message{};
+        if (!decode(content, message)) return false;
+        static_cast<Self&>(*this).on(sender, message);
         return true;
     }
 };

@@ -9,13 +9,11 @@
 
 namespace partita {
 
-/// What the runtime knows of a message type: its name, and how to print its bytes. One constant a
-/// type; compare by `hash`.
+/// The name and printer of a message type. One constant per type; compare by `hash`.
 struct message_type {
     std::string_view name;
     std::uint64_t hash = 0;
-    /// `commit{id: {coordinator: n1, number: 1}}`; bytes that are no such message print as their
-    /// size.
+    /// Prints `commit{id: {coordinator: n1, number: 1}}`, or the size if decoding fails.
     std::string (*print)(std::span<const std::byte>) = nullptr;
     [[nodiscard]] friend constexpr bool operator==(const message_type& left,
                                                    const message_type& right) {
@@ -43,14 +41,14 @@ template <described T>
 inline constexpr message_type message_type_of{
     description_of<T>.name, name_hash(description_of<T>.name), &detail::print_message<T>};
 
-/// The type with that hash, when some actor of this program sends or takes it; null otherwise.
+/// Returns the type with this hash, or null if no actor of the program sends or accepts it.
 [[nodiscard]] const message_type* find_message_type(std::uint64_t hash);
 
 namespace detail {
 
 bool register_message_type(const message_type&);
 
-/// Naming `done` is enough for the type to be found by its hash from the program's start on.
+/// Referring to `done` registers the type for find_message_type at program start.
 template <described T>
 struct registered_type {
     static inline const bool done = register_message_type(message_type_of<T>);

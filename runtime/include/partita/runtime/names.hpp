@@ -4,9 +4,8 @@
 
 namespace partita {
 
-/// From now on node_id::name() gives this name in full, if it is one of those that an id does not
-/// hold. Nodes on sockets remember their own and those of their peers. 100,000 at most; may be
-/// called on any thread.
+/// Registers a name that does not fit in a node_id, so that node_id::name() can return it. Socket
+/// nodes register their own and their peers' names. Holds at most 100,000. Thread-safe.
 void remember_name(std::string_view);
 
 }  // namespace partita

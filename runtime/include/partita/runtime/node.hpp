@@ -18,9 +18,8 @@ class clock_port;
 class interposition;
 class overlay;
 
-/// One node, as those have it who put something on it: its actors, their names, its hooks and its
-/// clock. Whoever runs it, a simulated world or a process, has it as a running_node. Lives on one
-/// thread, from a start of the node to its end; after a restart there is another.
+/// The application's interface to a node: actors, names, hooks and clock. The world or process that
+/// drives the node uses running_node. Confined to one thread; a restart creates a new object.
 class node {
    public:
     virtual ~node() = default;
@@ -28,9 +27,9 @@ class node {
     node& operator=(const node&) = delete;
 
     [[nodiscard]] node_id id() const;
-    /// Which life of the node this is; each restart has a greater one.
+    /// Increases with each restart.
     [[nodiscard]] std::uint64_t incarnation() const;
-    /// How many actors live here.
+    /// The number of live actors.
     [[nodiscard]] std::size_t actors() const;
     [[nodiscard]] const channel_table& channels() const;
 
@@ -43,20 +42,19 @@ class node {
                                          std::forward<Arguments>(arguments)...));
     }
     actor_id spawn_behaviour(std::string_view name, std::unique_ptr<behaviour>);
-    /// Starts a fiber actor: a function that may wait in the middle. It begins to run at once, up
-    /// to its first wait.
+    /// Starts a fiber actor, a function that may block. It runs immediately until its first wait.
     actor_id spawn_fiber(std::string_view name, fiber_function);
 
-    /// A node on sockets may run on several threads, each with a node object of its own that has
-    /// part of the actors; actors stay where they were spawned, and reach each other all the same.
+    /// A socket node may run on several threads, each with its own node object and actors. Actors
+    /// never migrate, but can send to actors on any thread.
     [[nodiscard]] std::size_t threads() const;
-    /// Runs `action` with the node object of that thread: at once when it is this one, else soon.
+    /// Runs `action` with that thread's node object: inline on this thread, otherwise queued.
     /// Requires: thread < threads().
     void on_thread(std::size_t thread, std::function<void(node&)> action);
 
-    // ---- who belongs, and who is connected ----
+    // ---- membership and connections ----
 
-    /// Good until the next event: a running node may change its overlay.
+    /// Valid until the next event, because a running node may switch overlays.
     [[nodiscard]] partita::overlay& overlay();
     /// See context::join, leave, members, connected and fiber_context::sync_join.
     void join(const peer_spec& contact);
@@ -65,27 +63,27 @@ class node {
     [[nodiscard]] std::vector<node_id> connected() const;
     void sync_join(const peer_spec& contact, duration timeout,
                    std::function<void(tl::expected<void, join_error>)> done);
-    /// Calls back at each such event from now on, on the node's thread, until cancelled; says
-    /// nothing of those connected already. cancel: false when there was none.
+    /// Registers a callback for future events, run on the node's thread. Existing connections are
+    /// not reported. cancel() returns false for an unknown handle.
     event_handle on_up(up_callback, const event_filter& = {});
     event_handle on_down(down_callback, const event_filter& = {});
     bool cancel(event_handle);
 
     // ---- for faults ----
 
-    /// What every message between nodes passes; see interposition.hpp.
+    /// The hooks for all messages between nodes; see interposition.hpp.
     [[nodiscard]] interposition& hooks();
-    /// Lets messages go that a receive hook made wait (disposition::wait) under that ticket, and
-    /// with them those behind, unless these wait for something else. They reach their actors at
-    /// this instant, after the event being handled. False when there were none.
+    /// Releases the messages held under `ticket` (disposition::wait) and those blocked only by
+    /// them. They are delivered at the current time, after the current event. Returns false if
+    /// there were none.
     bool release(std::uint64_t ticket);
-    /// The clock that actors see from now on: now(), send_after, sleep and the timeouts of calls
-    /// and requests go through it. The trace, held messages and the runtime's own timers keep to
-    /// the real one. Null: the real one again. Timers go on as they were started, so that a clock
-    /// must name them as real_clock() does, and be able to cancel what that one started.
+    /// Replaces the clock used by now(), send_after, sleep and call and request timeouts; null
+    /// restores the real clock. The trace, held messages and runtime timers always use the real
+    /// clock. Running timers continue, so the clock must use the timer ids of real_clock() and be
+    /// able to cancel its timers.
     void set_clock(std::shared_ptr<clock_port>);
     [[nodiscard]] clock_port& real_clock();
-    /// Lets the fiber actor whose code is running wait that long. False: it is no fiber's.
+    /// Suspends the running fiber actor for this long. Returns false outside a fiber.
     bool delay_fiber(duration);
 
    protected:

@@ -11,17 +11,17 @@
 
 namespace partita {
 
-// What an actor that called monitor_nodes() is told. Being connected and being a member are
-// different things: a lost connection removes nobody.
+// Messages for actors that called monitor_nodes(). Connectivity and membership are independent: a
+// lost connection does not remove a member.
 
-/// A connection to that node, in that life of it, is up.
+/// A connection to this incarnation of the node is up.
 struct node_up {
     node_id node;
     std::uint64_t incarnation = 0;
 };
 PARTITA_MESSAGE(node_up, node, incarnation)
 
-/// The last connection to that node is gone.
+/// The last connection to the node was lost.
 struct node_down {
     node_id node;
     std::string reason;
@@ -38,14 +38,14 @@ struct member_left {
 };
 PARTITA_MESSAGE(member_left, node)
 
-/// Names a callback, to cancel it. The default names none.
+/// Identifies a callback for cancellation. The default value is null.
 struct event_handle {
     std::uint64_t value = 0;
     auto operator<=>(const event_handle&) const = default;
 };
 
-/// Which events a callback is for; what is not given is any. With a channel: when that channel of a
-/// node comes up or goes down, whatever becomes of the others.
+/// Selects events for a callback; an unset field matches all. With a channel, the callback runs
+/// when that channel goes up or down, regardless of the others.
 struct event_filter {
     std::optional<node_id> node{};
     std::optional<partita::channel> channel{};

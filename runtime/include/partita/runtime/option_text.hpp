@@ -15,11 +15,11 @@
 namespace partita {
 namespace detail {
 
-/// False when the text is none of that type.
-[[nodiscard]] bool read_option(std::string_view text, std::uint32_t& into);
-[[nodiscard]] bool read_option(std::string_view text, duration& into);
-[[nodiscard]] bool read_option(std::string_view text, bool& into);
-[[nodiscard]] bool read_option(std::string_view text, std::string& into);
+/// Returns false if the text is not a value of that type.
+[[nodiscard]] bool read_option(std::string_view text, std::uint32_t& value);
+[[nodiscard]] bool read_option(std::string_view text, duration& value);
+[[nodiscard]] bool read_option(std::string_view text, bool& value);
+[[nodiscard]] bool read_option(std::string_view text, std::string& value);
 [[nodiscard]] std::string option_text(std::uint32_t);
 [[nodiscard]] std::string option_text(duration);
 [[nodiscard]] std::string option_text(bool);
@@ -38,46 +38,47 @@ template <described Options>
     return text;
 }
 
-/// Those that are not as usual, as parse_options reads them.
+/// Formats the options that differ from `defaults`, in the syntax of parse_options.
 template <described Options>
-[[nodiscard]] std::string options_text(const Options& options, const Options& usual) {
+[[nodiscard]] std::string options_text(const Options& options, const Options& defaults) {
     std::string text;
     for_each_field(options, [&](std::string_view name, const auto& value) {
-        for_each_field(usual, [&](std::string_view other, const auto& normal) {
-            const std::string shown = detail::option_text(value);
-            if (name != other || shown == detail::option_text(normal)) return;
+        for_each_field(defaults, [&](std::string_view other, const auto& initial) {
+            const std::string current = detail::option_text(value);
+            if (name != other || current == detail::option_text(initial)) return;
             text += text.empty() ? "" : ",";
-            text.append(name).append("=").append(shown);
+            text.append(name).append("=").append(current);
         });
     });
     return text;
 }
 
-/// What is not named is as usual. Or what was expected, as one line. A struct may have a member
-/// `std::string_view wrong() const` that says what is out of range.
+/// Returns `defaults` with the overrides in `text`, or a one-line error. `Options` may define
+/// `std::string_view wrong() const` to report values that are out of range.
 template <described Options>
 [[nodiscard]] tl::expected<Options, std::string> parse_options(std::string_view text,
-                                                               const Options& usual) {
-    Options made = usual;
-    const auto wrong = [&](std::string_view part, const std::string& expected) {
+                                                               const Options& defaults) {
+    Options result = defaults;
+    const auto error = [&](std::string_view part, const std::string& expected) {
         return tl::unexpected("'" + std::string(part) + "': expected " + expected);
     };
-    for (std::string_view left = text; !left.empty();) {
-        const std::string_view part = left.substr(0, left.find(','));
-        left.remove_prefix(std::min(left.size(), part.size() + 1));
+    for (std::string_view rest = text; !rest.empty();) {
+        const std::string_view part = rest.substr(0, rest.find(','));
+        rest.remove_prefix(std::min(rest.size(), part.size() + 1));
         const std::size_t sign = part.find('=');
-        bool read = false;
-        for_each_field(made, [&](std::string_view name, auto& value) {
+        bool valid = false;
+        for_each_field(result, [&](std::string_view name, auto& value) {
             if (sign != part.npos && name == part.substr(0, sign))
-                read = detail::read_option(part.substr(sign + 1), value);
+                valid = detail::read_option(part.substr(sign + 1), value);
         });
-        const std::string known = all_options_text(usual);
-        if (!read) return wrong(part, known.empty() ? "no options" : "some of " + known);
+        const std::string choices = all_options_text(defaults);
+        if (!valid) return error(part, choices.empty() ? "no options" : "some of " + choices);
     }
-    if constexpr (requires { made.wrong(); }) {
-        if (!made.wrong().empty()) return tl::unexpected("expected " + std::string(made.wrong()));
+    if constexpr (requires { result.wrong(); }) {
+        if (!result.wrong().empty())
+            return tl::unexpected("expected " + std::string(result.wrong()));
     }
-    return made;
+    return result;
 }
 
 }  // namespace partita

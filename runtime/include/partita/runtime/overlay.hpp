@@ -21,21 +21,21 @@
 
 namespace partita {
 
-// ---- what an overlay is told -------------------------------------------------------------------
+// ---- events ------------------------------------------------------------------------------------
 
-/// The node runs; comes first, once.
+/// The first event; sent once.
 struct overlay_started {
-    std::uint64_t seed = 0;  ///< of what it draws
+    std::uint64_t seed = 0;  ///< for the overlay's random choices
 };
-/// This node is to join that one. Of the contact, `id` or `address` may be empty, not both.
+/// A request to join `contact`, whose `id` or `address` may be empty, but not both.
 struct join_asked {
     peer_spec contact;
-    bool is_down = false;  ///< it belonged to the last overlay: to be joined once it is back
+    bool is_down = false;  ///< a member of the previous overlay; join it when it is up again
 };
-/// That node, maybe this one, belongs no longer.
+/// A request to remove a node, possibly this one.
 struct leave_asked {
     node_id who;
-    std::uint64_t life = 0;  ///< in that life, if it was a member in no later one; 0: in any
+    std::uint64_t life = 0;  ///< ignored if the member's incarnation is later than this; 0: any
 };
 /// A connection to that node is up, asked for by either side.
 struct peer_found {
@@ -44,108 +44,106 @@ struct peer_found {
 };
 struct peer_lost {
     node_id peer;
-    bool is_well = false;  ///< neither side asked for the connection any longer
+    bool is_well = false;  ///< closed because neither side needs the connection
 };
-/// Whom connect was given by its address alone is that node, and may be connected already.
+/// Identifies a contact that was dialled by address only. It may be connected already.
 struct contact_known {
     std::string address;
     node_id id;
 };
-/// The overlay of that node said something.
+/// A message from another node's overlay.
 struct peer_said {
     node_id from;
     const message_type* type = nullptr;
     const payload* content = nullptr;
 };
 struct overlay_tick {};
-/// One of overlay_actions::timers is over.
+/// One of overlay_actions::timers has expired.
 struct overlay_timer {
     std::uint32_t which = 0;
 };
 using overlay_event = std::variant<overlay_started, join_asked, leave_asked, peer_found, peer_lost,
                                    contact_known, peer_said, overlay_tick, overlay_timer>;
 
-// ---- what it wants done ------------------------------------------------------------------------
+// ---- actions -----------------------------------------------------------------------------------
 
-/// Something to say to the overlay of another node; each overlay has messages of its own.
+/// A message to another node's overlay. Each overlay defines its own types.
 struct overlay_message {
     node_id to;
     const message_type* type = nullptr;
     payload content;
-    /// A letter needs no connection, and the overlay hears of it (peer_lost) when it cannot be
-    /// delivered; it is to be had at this address, if that is not empty.
+    /// A datagram needs no connection and goes to `address`, if set. Failure to deliver it is
+    /// reported as peer_lost.
     bool is_letter = false;
     std::string address{};
 
     template <described T>
-    [[nodiscard]] static overlay_message of(node_id to, const T& message) {
-        overlay_message made{.to = to, .type = &message_type_of<T>, .content = {}};
-        encode(made.content, message);
-        return made;
+    [[nodiscard]] static overlay_message of(node_id peer, const T& message) {
+        overlay_message result{.to = peer, .type = &message_type_of<T>, .content = {}};
+        encode(result.content, message);
+        return result;
     }
 };
 
-/// To be done in this order.
+/// Actions, executed in field order.
 struct overlay_actions {
     std::vector<overlay_message> messages;
     std::vector<peer_spec> connect;   ///< and keep connected
-    std::vector<node_id> disconnect;  ///< and stop asking for it; refuses one that came in
-    std::vector<node_id> release;     ///< stop asking for it; it lasts while the other one asks
-    std::vector<node_id> joined;      ///< new among members()
-    std::vector<node_id> left;        ///< gone from members()
-    std::optional<duration> tick;     ///< once that time has passed; none: no tick is wanted
+    std::vector<node_id> disconnect;  ///< close, even if incoming, and stop requesting
+    std::vector<node_id> release;     ///< stop requesting; open while the peer requests it
+    std::vector<node_id> joined;      ///< added to members()
+    std::vector<node_id> left;        ///< removed from members()
+    std::optional<duration> tick;     ///< delay until the next tick, if one is needed
     /// Each comes back as an overlay_timer of that number.
     std::vector<std::pair<duration, std::uint32_t>> timers;
-    bool understood = true;  ///< false: a message that does not decode, or is none of its
+    bool understood = true;  ///< false: unknown or undecodable message
 };
 
-/// Who belongs, who connects to whom, and how a message is routed: chosen when a node starts, with
-/// no change to the application. A state machine without ports: what goes out, and which
-/// connections are to be, is what handle() returns. Owned by its node.
+/// Decides membership, connections and routing. Chosen when a node starts, independently of the
+/// application. A state machine without ports: handle() returns the messages to send and the
+/// connection changes. Owned by its node.
 class overlay {
    public:
     virtual ~overlay() = default;
-    /// Who belongs, in order of node_id, this node included. Good until the next handle().
+    /// The sorted members, including this node. Valid until the next handle().
     [[nodiscard]] virtual const std::vector<node_id>& members() const = 0;
-    /// The neighbour a message for that node goes to next; nothing when there is no way.
+    /// The next neighbour towards `destination`, or nullopt if there is no route.
     [[nodiscard]] virtual std::optional<node_id> next_hop(node_id destination) const = 0;
-    /// The nodes to be connected to, in order; who else connects may be accepted besides.
+    /// The sorted nodes to connect to. Other incoming connections may also be accepted.
     [[nodiscard]] virtual std::vector<node_id> neighbours() const = 0;
     [[nodiscard]] virtual overlay_actions handle(const overlay_event&) = 0;
-    /// Whether members() are all that there are, sooner or later. Where a node knows some,
-    /// broadcasts go by a tree (see plumtree.hpp).
+    /// Whether members() eventually lists all nodes. If not, broadcasts use a tree (plumtree.hpp).
     [[nodiscard]] virtual bool knows_all() const { return true; }
-    /// This node as others are to know it; all empty when nothing is told to others.
+    /// This node as advertised to others; empty if it is not advertised.
     [[nodiscard]] virtual peer_spec self() const { return {}; }
-    /// How many nodes may have to pass a message on; one passed on more often than that, and than
-    /// node_options::relays_max, is taken for lost in a circle.
+    /// The most relays that a route needs. A message that exceeds both this and
+    /// node_options::relays_max is assumed to be in a routing loop.
     [[nodiscard]] virtual std::size_t relays_most() const { return 0; }
-    /// Whether it says anything by letter, and is to be told whom it cannot reach.
+    /// Whether the overlay sends datagrams and needs reports of unreachable nodes.
     [[nodiscard]] virtual bool writes_letters() const { return false; }
     /// See behaviour::expect.
     virtual void expect(bool later) const { (void)later; }
     /// Whether it has a protocol, and needs a membership actor to run it.
     [[nodiscard]] virtual bool dynamic() const { return true; }
-    /// Told what time it is, before each event.
+    /// Sets the current time before each event.
     virtual void at(time_point) {}
-    /// Whom it can ask once all its neighbours are gone.
+    /// Fallback contacts for when all neighbours are lost.
     [[nodiscard]] virtual std::vector<peer_spec> contacts() const { return {}; }
-    /// Who belongs and is down, to be found again.
+    /// Members that are down and should be reconnected.
     [[nodiscard]] virtual std::vector<peer_spec> absent() const { return {}; }
-    /// That it follows; null: none.
+    /// The strategy in use, or null.
     [[nodiscard]] virtual const membership_strategy* strategy() const { return nullptr; }
 };
 
-/// All members are given when it is made: next_hop is the destination itself, and nothing is ever
-/// said. What is joined or left later changes this node's own view only.
+/// An overlay with members set at construction, direct routing and no protocol. Later joins and
+/// leaves change only this node's view.
 class preset_overlay final : public overlay {
    public:
     using member_list = std::shared_ptr<const std::vector<node_id>>;
 
     /// Members need not be sorted; `self` is added when missing.
     preset_overlay(node_id self, std::vector<node_id> members);
-    /// Shares a sorted list that holds `self`, until this node's view departs from it: a thousand
-    /// nodes need not keep a thousand copies.
+    /// Shares a sorted list that includes this node, copy-on-write, to avoid a copy per node.
     explicit preset_overlay(member_list sorted) : members_(std::move(sorted)) {}
     [[nodiscard]] const std::vector<node_id>& members() const override { return *members_; }
     [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override;
@@ -158,14 +156,14 @@ class preset_overlay final : public overlay {
 
    private:
     member_list members_;
-    mutable node_id last_;  // of the members; most messages go where the one before went
+    mutable node_id last_;  // cached lookup; most messages repeat the last destination
 };
 
-/// An overlay of what a strategy connects: who is a neighbour gets messages directly. Contacts are
-/// joined at the start, and again every `again` for as long as the node has no neighbour.
+/// Wraps a strategy as an overlay that sends directly to neighbours. Joins `contacts` at the start,
+/// and every `interval` while the node has no neighbour.
 [[nodiscard]] std::unique_ptr<overlay> make_strategy_overlay(
     std::unique_ptr<membership_strategy>, const peer_spec& self, std::uint64_t incarnation,
-    std::vector<peer_spec> contacts, duration again = std::chrono::seconds(10));
+    std::vector<peer_spec> contacts, duration interval = std::chrono::seconds(10));
 
 // ---- choosing one ------------------------------------------------------------------------------
 
@@ -206,10 +204,10 @@ struct overlay_options;
 struct overlay_row {
     std::string_view name;  ///< `full-mesh`
     bool has_roles;         ///< servers and clients
-    bool takes_all;         ///< its contacts are all members there ever are, not one to join at
+    bool takes_all;         ///< contacts are the complete, fixed membership
     std::unique_ptr<overlay> (*make)(peer_spec self, std::uint64_t incarnation,
                                      const overlay_options&);
-    /// Its own options in their shortest form, or what was expected. Null: it has none.
+    /// Returns the shortest form of the settings, or an error. Null if there are none.
     tl::expected<std::string, std::string> (*settings)(std::string_view) = nullptr;
     bool operator==(const overlay_row&) const = default;
 };
@@ -217,11 +215,11 @@ struct overlay_row {
 /// An overlay as plain data.
 struct overlay_options {
     overlay_kind kind = overlay_kind::full_mesh;
-    overlay_role role = overlay_role::none;  ///< of client_server; there none means client
+    overlay_role role = overlay_role::none;  ///< for client_server; none means client
     std::vector<peer_spec> contacts{};       ///< joined at the start; a node's own is skipped
     duration exchange_every = std::chrono::seconds(10);
-    std::string settings{};            ///< of its own, as parse_overlay has read them: `active=4`
-    std::optional<overlay_row> own{};  ///< one that is not in the table, whatever `kind` says
+    std::string settings{};            ///< validated by parse_overlay: `active=4`
+    std::optional<overlay_row> own{};  ///< a custom overlay; overrides `kind`
     bool operator==(const overlay_options&) const = default;
 };
 
@@ -237,23 +235,23 @@ PARTITA_OVERLAYS(PARTITA_DECLARE_OVERLAY)
 /// `full-mesh`, `client-server`, ...
 [[nodiscard]] std::vector<std::string> overlay_names();
 
-/// The role of a client among so many nodes: they are guests where there are more than 500, since
-/// each client that knows all takes some 0.7 KB for each of them.
+/// The client role for a cluster of this size: guest above 500 nodes, because a client with full
+/// membership uses about 0.7 KB per node.
 [[nodiscard]] overlay_role client_among(std::size_t nodes);
 
 /// `server`, `client` or `guest`; empty where nodes have no roles.
 [[nodiscard]] std::string_view role_text(const overlay_options&);
 /// Kind, role and settings: `full-mesh`, `client-server:server`, `hyparview:active=4,passive=20`.
 [[nodiscard]] std::string to_text(const overlay_options&);
-/// The options with that text, without contacts; or what was expected, as one line. `own` are rows
-/// besides those of the table.
+/// Returns the parsed options, without contacts, or a one-line error. `custom` adds rows to the
+/// built-in table.
 [[nodiscard]] tl::expected<overlay_options, std::string> parse_overlay(
-    std::string_view text, std::span<const overlay_row> own = {});
+    std::string_view text, std::span<const overlay_row> custom = {});
 
-/// Makes the overlay of one life of a node.
+/// Creates the overlay for one incarnation of a node.
 using overlay_factory =
     std::function<std::unique_ptr<overlay>(const peer_spec& self, std::uint64_t incarnation)>;
-/// `self.role` is set from the options. Requires: `incarnation` grows from life to life.
+/// `self.role` is set from the options. Requires: `incarnation` increases with each restart.
 [[nodiscard]] std::unique_ptr<overlay> make_overlay(const overlay_options&, peer_spec self,
                                                     std::uint64_t incarnation);
 

@@ -21,53 +21,49 @@ class node;
 ///
 ///     switch_overlay(self, "hyparview:active=4");
 ///
-/// Whoever hears of it tells all that it is connected with, and who connects later, or comes back
-/// after a crash, is told by the first it meets. Of two changes at once, one wins everywhere. The
-/// old overlay goes on, and keeps its connections, until all neighbours have the new one too and it
-/// had time to form: so messages always have a way, links and monitors last, and a node that is cut
-/// off moves when it is back.
+/// Each node forwards the change to its connected peers, including those that connect or restart
+/// later. Of two concurrent changes, the same one wins everywhere. The old overlay keeps its
+/// connections until all neighbours have switched and the new one has had time to form, so routes,
+/// links and monitors are preserved. A partitioned node switches when it reconnects.
 ///
-/// `servers`: for an overlay with roles, who serves, by name or address; none: this node does.
-/// An error says what was expected: the text is no overlay, or this node has none that could change
-/// (simulated without one).
+/// `servers` lists the servers of an overlay with roles, by name or address; the default is this
+/// node. Fails if the text is not an overlay, or if the node is simulated without one.
 tl::expected<void, std::string> switch_overlay(node&, std::string_view overlay,
                                                const std::vector<peer_spec>& servers = {});
 tl::expected<void, std::string> switch_overlay(context&, std::string_view overlay,
                                                const std::vector<peer_spec>& servers = {});
 
 struct overlay_state {
-    std::string overlay;     ///< that it was moved to last; empty: it has what it was started with
-    bool is_moving = false;  ///< the old one goes on, for some peers have it only
+    std::string overlay;     ///< target of the last switch; empty if never switched
+    bool is_moving = false;  ///< the old overlay still runs for peers that have not switched
 };
 [[nodiscard]] overlay_state overlay_state_of(const node&);
 
-/// What that text means for all nodes: one with roles is named without, `client-server`. An error
-/// says what was expected.
+/// Parses an overlay for a whole cluster, so without a role: `client-server`. An error describes
+/// the expected form.
 [[nodiscard]] tl::expected<overlay_options, std::string> overlay_for_all(
-    std::string_view text, std::span<const overlay_row> own = {});
+    std::string_view text, std::span<const overlay_row> custom = {});
 
-/// Overlays besides those of the table that this node can be moved to. All nodes of a cluster must
-/// know the same.
+/// Registers custom overlays that this node can switch to. All nodes must register the same.
 void know_overlays(node&, std::span<const overlay_row>);
 
-/// What switch_overlay says to the membership actor of its node.
+/// Sent by switch_overlay to the local membership actor.
 struct overlay_wish {
     std::string overlay;
     std::vector<peer_spec> servers;
 };
 PARTITA_MESSAGE(overlay_wish, overlay, servers)
 
-/// What nodes tell each other about it. The greatest version counts; with 0 a node has what it was
-/// started with.
+/// Announces a switch to other nodes. The greatest version wins; 0 is the initial overlay.
 struct overlay_change {
     std::uint64_t version = 0;
     std::string overlay;           ///< `hyparview:active=4`
-    std::vector<peer_spec> given;  ///< the servers, or of a ring all members
-    peer_spec from;                ///< who tells it, as others may reach it
-    bool links = false;            ///< there it asks to be connected with who is told
-    bool asks = false;             ///< whether to be answered by the same
-    bool leaves = false;           ///< it belongs no longer, in no overlay
-    std::uint64_t life = 0;        ///< of who tells it
+    std::vector<peer_spec> given;  ///< the servers, or all members of a ring
+    peer_spec from;                ///< the sender, as advertised
+    bool links = false;            ///< the sender's new overlay connects to the receiver
+    bool asks = false;             ///< requests an overlay_change in reply
+    bool leaves = false;           ///< the sender is leaving all overlays
+    std::uint64_t life = 0;        ///< the sender's incarnation
     std::uint64_t check = 0;       ///< see checked()
 };
 PARTITA_MESSAGE(overlay_change, version, overlay, given, from, links, asks, leaves, life, check)

@@ -11,16 +11,16 @@
 
 namespace partita {
 
-/// The encoded bytes of a message: what the wire carries and what corruption flips bits of. Small
-/// payloads live inside, larger ones in a block aligned for fast copies. Large blobs are attached
-/// rather than copied; who asks for the bytes gets them in one piece all the same.
+/// The encoded bytes of a message, as sent on the wire and seen by corruption faults. Small
+/// payloads are stored inline, larger ones in an aligned block. Large blobs are attached instead of
+/// copied; bytes() flattens them on demand.
 class payload {
    public:
     static constexpr std::size_t inline_capacity = 72;
     /// Blobs from this size on are attached.
     static constexpr std::size_t attached_bytes_min = 4 * 1024;
 
-    /// A blob that stands behind the first `position` bytes of those that are not attached.
+    /// A blob that follows the first `position` unattached bytes.
     struct attachment {
         std::size_t position = 0;
         blob content;
@@ -43,7 +43,7 @@ class payload {
         if (attached_) flatten();
         return {data(), size_};
     }
-    /// To be changed in place: nobody else's bytes.
+    /// Mutable access. Copies the bytes first if they are shared.
     [[nodiscard]] std::span<std::byte> bytes() {
         if (attached_) flatten();
         if (large_ && large_->shared()) grow(size_);
@@ -71,7 +71,7 @@ class payload {
     /// The first `size` bytes of a block become the payload, uncopied.
     void adopt(detail::block_ref block, std::size_t size);
 
-    // For those that can do without one piece.
+    // Access without flattening.
 
     /// All bytes but the attached ones.
     [[nodiscard]] std::span<const std::byte> unattached() const { return {data(), size_}; }
@@ -103,7 +103,7 @@ class payload {
     mutable std::byte small_[inline_capacity];
 };
 
-/// A 64-bit digest of bytes, equal on every machine; not for adversaries.
+/// A portable, non-cryptographic 64-bit digest.
 [[nodiscard]] std::uint64_t digest_of(std::span<const std::byte>);
 
 }  // namespace partita

@@ -9,17 +9,17 @@
 
 namespace partita {
 
-/// Another node as those who want to reach it know it.
+/// The information needed to reach a node.
 struct peer_spec {
     node_id id;
     std::string name;
     std::string address;  ///< `host:port`; empty in simulation
-    std::string role;     ///< what an overlay tells nodes apart by: `server`, `client`
+    std::string role;     ///< in the overlay: `server`, `client`
     bool operator==(const peer_spec&) const = default;
 };
 PARTITA_MESSAGE(peer_spec, id, name, address, role)
 
-/// Contacts: one whose name is known, and one of whom only `host:port` is.
+/// Create a contact from its name, or from `host:port` alone.
 [[nodiscard]] peer_spec contact_named(std::string_view name);
 [[nodiscard]] peer_spec contact_at(std::string_view address);
 

@@ -22,28 +22,28 @@ namespace partita {
 
 /// The defaults are those of the paper. It gives no times; these suit links of 10 ms.
 struct broadcast_options {
-    /// Who hears of a message waits so long for it before it asks: more than it takes to go round.
+    /// Wait for an announced message before requesting it. Should exceed the broadcast latency.
     duration graft_after = std::chrono::milliseconds(200);
-    duration graft_again = std::chrono::milliseconds(100);  ///< before it asks somebody else
-    /// A link gives way to one over which a message would have come by so many hops less; 0: never.
+    duration graft_again = std::chrono::milliseconds(100);  ///< before asking another node
+    /// Replace a link if another saves at least this many hops; 0: never.
     std::uint32_t shorter_by = 7;
     bool tree_each_root = false;  ///< one tree for each node that broadcasts, not one for all
-    /// How often a node compares what it has with a neighbour, while it has anything.
+    /// Interval of summaries to a neighbour, while any message is retained.
     duration compare_every = std::chrono::seconds(10);
-    duration kept_for = std::chrono::seconds(60);  ///< for those that missed a message
+    duration kept_for = std::chrono::seconds(60);  ///< retention for nodes that missed a message
     std::size_t kept_most = 1'000;                 ///< messages
 };
 
-/// Names one broadcast: no two of a root have the same number.
+/// Identifies a broadcast. Numbers are unique per root.
 struct broadcast_id {
     node_id root;
     std::uint64_t number = 0;
-    std::uint64_t topic = 0;  ///< the hash of its name; 0: it is for everybody
+    std::uint64_t topic = 0;  ///< hash of the topic name; 0: all nodes
     auto operator<=>(const broadcast_id&) const = default;
 };
 PARTITA_MESSAGE(broadcast_id, root, number, topic)
 
-/// Names one tree: that of a topic, and of one root where each has its own.
+/// Identifies a tree by topic and, with tree_each_root, by root.
 struct tree_id {
     std::uint64_t topic = 0;
     node_id root;
@@ -51,62 +51,60 @@ struct tree_id {
 };
 PARTITA_MESSAGE(tree_id, topic, root)
 
-/// What is broadcast, as each node keeps it.
+/// A broadcast message as stored on each node.
 struct broadcast_content {
-    actor_id origin;           ///< who did it
-    std::uint64_t target = 0;  ///< whom it is for on each node: actor_id::local; of a topic, nobody
+    actor_id origin;           ///< the broadcasting actor
+    std::uint64_t target = 0;  ///< the recipient's actor_id::local; unused for topics
     const message_type* type = nullptr;
     partita::channel channel;
     partita::payload payload;
-    /// Of use to those that missed it. False: who sent it sends another, and none is compared.
+    /// Whether summaries include it. If false, the sender repeats it when necessary.
     bool lasts = true;
 };
 using broadcast_content_ptr = std::shared_ptr<const broadcast_content>;
 
-/// What nodes say to each other about broadcasts, besides handing them on.
+/// Announces a message to a lazy neighbour.
 struct i_have {
     broadcast_id id;
-    std::uint32_t round = 0;  ///< after how many hops it would have come
+    std::uint32_t round = 0;  ///< hop count over this link
 };
 PARTITA_MESSAGE(i_have, id, round)
-/// "Hand on to me from now on", and that message first.
+/// Makes the link eager, and optionally requests a message.
 struct graft {
     tree_id tree;
     std::optional<broadcast_id> wanted;
 };
 PARTITA_MESSAGE(graft, tree, wanted)
-/// "Only tell me what you have."
+/// Makes the link lazy.
 struct prune {
     tree_id tree;
 };
 PARTITA_MESSAGE(prune, tree)
-/// All that the sender keeps.
+/// Lists the messages that the sender retains.
 struct summary {
     std::vector<broadcast_id> kept;
 };
 PARTITA_MESSAGE(summary, kept)
 
-/// Broadcast trees that grow by themselves: Plumtree (Leitao, Pereira, Rodrigues, "Epidemic
-/// Broadcast Trees", SRDS 2007). A node hands a new message on to its eager neighbours, and tells
-/// the lazy ones that it has it. Whoever gets a message twice makes that link lazy; whoever hears
-/// of one that does not come asks for it, and makes that link eager. Neighbours besides compare
-/// what they have now and then, so that what was missed behind a partition still comes.
+/// Plumtree (Leitao, Pereira, Rodrigues, "Epidemic Broadcast Trees", SRDS 2007). A node pushes a
+/// new message to its eager neighbours and announces it to the lazy ones. A duplicate makes its
+/// link lazy. If an announced message does not arrive, the node requests it and makes that link
+/// eager. Neighbours also exchange periodic summaries to recover messages missed in a partition.
 ///
-/// A topic has a tree of its own. A node that did not subscribe, and from which nobody else wants
-/// the topic, makes its link lazy, and takes no notice of what it hears; so whole branches without
-/// subscribers get no messages until somebody there subscribes.
+/// Each topic has its own tree. A node that neither subscribes nor forwards for others makes its
+/// link lazy and ignores announcements, so branches without subscribers receive no messages.
 ///
-/// One per node; a state machine without ports. Each message is new once; one that everybody who is
-/// still connected has lost, or that was missed for as long as it is kept, never comes.
+/// One instance per node; a state machine without ports. Each message is delivered at most once. It
+/// is not delivered if all connected nodes have lost it or its retention has expired.
 class plumtree {
    public:
-    /// Handing on one message, to be given to plumtree::take there.
+    /// A forwarded message, for plumtree::take on the receiver.
     struct push {
         broadcast_id id;
         std::uint32_t round = 0;  ///< hops from the root, from 1
         broadcast_content_ptr content;
-        /// Since it was broadcast, but for the time on its way: so that all forget it together, and
-        /// it does not go round for ever from those that know it to those that restarted.
+        /// Time since the broadcast, excluding transit. Lets all nodes expire the message together,
+        /// so that restarts cannot keep it circulating.
         std::chrono::milliseconds age{};
     };
     struct answer {
@@ -117,39 +115,39 @@ class plumtree {
     plumtree(const broadcast_options& options, std::uint64_t seed)
         : options_(options), random_(seed) {}
 
-    /// That one is a neighbour from now on, eager at first.
+    /// Adds a neighbour, initially eager.
     void found(node_id);
     void lost(node_id);
-    /// In order.
+    /// Sorted.
     [[nodiscard]] const std::vector<node_id>& neighbours() const { return neighbours_; }
     [[nodiscard]] bool is_eager(node_id neighbour, const tree_id&) const;
 
     void subscribe(std::uint64_t topic);
     void unsubscribe(std::uint64_t topic) { subscribed_.erase(topic); }
 
-    /// A message of this node, whose `id.root` it is.
+    /// Starts a broadcast. The id's root must be this node.
     void start(const broadcast_id&, broadcast_content_ptr, time_point now);
-    /// One that a neighbour hands on. True: it is new here.
-    [[nodiscard]] bool take(node_id from, const push&, time_point now);
-    void hear(node_id from, const i_have&, time_point now);
-    void hear(node_id from, const graft&, time_point now);
-    void hear(node_id from, const prune&, time_point now);
-    void hear(node_id from, const summary&, time_point now);
+    /// Receives a push. Returns true if the message is new.
+    [[nodiscard]] bool take(node_id sender, const push&, time_point now);
+    void hear(node_id sender, const i_have&, time_point now);
+    void hear(node_id sender, const graft&, time_point now);
+    void hear(node_id sender, const prune&, time_point now);
+    void hear(node_id sender, const summary&, time_point now);
     void tick(time_point now);
-    /// When tick() has something to do; none: not before something happens.
+    /// When to call tick() next; nullopt if nothing is pending.
     [[nodiscard]] std::optional<time_point> next_due() const;
 
-    /// The neighbour from which the last message of that root came: the way back to it.
+    /// The route to `root`: the neighbour that delivered its last message.
     [[nodiscard]] std::optional<node_id> way_to(node_id root) const;
 
-    /// What is to be sent, in this order, since it was last asked for.
+    /// Returns and clears the outgoing messages, in send order.
     [[nodiscard]] std::vector<answer> take_answers() { return std::exchange(answers_, {}); }
 
    private:
     struct message {
         node_id from;
         std::uint32_t round = 0;
-        broadcast_content_ptr content;  // null: kept no longer
+        broadcast_content_ptr content;  // null once discarded
         time_point born;
     };
     struct announcement {
@@ -158,17 +156,17 @@ class plumtree {
     };
     struct missing {
         time_point due;
-        time_point until;                     // nobody keeps it longer
-        duration pause;                       // before the next is asked
-        std::vector<announcement> announced;  // who is asked next comes first
+        time_point until;                     // end of retention on all nodes
+        duration pause;                       // before the next request
+        std::vector<announcement> announced;  // in request order
         std::size_t asked = 0;
-        node_id first;  // to announce it
+        node_id first;  // first announcer
     };
     using missing_map = std::map<broadcast_id, missing>;
     struct tree_state {
         std::vector<node_id> lazy;
-        time_point used;  // last
-        node_id left;     // where this node is not needed any more: who was before it; else nobody
+        time_point used;  // time of last use
+        node_id left;     // the former parent, if this node has pruned itself
     };
     using dated_id = std::pair<time_point, broadcast_id>;
 
@@ -181,7 +179,7 @@ class plumtree {
     void use(const tree_id&, time_point now);
     void forget_unused_trees(time_point now);
     void come_back(const tree_id&);
-    [[nodiscard]] bool is_needed(const tree_id&, node_id but_by) const;
+    [[nodiscard]] bool is_needed(const tree_id&, node_id except) const;
     void keep(const broadcast_id&, const message&, time_point now);
     void spread(const broadcast_id&, const message&, time_point now);
     void shorten(const broadcast_id&, const message&);
@@ -189,8 +187,8 @@ class plumtree {
     void forget_old(time_point now);
     missing_map::iterator forget_missing(missing_map::iterator);
     template <typename Word>
-    void say(node_id to, Word word) {
-        answers_.push_back({to, std::move(word)});
+    void say(node_id peer, Word body) {
+        answers_.push_back({peer, std::move(body)});
     }
 
     broadcast_options options_;
@@ -200,9 +198,9 @@ class plumtree {
     std::set<std::uint64_t> subscribed_;
     std::map<broadcast_id, message> known_;
     missing_map missing_;
-    std::map<node_id, std::size_t> announced_by_;  // of what is missing, by who said it first
-    std::set<dated_id> kept_;       // for those that missed them, by when they were broadcast
-    std::set<dated_id> forgotten_;  // known, and not kept; by how long they have to be known
+    std::map<node_id, std::size_t> announced_by_;  // missing messages per first announcer
+    std::set<dated_id> kept_;                      // retained messages, by broadcast time
+    std::set<dated_id> forgotten_;                 // ids without content, by expiry time
     /// The highest number that is no longer known, by root and upper half of the number (which
     /// differs between incarnations). A message that was under way for longer is not new.
     std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> expired_;

@@ -11,9 +11,8 @@
 #include <partita/runtime/storage_port.hpp>
 #include <partita/runtime/trace_event.hpp>
 
-/// The ports: all that a node needs from outside, and the only way anything nondeterministic
-/// reaches it. A simulator and a socket back end each implement all of them; nothing above can tell
-/// which.
+/// Ports are a node's only external dependencies and its only source of nondeterminism. The
+/// simulator and the socket runtime each implement all of them, transparently to the code above.
 namespace partita {
 
 class node;
@@ -23,54 +22,51 @@ class clock_port {
    public:
     virtual ~clock_port() = default;
     [[nodiscard]] virtual time_point now() const = 0;
-    /// Hands the envelope back through running_node::deliver_timer after `delay` (0 or more).
+    /// Passes the envelope to running_node::deliver_timer after `delay` (>= 0).
     virtual timer_id start_timer(duration delay, envelope_ptr) = 0;
-    /// Does nothing for a timer that fired or never was.
+    /// Does nothing for an expired or unknown timer.
     virtual void cancel_timer(timer_id) = 0;
 };
 
-/// A peer of whom nothing is heard for this long is lost: its connections end,
-/// running_node::peer_down is told, and it is dialled anew. The usual value, on sockets as in
-/// simulation.
+/// Default silence timeout, on sockets and in simulation. When it expires, the peer's connections
+/// are closed, running_node::peer_down is called and the peer is redialled.
 inline constexpr duration silence_max = std::chrono::seconds(10);
 
 /// How a message goes to another node.
 struct passage_options {
-    duration delay{0};         ///< beyond what the link itself takes
+    duration delay{0};         ///< added to the link latency
     bool overtakable = false;  ///< later messages of the lane may arrive first
 };
 
-/// Carries envelopes over the link they name: may lose and delay them, keeps the order of those
-/// of one (source node, channel, partition key), never repeats or invents any.
+/// Sends envelopes over their link. May lose or delay them, but never duplicates or invents any.
+/// Preserves order per (source node, channel, partition key).
 class transport_port {
    public:
     virtual ~transport_port() = default;
     virtual void send(envelope_ptr, const passage_options&) = 0;
     /// Numbers a message within its (source, destination, channel, type), from 1.
     [[nodiscard]] virtual std::uint64_t next_ordinal(const envelope&) = 0;
-    /// So much waits already for that connection that a sender who can wait should.
-    [[nodiscard]] virtual bool congested(node_id to, const channel&,
+    /// Whether the connection's queue is so full that senders that can block should do so.
+    [[nodiscard]] virtual bool congested(node_id peer, const channel&,
                                          std::uint64_t partition_key) const {
-        (void)to;
+        (void)peer;
         (void)partition_key;
         return false;
     }
 };
 
-/// Who is connected with whom. Tells a node through running_node::peer_up and
-/// running_node::peer_down when a connection to another is made and lost.
+/// Manages connections. Reports changes through running_node::peer_up and running_node::peer_down.
 class connection_port {
    public:
     virtual ~connection_port() = default;
-    /// Tells node `watcher`, through running_node::peer_down, when its connection to `watched` is
-    /// lost.
+    /// Calls running_node::peer_down on `watcher` when its connection to `watched` is lost.
     virtual void watch(node_id watcher, node_id watched) = 0;
-    /// Keeps `self` connected with that peer from now on, again and again after a loss.
+    /// Keeps `self` connected to the peer, reconnecting after each loss.
     virtual void connect(node_id self, const peer_spec&) = 0;
     virtual void disconnect(node_id self, node_id peer) = 0;
-    /// Asks for the connection no longer; it lasts for as long as the peer asks for it.
+    /// Stops requesting the connection. It stays open while the peer requests it.
     virtual void release(node_id self, node_id peer) = 0;
-    /// Where a letter to that peer would go, which it may have no connection with.
+    /// Records the address for datagrams to a peer that may not be connected.
     virtual void introduce(node_id self, const peer_spec&) = 0;
 };
 
@@ -85,15 +81,14 @@ class random_port {
 class task_port {
    public:
     virtual ~task_port() = default;
-    /// Hands the envelope back through running_node::deliver_local.
+    /// Queues the envelope for running_node::deliver_local.
     virtual void post(envelope_ptr) = 0;
-    /// An actor of this thread took, or gave up, the name with this digest.
+    /// An actor of this thread registered or unregistered the name with this digest.
     virtual void name_changed(std::uint64_t digest, bool taken) {
         (void)digest;
         (void)taken;
     }
-    /// How many threads the node has. With more than one, an envelope posted may reach an actor of
-    /// another.
+    /// The node's thread count. A posted envelope may be for an actor on any thread.
     [[nodiscard]] virtual std::size_t threads() const { return 1; }
     /// Runs `action` with the node object of that thread. Requires: threads() > 1, thread below it.
     virtual void run_on(std::size_t thread, std::function<void(node&)> action) {
@@ -102,14 +97,14 @@ class task_port {
     }
 };
 
-/// What can be done to a whole node from outside it.
+/// Controls whole nodes from outside.
 class node_control_port {
    public:
     virtual ~node_control_port() = default;
     virtual void crash(node_id) = 0;
     virtual void restart(node_id) = 0;
-    /// The node loses its memory if it is up, and is running before anything else happens. May be
-    /// called while code of any node runs.
+    /// Crashes the node if it is up, and restarts it before any other event. May be called from
+    /// code running on any node.
     virtual void restart_at_once(node_id id) {
         crash(id);
         restart(id);
@@ -128,7 +123,7 @@ struct ports {
     random_port* random = nullptr;
     storage_port* storage = nullptr;
     task_port* tasks = nullptr;
-    observer* events = nullptr;  ///< null: nobody listens
+    observer* events = nullptr;  ///< may be null
     envelope_pool* envelopes = nullptr;
 };
 

@@ -4,11 +4,11 @@
 
 namespace partita::detail {
 
-/// Asks for memory that will be used soon; never faults, whatever the address.
+/// Prefetches a memory range. Never faults, even for an invalid address.
 inline void prefetch(const void* memory, std::size_t bytes) {
     constexpr std::size_t line_bytes = 64;
-    for (std::size_t at = 0; at < bytes; at += line_bytes) {
-        __builtin_prefetch(static_cast<const char*>(memory) + at);
+    for (std::size_t offset = 0; offset < bytes; offset += line_bytes) {
+        __builtin_prefetch(static_cast<const char*>(memory) + offset);
     }
 }
 

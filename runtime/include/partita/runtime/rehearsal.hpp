@@ -12,10 +12,9 @@ namespace partita {
 
 class running_node;
 
-/// Runs handlers of actors on copies of these, to learn whether messages could have come in another
-/// order without a difference. Nothing that a copy does has an effect. Only for handler actors that
-/// declare their state, and only what they do with their state, messages and timers: what touches
-/// storage, the time, randomness or other actors counts as different.
+/// Runs handlers on copies of actors, without side effects, to test whether messages commute.
+/// Supports only handler actors that declare their state, and compares state, messages and timers.
+/// A handler that touches storage, time, randomness or other actors does not commute.
 class rehearsal {
    public:
     /// The members of the overlay, which all nodes know.
@@ -24,15 +23,14 @@ class rehearsal {
     rehearsal(const rehearsal&) = delete;
     rehearsal& operator=(const rehearsal&) = delete;
 
-    /// Names a state that an actor was in; 0: the actor declares none.
+    /// Identifies a recorded actor state; 0 if the actor declares none.
     using state = std::uint64_t;
     [[nodiscard]] state state_of(running_node&, actor_id);
 
-    /// A message for later; good for as long as this.
+    /// Returns a copy of the message, valid as long as this object.
     [[nodiscard]] const envelope* keep(const envelope&);
 
-    /// Whether it makes no difference to the actor when `message` comes between any of the others,
-    /// in any order of these.
+    /// Whether `message` has the same effect at every position in every order of `others`.
     [[nodiscard]] bool commutes(state, const envelope& message,
                                 std::span<const envelope* const> others);
 

@@ -19,7 +19,7 @@ struct broadcast_options;
 struct ports;
 
 struct node_options {
-    /// Orders the lives of one node: greater at each restart, from 1.
+    /// Starts at 1 and increases with each restart.
     std::uint64_t incarnation = 1;
     std::size_t mailbox_max = 1'000'000;  ///< envelopes that may wait in one mailbox
     std::uint8_t relays_max = 5;          ///< how often a message to others may be relayed
@@ -27,23 +27,23 @@ struct node_options {
     /// A node may run on several threads, each with a node object of its own; 0 to 127.
     std::uint32_t thread = 0;
     delivery_options delivery;
-    const broadcast_options* broadcast = nullptr;  ///< outlives the node; null: the usual ones
-    /// Another node knows that later life of this one, so that it should go on by a later one still
-    /// (running_node::live_on). Null: lives are counted where that cannot be.
-    std::function<void(std::uint64_t life)> outlived_by;
+    const broadcast_options* broadcast = nullptr;  ///< outlives the node; null: defaults
+    /// Called if a peer knows a newer incarnation of this node, which should then adopt a greater
+    /// one (running_node::live_on). Null if that cannot happen.
+    std::function<void(std::uint64_t newer)> outlived_by;
 };
 
-/// News of another node or of a connection to it, as a transport has them.
+/// A change of a peer or connection, reported by a transport.
 struct peer_change {
     enum class kind : std::uint8_t { up, down, channel_up, channel_down };
     kind what = kind::up;
     peer_spec peer;
-    std::uint64_t number = 0;  ///< up: the life it is in; of a channel: its hash
+    std::uint64_t number = 0;  ///< up: the incarnation; channel events: the channel's hash
     std::string reason;        ///< down
 };
 PARTITA_MESSAGE(peer_change, what, peer, number, reason)
 
-/// The reason of a connection's end that says nothing against the node at the other end.
+/// The reason for closing an unneeded connection. Does not indicate a peer failure.
 inline constexpr std::string_view nobody_asks = "nobody asked for it";
 
 /// False for messages, timers of the runtime and receipts of the disk.
@@ -64,8 +64,8 @@ class event_gate {
     ~event_gate() = default;
 };
 
-/// A node as whoever runs it has it. It touches the world only through its ports, and is told here
-/// what comes from there. Destroying it is what a crash does: everything but storage is gone.
+/// The interface used to drive a node. Input arrives through these methods and output leaves
+/// through the ports. Destruction models a crash: only storage survives.
 class running_node : public node {
    public:
     [[nodiscard]] static std::unique_ptr<running_node> make(node_id, const node_options&,
@@ -87,37 +87,35 @@ class running_node : public node {
     void deliver_local(envelope_ptr);
     /// From the clock: a timer of an actor, or a message that a receive hook held back.
     void deliver_timer(envelope_ptr);
-    /// From the transport: that node, in the life given, is connected on all declared channels,
-    /// whoever asked for it. `role` is what it says of itself; `address` what connect() was given,
-    /// if it was dialled, and else what it says.
+    /// From the transport: the peer is connected on all declared channels, at either side's
+    /// request. `role` is as advertised. `address` is the one passed to connect() if the peer was
+    /// dialled, otherwise as advertised.
     void peer_up(const peer_spec&, std::uint64_t incarnation);
-    /// From the transport: the last connection to that node is lost, or none came to be. Not told
-    /// of what this node disconnected itself.
+    /// From the transport: the last connection to the peer was lost, or connecting failed. Not
+    /// called for a disconnect by this node.
     void peer_down(node_id, std::string_view reason = "node down");
-    /// From the transport, after peer_up: all connections of that channel are up, or not all any
-    /// more. When the last channel goes down, so does the peer.
+    /// From the transport, after peer_up: all connections of the channel are up, or one was lost.
+    /// The peer goes down with its last channel.
     void channel_up(node_id, std::uint64_t channel);
     void channel_down(node_id, std::uint64_t channel);
-    /// One of these four.
+    /// Dispatches to one of the four methods above.
     void hear(const peer_change&);
-    /// From the transport: whom connect() was given by its address alone is that node, which was
-    /// connected already, under another address.
+    /// From the transport: a contact dialled by address only is a node that is already connected
+    /// under another address.
     void contact_known(const std::string& address, node_id);
 
-    /// The node goes on as that later life: what its actors have stays, and so do their addresses;
-    /// to other nodes it is one that restarted.
+    /// Adopts a later incarnation. Actors keep their state and addresses; peers see a restart.
     void live_on(std::uint64_t incarnation);
 
-    /// Hints that a message comes soon, from the same thread, so that memory is on its way: the
-    /// node's own first, some messages later its actor's, then what that will run on. The message
-    /// is not looked at for the node's own.
+    /// Prefetch hint for an upcoming message, from the same thread. Call it in stages a few
+    /// messages apart: node, actor, then the actor's data. The node stage does not read the
+    /// message.
     enum class memory : std::uint8_t { node, actor, body, parts, parts_of_parts };
     void expect(const envelope&, memory) const;
 
-    /// The node is about to be destroyed: whatever its actors still do, until they return, has no
-    /// effect.
+    /// Prepares for destruction. Further actions of running actors have no effect.
     void stop();
-    /// The same for a crash, maybe in the middle of a handler: tells what messages it had back.
+    /// Like stop(), for a crash, possibly inside a handler. Records held messages as dropped.
     void crash();
 
    protected:

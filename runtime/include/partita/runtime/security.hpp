@@ -8,8 +8,8 @@
 
 namespace partita {
 
-/// A secret is `openssl rand -base64 32`, or better. Not a word: the accepting node proves itself
-/// first, so whoever can connect to it can try guesses at home afterwards.
+/// Generate a secret with `openssl rand -base64 32` or better. Do not use a password: the accepting
+/// node authenticates first, so any client that can connect can guess offline.
 inline constexpr std::size_t secret_bytes_min = 16;
 inline constexpr std::size_t secret_bytes_max = 1024;
 
@@ -18,36 +18,35 @@ inline constexpr std::size_t secret_bytes_max = 1024;
 /// wildcards as X509_check_host reads them, without regard to case). A certificate with extended
 /// key usages needs both serverAuth and clientAuth.
 ///
-/// TLS 1.3 only: all nodes run this program, so no older peer has to be met, and there is nothing
-/// to downgrade to. Every cipher of it is authenticated and forward secret, the certificates travel
-/// encrypted, and it needs one round trip less. Sessions are not resumed: each connection verifies
-/// anew.
+/// Only TLS 1.3 is supported: there are no legacy peers, and no downgrade is possible. All its
+/// ciphers are authenticated and forward secret, certificates are encrypted, and the handshake
+/// saves a round trip. Sessions are not resumed; each connection is verified.
 struct tls_options {
     std::string certificate_file;  ///< of this node, then any intermediate ones
     std::string key_file;          ///< its private key, not encrypted
-    std::string authority_file;    ///< the root certificates trusted, and no other
+    std::string authority_file;    ///< the only trusted root certificates
 };
 
 /// How the connections between nodes are protected. All nodes of a cluster need the same.
 ///
-/// | given          | who may join             | who can read or alter messages on the way        |
+/// | configured     | who may join             | who can read or alter messages in transit        |
 /// |----------------|--------------------------|--------------------------------------------------|
-/// | neither        | whoever can connect      | whoever stands between                           |
-/// | secret         | holders of the secret    | whoever stands between                           |
-/// | tls            | holders of a certificate | nobody                                           |
-/// | secret and tls | holders of both          | nobody; the secret's proof holds for one session |
+/// | neither        | any host that connects   | an on-path attacker                              |
+/// | secret         | holders of the secret    | an on-path attacker                              |
+/// | tls            | holders of a certificate | no third party                                   |
+/// | secret and tls | holders of both          | no third party; proofs are bound to the session  |
 ///
-/// The secret itself never travels: both sides prove that they hold it (HMAC-SHA256 over nonces of
-/// both and all that was said), in either direction. It is not used to encrypt: without TLS, one
-/// who can alter packets may wait for the proofs and take the connection over. Names of nodes,
-/// cluster and channels are told to anyone who connects. No member is protected from another
-/// member, and with TLS the traffic's times and lengths remain visible.
+/// The secret is never sent: each side proves that it holds it with HMAC-SHA256 over both nonces
+/// and the handshake transcript. It is not used for encryption, so without TLS an on-path attacker
+/// can hijack the connection after the proofs. Node, cluster and channel names are revealed to any
+/// client. Members are not protected from each other, and TLS does not hide the timing or size of
+/// traffic.
 struct security_options {
     std::string secret;  ///< empty: none; else secret_bytes_min to secret_bytes_max bytes
     std::optional<tls_options> tls;
 };
 
-/// What is wrong with these, as one line. Reads no file.
+/// Validates the options without reading files. Errors are one line.
 [[nodiscard]] inline tl::expected<void, std::string> check(const security_options& options) {
     const std::size_t bytes = options.secret.size();
     if (bytes != 0 && (bytes < secret_bytes_min || bytes > secret_bytes_max)) {

@@ -21,7 +21,7 @@ inline constexpr bool is_variant = false;
 template <typename... Types>
 inline constexpr bool is_variant<std::variant<Types...>> = true;
 
-/// Defines, for member functions of that name, what hears_unlisted says of on_message.
+/// Defines the equivalent of hears_unlisted for another member function.
 #define PARTITA_TAKES_UNLISTED(function)                                                 \
     template <typename It, typename Message>                                             \
     concept has_##function = requires(It & it, context & self, const Message& message) { \
@@ -82,21 +82,21 @@ struct server_lists {
 ///     };
 ///     here.spawn<server<counter>>("counter", arguments of its constructor...);
 ///
-/// What on_call returns is the reply: a message, a variant of messages, or an optional of either.
-/// Nothing (an empty optional, or void) defers it: keep self.caller(), and give it to self.reply
-/// later. Casts are messages that others send, infos those that the runtime or a timer does;
-/// casts, calls and infos may each be left out. on_start(context&) is called first, if there is
-/// one. With on_stop(context&, std::string_view reason) it traps exits: that is called last, when
-/// the server is asked to stop or a linked actor ended abnormally; not when it is killed, fails or
-/// ends itself.
+/// on_call returns the reply: a message, a variant of messages, or an optional of either. To defer
+/// it, return nullopt or void, store self.caller() and pass it to self.reply later. Casts come from
+/// other actors, infos from the runtime or timers. Each list is optional. on_start(context&) is
+/// called first, if defined. If on_stop(context&, std::string_view reason) is defined, the server
+/// traps exits and calls it last when asked to stop or when a linked actor ends abnormally, but not
+/// when the server is killed, fails or ends itself.
 template <typename Implementation>
 class server {
     using lists = detail::server_lists<Implementation>;
     using calls = decltype(lists::calls());
     using casts = decltype(lists::casts());
     using infos = decltype(lists::infos());
-    static constexpr bool stops = requires(Implementation it, context& self, std::string_view why) {
-        it.on_stop(self, why);
+    static constexpr bool stops =
+        requires(Implementation object, context& self, std::string_view reason) {
+        object.on_stop(self, reason);
     };
     using exits = std::conditional_t<stops, messages<exited>, messages<>>;
     static_assert(!stops || !detail::lists<exited, infos>, "on_stop is what takes exits");
@@ -111,11 +111,12 @@ class server {
     using accepts = detail::joined_t<calls, casts, infos, exits>;
 
     template <typename... Arguments>
-    explicit server(Arguments&&... arguments) : it_{std::forward<Arguments>(arguments)...} {}
+    explicit server(Arguments&&... arguments)
+        : implementation_{std::forward<Arguments>(arguments)...} {}
 
     void on_start(context& self) {
         if constexpr (stops) self.trap_exits(true);
-        if constexpr (requires { it_.on_start(self); }) it_.on_start(self);
+        if constexpr (requires { implementation_.on_start(self); }) implementation_.on_start(self);
     }
 
     template <described Message>
@@ -123,9 +124,9 @@ class server {
         if constexpr (detail::lists<Message, calls>) {
             answer(self, message);
         } else if constexpr (detail::lists<Message, casts>) {
-            it_.on_cast(self, message);
+            implementation_.on_cast(self, message);
         } else if constexpr (detail::lists<Message, infos>) {
-            it_.on_info(self, message);
+            implementation_.on_info(self, message);
         } else {
             stop(self, message);
         }
@@ -134,31 +135,32 @@ class server {
    private:
     template <typename Request>
     void answer(context& self, const Request& request) {
-        if constexpr (std::is_void_v<decltype(it_.on_call(self, request))>) {
-            it_.on_call(self, request);
+        if constexpr (std::is_void_v<decltype(implementation_.on_call(self, request))>) {
+            implementation_.on_call(self, request);
         } else {
-            const auto who = self.caller();
-            reply(self, who, it_.on_call(self, request));
+            const auto recipient = self.caller();
+            reply(self, recipient, implementation_.on_call(self, request));
         }
     }
     template <typename Reply>
-    void reply(context& self, const caller& who, const Reply& value) {
+    void reply(context& self, const caller& recipient, const Reply& value) {
         if constexpr (detail::is_optional<Reply>) {
-            if (value) reply(self, who, *value);
+            if (value) reply(self, recipient, *value);
         } else if constexpr (detail::is_variant<Reply>) {
-            std::visit([&](const auto& each) { self.reply(who, each); }, value);
+            std::visit([&](const auto& each) { self.reply(recipient, each); }, value);
         } else {
-            self.reply(who, value);
+            self.reply(recipient, value);
         }
     }
-    void stop(context& self, const exited& told) {
-        if (!told.asked && told.reason == end_reason::normal) return;
-        const std::string reason = told.asked ? told.reason : detail::over_a_link(told.reason);
-        it_.on_stop(self, std::string_view(reason));
+    void stop(context& self, const exited& notice) {
+        if (!notice.asked && notice.reason == end_reason::normal) return;
+        const std::string reason =
+            notice.asked ? notice.reason : detail::over_a_link(notice.reason);
+        implementation_.on_stop(self, std::string_view(reason));
         detail::context_access::end(self, reason);
     }
 
-    Implementation it_;
+    Implementation implementation_;
 };
 
 }  // namespace partita

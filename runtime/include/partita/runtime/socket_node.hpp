@@ -19,41 +19,36 @@
 
 namespace partita {
 
-/// What a node accepts of others, and keeps for them, at most.
+/// Limits on the resources that peers can use.
 struct socket_limits {
-    std::size_t connections_max = 10'000;  ///< accepted ones
-    /// Of one message, as it travels and unpacked. None longer is sent; all nodes should have the
-    /// same.
+    std::size_t connections_max = 10'000;  ///< incoming connections
+    /// Maximum message size, compressed or not. Also limits sending; use one value on all nodes.
     std::size_t frame_bytes_max = 64 << 20;
     std::size_t queue_bytes_max = 256 << 20;             ///< waiting for one connection
     duration queue_time_max = std::chrono::seconds(10);  ///< waiting for a connection to be made
     duration handshake_max = std::chrono::seconds(5);
-    /// What one connection may move before it is the others' turn: more evens out less, less costs
-    /// throughput.
+    /// Bytes that one connection may transfer before yielding. Trades fairness for throughput.
     std::size_t turn_bytes = 512 * 1024;
 };
 
-/// How connections are made and kept. Defaults as in Partisan, but for reconnection, which there
-/// has no back-off.
+/// Connection timing. Defaults as in Partisan, except that Partisan has no reconnection back-off.
 struct socket_timing {
     duration connect_max = std::chrono::seconds(1);  ///< until a peer must have accepted
     duration reconnect_least = std::chrono::milliseconds(100);
     duration reconnect_most = std::chrono::seconds(10);  ///< the back-off doubles up to here
-    /// The first connection to each peer waits for a random time up to this, so that a hundred
-    /// nodes started at once do not all call at once.
+    /// Maximum random delay of the first connection to each peer, so that nodes started together do
+    /// not all dial at once.
     duration connection_jitter{0};
-    /// A peer that says nothing for this long, up to a quarter more, is lost. Each side says
-    /// something every quarter of it, so both should have the same.
+    /// A peer is lost after this much silence (up to 25% more). Each side sends four times per
+    /// period, so both should use the same value.
     duration silence_max = partita::silence_max;
-    /// For how long a node may still be introduced, before an overlay that asked for it hears that
-    /// nobody knows where it is.
+    /// How long to wait for a peer's address before reporting it to the overlay as unreachable.
     duration unknown_max = std::chrono::milliseconds(100);
-    /// For how long a connection lasts, after the last letter of an overlay, that neither side asks
-    /// for.
+    /// How long a connection that neither side requests stays open after the last datagram.
     duration unasked_max = std::chrono::seconds(10);
 };
 
-/// Sends the answer to a guest, who may be gone by then.
+/// Sends the reply to a client, which may have disconnected.
 using answer_function = std::function<void(envelope_ptr)>;
 
 /// A node on sockets.
@@ -62,66 +57,62 @@ struct socket_node_options {
     std::string cluster = "partita";     ///< nodes of different clusters refuse each other
     std::string listen = "127.0.0.1:0";  ///< `host:port`; port 0: any that is free
     std::string advertise;               ///< what others dial; empty: the address listened on
-    /// One of the others, `host:port`. A node that listens on all addresses, and was not told what
-    /// to advertise, takes the one that the way there begins at.
+    /// A peer's `host:port`. If the node listens on all addresses and `advertise` is empty, it
+    /// advertises the source address of the route to this peer.
     std::string towards;
-    std::string role;  ///< see peer_spec::role; empty: what the overlay says
+    std::string role;  ///< see peer_spec::role; empty: taken from the overlay
     std::vector<channel_options> channels;
     /// Null: a full mesh of this node alone.
     overlay_factory overlay_with;
     std::size_t threads = 1;  ///< 1 to 64; see node::thread
-    /// How long a thread asks again for work before it sleeps, while work comes at intervals not
-    /// much longer than this; otherwise it sleeps at once. Takes the waking up out of every round
-    /// trip, for the time of a processor. 0: always sleeps.
+    /// How long a thread polls before sleeping, while work arrives at about this interval or
+    /// faster. Removes wake-up latency from round trips at the cost of CPU time. 0: no polling.
     duration busy_poll = std::chrono::microseconds(50);
     security_options security;
     socket_limits limits;
     socket_timing timing;
     delivery_options delivery;
-    /// Where storage_port keeps its file; empty: in memory, gone with the process.
+    /// Directory for storage_port; empty: in memory only.
     std::string storage_directory;
-    /// Called once, on any thread, with the reason when the disk refused: nothing is kept from then
-    /// on, and the way back is that of a crash, to open again. Null: only who writes hears of it.
-    std::function<void(const std::string& why)> disk_failed;
+    /// Called once, on any thread, when the disk fails. Nothing is persisted afterwards; reopen the
+    /// node to recover, as after a crash. Null: only the writer sees the error.
+    std::function<void(const std::string& reason)> disk_failed;
     /// Called before each storage().sync() writes, on the thread that calls it. Null: none.
     std::function<void()> before_sync;
-    /// 0: a new one for each process. Others make runs comparable with a simulation.
+    /// 0: a new one per process. Set it to make runs comparable with a simulation.
     std::uint64_t incarnation = 0;
     std::optional<std::uint64_t> seed;  ///< of all randomness of the application; none: fresh
-    observer* events = nullptr;         ///< told of every event, on the thread where it happens
-    /// A clock that each call finds later than the last. With it the node reads the time once for
-    /// each event: it stands still while the event is handled, and the next event, a timer that is
-    /// late included, has the time at which it begins. What was due before something came from
-    /// outside is handled first. Each event is recorded (event_kind::arrive, with the message or a
-    /// peer_change; without either: a timer, a message that stayed on the node or, with the text
-    /// `held`, one that a receive hook held back), so that a recording can be replayed. Requires:
-    /// one thread. Null: the machine's.
+    observer* events = nullptr;         ///< called on the thread of each event
+    /// A strictly increasing clock for replayable recordings. The node reads it once at the start
+    /// of each event, including late timers, and time is frozen during the event. Work that was due
+    /// before an external input is handled first. Each event is recorded as event_kind::arrive with
+    /// its message or peer_change. A record with neither is a timer, a local message or, with the
+    /// text `held`, a message delayed by a receive hook. Requires: one thread. Null: the system
+    /// clock.
     std::function<time_point()> clock;
-    /// Whether anything passes from one node to another now, for trials of a network that is cut:
-    /// no connection is made while nothing does, and one that is open dies of silence. Called on
-    /// any thread. Null: all.
+    /// Returns whether traffic currently passes between two nodes, for partition tests. While
+    /// false, no connection is made and open ones time out. Called on any thread. Null: always
+    /// true.
     std::function<bool(node_id from, node_id to)> passes;
-    /// Numbers its messages (transport_port::next_ordinal), for a life that goes on counting where
-    /// the last one ended. Null: from 1.
+    /// Overrides transport_port::next_ordinal to continue numbering across restarts. Null: from 1.
     std::function<std::uint64_t(const envelope&)> next_ordinal;
-    /// Answers guests (see client.hpp), on the node's first thread: `answer` may be called later,
-    /// once. Null: guests are turned away.
-    std::function<void(node&, const envelope& asked, answer_function answer)> serve;
-    /// Takes one line a trouble with a connection; called on any thread. Null: standard error.
+    /// Handles client requests (see client.hpp) on the first thread. `answer` may be called later,
+    /// once. Null: clients are rejected.
+    std::function<void(node&, const envelope& request, answer_function answer)> serve;
+    /// Receives one line per connection problem, on any thread. Null: standard error.
     std::function<void(const std::string& line)> log;
 };
 
-/// The address of something that does not exist is an error; so is a port in use, a file that
-/// cannot be read and an option out of range: one line that says which.
+/// A one-line error: unknown address, port in use, unreadable file or option out of range.
 using socket_error = std::string;
 
 /// One node as a process sees it: its threads, its listening socket and its connections. The same
 /// `node`, actors and hooks as in simulation, with ports made of epoll, TCP, TLS and files.
 ///
-/// A message to a peer goes over the connection that this node dialled for its channel and
-/// partition key; what comes in from a peer comes over connections that the peer dialled. So a
-/// connection has one owner, two nodes that dial each other at once do not conflict, and the
-/// newest connection of a lane that brought a message is the valid one.
+/// A node sends only on connections that it dialled, selected by channel and partition key, and
+/// receives on those that peers dialled. Each connection therefore has one owner, and simultaneous
+/// dials do not conflict. The valid connection of a lane is the newest one that has delivered a
+/// message.
 class socket_node {
    public:
     using start_function = std::function<void(node&)>;
@@ -135,23 +126,23 @@ class socket_node {
     socket_node& operator=(const socket_node&) = delete;
 
     [[nodiscard]] node_id id() const;
-    /// This node as others may connect to it.
+    /// This node as advertised to peers.
     [[nodiscard]] const peer_spec& self() const;
 
-    /// Runs `action` on the node's first thread, soon. May be called on any thread.
+    /// Queues `action` on the node's first thread. Thread-safe.
     void post(std::function<void(node&)> action);
     /// Runs `action` on that thread of the node, from 0. Requires: thread < options.threads.
     void post_to(std::size_t thread, std::function<void(node&)> action);
-    /// The same as post, and waits for it. Not from a thread of the node. False: the node has
-    /// stopped.
+    /// Like post, but waits for completion. Returns false if the node has stopped. Must not be
+    /// called on one of the node's threads.
     bool run(const std::function<void(node&)>& action);
-    /// Where that peer is, for an overlay that knows it by name.
+    /// Supplies the address of a peer that the overlay knows only by name.
     void introduce(const peer_spec&);
     /// Keeps a connection to that peer; for overlays without a membership of their own.
     void connect(const peer_spec&);
 
-    /// Sends what its handlers sent so far, for one that does not return. On the only thread of the
-    /// node.
+    /// Flushes outgoing messages for a handler that will not return. Call it on the node's only
+    /// thread.
     void flush();
 
     /// Blocks until stop() was called, here or on another thread.
@@ -165,17 +156,17 @@ class socket_node {
         std::uint64_t malformed = 0;  ///< connections ended by a bad frame
         std::uint64_t messages_sent = 0;
         std::uint64_t messages_received = 0;
-        /// By full queues, monotonic channels and want of a connection. A connection lost with
-        /// bytes unsent counts as one: how many messages they held is not known.
+        /// Dropped by full queues, monotonic channels or for lack of a connection. A connection
+        /// lost with unsent bytes counts as one, because the message count is unknown.
         std::uint64_t messages_shed = 0;
         std::uint64_t queued_bytes = 0;
     };
     [[nodiscard]] counters count() const;
 
-    /// What is left to happen here without anything from outside. Not from a thread of the node.
+    /// Work that needs no external input. Do not call pending() on one of the node's threads.
     struct pending_work {
-        std::uint64_t timers = 0;    ///< set, and messages held back by hooks
-        std::uint64_t messages = 0;  ///< that stay on the node and wait for their actor
+        std::uint64_t timers = 0;    ///< including messages delayed by hooks
+        std::uint64_t messages = 0;  ///< undelivered local messages
     };
     [[nodiscard]] pending_work pending();
 

@@ -5,14 +5,13 @@
 
 namespace partita {
 
-/// Stacks for fibers, carved out of large mappings and used again: one mapping and guard page a
-/// stack would cost 13 us each and end at the kernel's limit of mappings (about 65,000). The first
-/// `guarded_max` stacks have a guard page below them; the others have a canary that is checked at
-/// every switch. Used by one thread; outlives every fiber on its stacks.
+/// Reusable fiber stacks carved from large mappings. A mapping and guard page per stack would cost
+/// 13 us each and hit the kernel's limit of about 65,000 mappings. The first `guarded_max` stacks
+/// have a guard page; the others have a canary checked at every switch. Not thread-safe; must
+/// outlive its fibers.
 ///
-/// Neighbouring stacks begin at different offsets within a page and a page's distance apart from a
-/// power of two, so that the few hot lines at the top of ten thousand stacks do not all fall into
-/// the same sets of the caches.
+/// Adjacent stacks start at different page offsets, and the stride differs from a power of two by
+/// one page, so that the hot lines at the stack tops map to different cache sets.
 class stack_pool {
    public:
     struct options {
@@ -22,7 +21,7 @@ class stack_pool {
     struct stack {
         std::byte* bottom = nullptr;
         std::size_t bytes = 0;
-        std::byte* canary = nullptr;  ///< null: a guard page does its work
+        std::byte* canary = nullptr;  ///< null if there is a guard page
     };
 
     stack_pool() : stack_pool(options{}) {}
@@ -31,22 +30,22 @@ class stack_pool {
     stack_pool(const stack_pool&) = delete;
     stack_pool& operator=(const stack_pool&) = delete;
 
-    /// Throws std::bad_alloc when the system gives no more memory.
+    /// Throws std::bad_alloc when out of memory.
     [[nodiscard]] stack take();
     void give_back(stack) noexcept;
-    /// False: the fiber ran over the end of its stack, and memory below may be damaged.
+    /// False after a stack overflow, which may have corrupted the memory below.
     [[nodiscard]] static bool intact(const stack&);
 
    private:
     void map_slab();
-    [[nodiscard]] stack carve(std::byte* place, std::size_t number) const;
+    [[nodiscard]] stack carve(std::byte* base, std::size_t number) const;
 
     options options_;
     std::size_t page_bytes_;
     std::size_t stride_;  // from stack to stack
     std::vector<std::byte*> slabs_;
     std::vector<stack> free_;
-    std::size_t made_ = 0;
+    std::size_t total_ = 0;
 };
 
 }  // namespace partita

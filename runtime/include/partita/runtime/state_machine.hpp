@@ -15,14 +15,13 @@
 
 namespace partita {
 
-/// An event changes no state. `stay_for(10s)`: and a new state timeout begins.
+/// Keeps the current state. `stay_for(10s)` also starts a new state timeout.
 struct stay_tag {};
 inline constexpr stay_tag stay{};
 struct stay_for {
     duration timeout;
 };
-/// The event is kept, and comes again each time a state is entered, until something else is made
-/// of it.
+/// Queues the event and retries it on each state entry until it is handled.
 struct postpone_tag {};
 inline constexpr postpone_tag postpone{};
 
@@ -36,7 +35,7 @@ class next {
     template <std::convertible_to<State> To>
     next(To&& state, duration timeout) : to_(State(std::forward<To>(state))), timeout_(timeout) {}
     next(stay_tag) {}
-    next(stay_for kept) : timeout_(kept.timeout) {}
+    next(stay_for request) : timeout_(request.timeout) {}
     next(postpone_tag) : postponed_(true) {}
 
     [[nodiscard]] bool postponed() const { return postponed_; }
@@ -50,7 +49,7 @@ class next {
 };
 
 namespace detail {
-/// A state machine to itself. Of an earlier state when the number is not the last.
+/// A state machine's timer message. Stale unless `number` is the latest.
 struct state_timeout {
     std::uint64_t number = 0;
 };
@@ -68,18 +67,18 @@ PARTITA_MESSAGE(state_timeout, number)
 ///     };
 ///     here.spawn<state_machine<door>>("door", arguments of its constructor...);
 ///
-/// Or `state` is a std::variant of types, which may hold data; then on_event(context&, open&, const
-/// push&) is given the one it is in and may alter it, and an event for which that state has no
-/// function changes nothing. Returning a state enters it, also when it is the same one: its entry
-/// action runs, its timeout begins (and that of before ends), then postponed events come again, the
-/// oldest first. Events are answered with self.reply(self.caller(), ...), postponed ones too.
+/// `state` may also be a std::variant of types that hold data. Then on_event(context&, open&, const
+/// push&) receives the current state and may modify it; events without an overload are ignored.
+/// Returning a state enters it, even if it is the current one: the entry action runs, the timeout
+/// is replaced, and postponed events are retried, oldest first. Reply to any event, including a
+/// postponed one, with self.reply(self.caller(), ...).
 template <typename Machine>
 class state_machine {
    public:
     using state = typename Machine::state;
     using events = typename Machine::events;
     using accepts = detail::joined_t<events, messages<detail::state_timeout>>;
-    /// One more, and the machine ends.
+    /// The machine exits if this limit is exceeded.
     static constexpr std::size_t postponed_max = 10'000;
 
     template <typename... Arguments>
@@ -97,7 +96,7 @@ class state_machine {
         if (!answer.postponed()) return proceed(self, answer);
         if (postponed_.size() == postponed_max) return self.exit("too many postponed events");
         postponed_.push_back({self.sender(), self.caller(),
-                              [this, event](context& then) { return handle(then, event); }});
+                              [this, event](context& current) { return handle(current, event); }});
     }
 
     void on_message(context& self, const detail::state_timeout& due) {
@@ -142,21 +141,22 @@ class state_machine {
         }
     }
 
-    /// Each round makes one postponed event less, so it comes to an end.
+    /// Terminates because each rescan consumes a postponed event.
     void proceed(context& self, const next<state>& first) {
         enter(self, first);
         if (!first.to()) return;
-        for (std::size_t at = 0; at < postponed_.size() && !detail::context_access::ended(self);) {
-            const postponed_event& old = postponed_[at];
+        for (std::size_t index = 0;
+             index < postponed_.size() && !detail::context_access::ended(self);) {
+            const postponed_event& old = postponed_[index];
             detail::context_access::set_origin(self, old.sender, old.caller);
             const next<state> answer = old.handle(self);
             if (answer.postponed()) {
-                ++at;
+                ++index;
                 continue;
             }
-            postponed_.erase(postponed_.begin() + static_cast<std::ptrdiff_t>(at));
+            postponed_.erase(postponed_.begin() + static_cast<std::ptrdiff_t>(index));
             enter(self, answer);
-            if (answer.to()) at = 0;
+            if (answer.to()) index = 0;
         }
     }
 

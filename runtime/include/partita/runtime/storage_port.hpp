@@ -12,7 +12,7 @@ namespace partita {
 
 class clock_port;
 
-/// A value to put under a key; none: the key is to be erased.
+/// Sets a key, or erases it if there is no value.
 struct storage_change {
     std::string key;
     std::optional<std::string> value;
@@ -20,10 +20,10 @@ struct storage_change {
 /// Changes that become durable together, or not at all.
 using storage_batch = std::vector<storage_change>;
 
-/// How long a simulated disk, and one in memory, takes for a batch.
+/// Batch latency of simulated and in-memory disks.
 inline constexpr duration batch_time = std::chrono::milliseconds(1);
 
-/// What survives a crash: keys and values. A write is durable once sync() returned.
+/// A key-value store that survives crashes. A write is durable once sync() returns.
 class storage_port {
    public:
     virtual ~storage_port() = default;
@@ -34,9 +34,9 @@ class storage_port {
     [[nodiscard]] virtual std::vector<std::string> keys() const = 0;
     /// The files on the same disk, for programs that keep their own.
     [[nodiscard]] virtual file_port& files() = 0;
-    /// See context::write. Hands the receipt, with what became of the batch put in, back through
-    /// running_node::deliver_timer. As it is here, it puts and syncs at once, and the clock hands
-    /// it back.
+    /// See context::write. Stores the result in `receipt` and passes it to
+    /// running_node::deliver_timer. The default implementation writes and syncs immediately, then
+    /// returns the receipt through the clock.
     virtual void write(const storage_batch&, envelope_ptr receipt, clock_port&);
 };
 

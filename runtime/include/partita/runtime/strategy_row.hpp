@@ -42,20 +42,20 @@ template <typename Strategy, typename Options>
 
 }  // namespace detail
 
-/// A membership strategy as an overlay to be chosen by name: `strategy_row<latest>("latest")`. One
-/// with a struct `Strategy::options` that has a PARTITA_MESSAGE line is made from it, and then
-/// these are read from text: `latest:most=5`. `usual` returns them where nothing is said.
+/// Makes a strategy selectable by name: `strategy_row<latest>("latest")`. If `Strategy::options`
+/// exists and has a PARTITA_MESSAGE line, it is parsed from text (`latest:most=5`) and passed to
+/// the constructor. `usual` returns the defaults.
 template <typename Strategy, auto usual = &detail::usual_options<Strategy>>
 [[nodiscard]] constexpr overlay_row strategy_row(std::string_view name) {
     return {.name = name,
             .has_roles = false,
             .takes_all = false,
             .make = [](peer_spec self, std::uint64_t incarnation,
-                       const overlay_options& with) -> std::unique_ptr<overlay> {
-                // Requires: parse_overlay has read them.
-                const auto options = parse_options(with.settings, usual()).value();
+                       const overlay_options& config) -> std::unique_ptr<overlay> {
+                // parse_overlay has validated the settings.
+                const auto options = parse_options(config.settings, usual()).value();
                 return make_strategy_overlay(detail::made_strategy<Strategy>(options), self,
-                                             incarnation, with.contacts, with.exchange_every);
+                                             incarnation, config.contacts, config.exchange_every);
             },
             .settings = [](std::string_view text) -> tl::expected<std::string, std::string> {
                 const auto options = parse_options(text, usual());

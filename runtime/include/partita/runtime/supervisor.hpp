@@ -26,41 +26,40 @@ namespace partita {
 enum class restart_rule : std::uint8_t {
     permanent,  ///< always
     transient,  ///< if it ended for another reason than "exit" and "shutdown"
-    temporary,  ///< never; it is forgotten
+    temporary,  ///< never; the child is removed
 };
 
-/// Which children are started again with one that failed; the others of them are stopped first, the
-/// youngest first.
+/// Which children restart when one fails. The others among them are stopped first, newest first.
 enum class restart_strategy : std::uint8_t {
-    one_for_one,   ///< itself
-    one_for_all,   ///< all that ran
-    rest_for_one,  ///< itself and those that were started after it
+    one_for_one,   ///< only the failed child
+    one_for_all,   ///< all running children
+    rest_for_one,  ///< the failed child and those started after it
 };
 
 /// How to start one child, and what to do when it ends.
 struct child_spec {
     std::string id;  ///< unique among its siblings
-    /// Spawns it. What it throws counts as the child's end.
+    /// Spawns the child. An exception counts as the child's exit.
     std::function<actor_id(context&)> start;
     restart_rule restart = restart_rule::permanent;
-    /// It is killed if it has not ended that long after it was asked to; the greatest: never.
+    /// Time from the stop request until the child is killed; duration::max(): never.
     duration shutdown = std::chrono::seconds(5);
 
     [[nodiscard]] child_spec transient() const { return with(restart_rule::transient); }
     [[nodiscard]] child_spec temporary() const { return with(restart_rule::temporary); }
     [[nodiscard]] child_spec with(restart_rule rule) const {
-        child_spec changed = *this;
-        changed.restart = rule;
-        return changed;
+        child_spec result = *this;
+        result.restart = rule;
+        return result;
     }
     [[nodiscard]] child_spec shut_down_within(duration time) const {
-        child_spec changed = *this;
-        changed.shutdown = time;
-        return changed;
+        child_spec result = *this;
+        result.shutdown = time;
+        return result;
     }
 };
 
-/// A handler actor of that name, constructed anew from these arguments at each start.
+/// A named handler actor, constructed from `arguments` at each start.
 template <typename Handler, typename... Arguments>
 [[nodiscard]] child_spec child(std::string name, Arguments... arguments) {
     auto start = [name, arguments...](context& self) {
@@ -72,8 +71,8 @@ template <typename Handler, typename... Arguments>
 /// A fiber actor of that name.
 [[nodiscard]] child_spec child_fiber(std::string name, fiber_function body);
 
-// What a supervisor answers, from whatever node it is asked. A function cannot be sent, so a new
-// child is named by its kind, which supervision::make_child knows.
+// Requests to a supervisor, from any node. Functions cannot be sent, so a new child is specified by
+// a kind that supervision::make_child resolves.
 
 struct which_children {};
 PARTITA_MESSAGE(which_children)
@@ -83,7 +82,7 @@ struct child_state {
     std::uint64_t starts = 0;
 };
 PARTITA_MESSAGE(child_state, id, actor, starts)
-/// Those of a supervisor, in the order of their start.
+/// A supervisor's children in start order.
 struct child_list {
     std::vector<child_state> all;
 };
@@ -96,18 +95,18 @@ struct start_child {
     std::string argument;
 };
 PARTITA_MESSAGE(start_child, id, kind, argument)
-/// Starts one that was terminated, or ended and was not started again. Answered likewise.
+/// Starts a stopped child. Answered like start_child.
 struct restart_child {
     std::string id;
 };
 PARTITA_MESSAGE(restart_child, id)
-/// Stops one, and keeps what it was unless it is temporary. Answered by child_stopped once it has
-/// ended, or child_refused.
+/// Stops a child and keeps its spec unless it is temporary. Answered by child_stopped once it has
+/// ended, or by child_refused.
 struct terminate_child {
     std::string id;
 };
 PARTITA_MESSAGE(terminate_child, id)
-/// Forgets one that does not run. Answered likewise.
+/// Removes a stopped child. Answered like terminate_child.
 struct delete_child {
     std::string id;
 };
@@ -128,7 +127,7 @@ struct child_refused {
 PARTITA_MESSAGE(child_refused, id, why)
 
 namespace detail {
-// A supervisor to itself: the child it waits for has had its time; the start of a child threw.
+// Internal messages: a child's shutdown timed out; a child's start function threw.
 
 struct shutdown_late {
     actor_id child;
@@ -141,28 +140,26 @@ struct start_failed {
 PARTITA_MESSAGE(start_failed, id, reason)
 }  // namespace detail
 
-/// What a supervisor looks after, and how.
+/// The configuration of a supervisor.
 struct supervision {
     restart_strategy strategy = restart_strategy::one_for_one;
-    /// More restarts than that within `period`, and the supervisor gives up: it stops its children
-    /// and ends with "restart intensity reached", which is for its own supervisor to deal with. The
-    /// defaults are those of Partisan's peer service (OTP's own are 1 in 5 s, too few for a world
-    /// with faults in it).
+    /// After more restarts than this within `period`, the supervisor stops its children and ends
+    /// with "restart intensity reached", escalating to its own supervisor. The defaults are those
+    /// of Partisan's peer service; OTP's 1 in 5 s is too low under fault injection.
     std::size_t restarts_max = 10;
     duration period = std::chrono::seconds(10);
-    /// What an actor throws ends a simulated trial as violated. With this, what a child throws only
-    /// ends the child: a trace tells of it as the child's exit, and properties may judge it.
+    /// By default, an exception in an actor ends a trial as violated. If set, an exception in a
+    /// child only ends the child and is traced as its exit, which properties may check.
     bool tolerates_exceptions = false;
     std::vector<child_spec> children{};  ///< started in this order, stopped in the reverse
     std::size_t children_max = 100'000;
-    /// Makes what start_child asks for; nothing: there is no such kind.
+    /// Creates the child for start_child. Returns nullopt for an unknown kind.
     std::function<std::optional<child_spec>(const start_child&)> make_child{};
 };
 
-/// The handler actor that does it. Linked with its children, so that none outlives it; traps exits.
-/// It does one thing at a time: while it waits for a child to end, other ends and requests wait.
-/// stop_actor(supervisor), or the end of an actor linked with it (its own supervisor), makes it
-/// stop its children and end for that reason.
+/// The supervisor actor. Traps exits and links to its children, so that none outlives it. Other
+/// exits and requests are queued while it waits for a child to end. On stop_actor, or when another
+/// linked actor (its own supervisor) ends, it stops its children and ends with that reason.
 class supervisor {
    public:
     using accepts = messages<exited, detail::shutdown_late, detail::start_failed, which_children,
@@ -183,9 +180,9 @@ class supervisor {
    private:
     struct kept_child {
         child_spec spec;
-        actor_id actor;  // invalid: does not run
+        actor_id actor;  // invalid if not running
         std::uint64_t starts = 0;
-        bool start_again = false;  // once those that have to stop have
+        bool start_again = false;  // after pending stops complete
     };
     using place = std::vector<kept_child>::iterator;
 
@@ -193,7 +190,7 @@ class supervisor {
 
     [[nodiscard]] place find(std::string_view id);
     [[nodiscard]] place find(actor_id);
-    /// Why it could not be started.
+    /// Returns the reason on failure.
     std::optional<std::string> start(context&, kept_child&);
     void start_or_report(context&, kept_child&);
     void start_for(context&, const caller&, std::string_view id);
@@ -202,14 +199,14 @@ class supervisor {
     void restart_with(context&, place);
     void start_again(context&);
     void end(context&, std::string reason);
-    /// Stops these in this order; then does what is left to do.
+    /// Stops the children in order, then runs `then`.
     void stop(context&, std::vector<std::string> ids, task then);
     void stop_next(context&);
-    /// Now, or when it no longer waits for a child to end.
+    /// Runs the task as soon as no child is being stopped.
     void when_free(context&, task);
     void run_waiting(context&);
 
-    supervision what_;
+    supervision config_;
     std::vector<kept_child> children_;  // in the order of their start
     std::deque<time_point> restarts_;
     std::deque<std::string> stopping_;
@@ -217,11 +214,11 @@ class supervisor {
     timer_id stopping_timer_;
     task then_;
     std::deque<task> waiting_;
-    bool at_work_ = false;                // on those
-    std::optional<std::string> end_for_;  // set: it ends, whatever else was to do
+    bool at_work_ = false;                // draining waiting_
+    std::optional<std::string> end_for_;  // exit reason; overrides pending work
 };
 
-/// A supervisor under a supervisor; it is given all the time it needs to stop.
+/// A nested supervisor, with no shutdown timeout.
 [[nodiscard]] child_spec child_supervisor(std::string name, supervision);
 
 }  // namespace partita

@@ -8,13 +8,13 @@
 
 namespace partita {
 
-/// What can happen on a node, as a trace tells it. The same on sockets and in simulation.
+/// Kinds of trace events, the same on sockets and in simulation.
 enum class event_kind : std::uint8_t {
     send,       ///< a message left an actor for another node
     local,      ///< a message, or a timer set, that stays on its node
     deliver,    ///< a message reached its actor
     fire,       ///< a timer reached its actor
-    drop,       ///< a message will never reach its actor; `text` says why
+    drop,       ///< a message was dropped; `text` is the reason
     delay,      ///< interposition held a message back
     duplicate,  ///< interposition added copies of a message
     rewrite,    ///< interposition altered a message
@@ -23,31 +23,31 @@ enum class event_kind : std::uint8_t {
     crash,      ///< the node stopped and lost its memory
     restart,    ///< the node came back with its storage
     pause,      ///< the node stalled
-    resume,     ///< the node went on
-    note,       ///< the application said something (context::note)
+    resume,     ///< the node resumed
+    note,       ///< an application note (context::note)
     invoke,     ///< a command of the workload began
     respond,    ///< a command of the workload ended
     fault,      ///< a fault began or ended
-    failure,    ///< user code threw, or broke a rule of the runtime; `text` says what
-    bound,      ///< a stated bound was hit; `text` says which
-    arrive,     ///< something came from outside; see socket_node_options::clock
-    disk,       ///< something is about to be done to a disk; `text` is its label without the node
-    disk_fault  ///< what a fault made of it
+    failure,    ///< user code threw or broke a runtime rule; see `text`
+    bound,      ///< a bound was reached; `text` names it
+    arrive,     ///< external input; see socket_node_options::clock
+    disk,       ///< a disk operation is starting; `text` is its label without the node
+    disk_fault  ///< a fault affected a disk operation
 };
 [[nodiscard]] std::string_view to_text(event_kind);
 
-/// One event as it happens. `message` and `text` are only good while the event is being recorded.
+/// One event. `message` and `text` are valid only while it is being recorded.
 struct trace_event {
     event_kind kind = event_kind::note;
     time_point at;
-    node_id node;                       ///< where
-    actor_id actor;                     ///< whose; no actor for events of the node
+    node_id node;
+    actor_id actor;                     ///< invalid for node events
     const envelope* message = nullptr;  ///< for events of a message
-    event_id cause;                     ///< what led to it besides the node's previous event
+    event_id cause;                     ///< in addition to the node's previous event
     std::string_view text;
 };
 
-/// Takes down what happens. One method, so that anything can listen.
+/// Receives trace events.
 class observer {
    public:
     virtual ~observer() = default;
