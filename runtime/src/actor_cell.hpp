@@ -14,27 +14,26 @@
 namespace partita {
 namespace detail {
 class live_node;
-/// Who a message is from: of one that came by a broadcast tree, who began it.
+/// The sender of a message; for a tree broadcast, the originating actor.
 [[nodiscard]] actor_id origin_of(const envelope&);
 }  // namespace detail
 
-/// An actor as its node keeps it: address, name, randomness, and what it makes of an envelope.
+/// A node's record of an actor: address, name, random stream and message handling.
 class actor_cell {
    public:
     virtual ~actor_cell() = default;
     virtual void start(detail::live_node&) = 0;
-    /// Takes one envelope and does all that follows from it until the actor waits again.
+    /// Delivers an envelope and runs the actor until it waits again.
     virtual void take(detail::live_node&, envelope_ptr&&, event_kind) = 0;
-    /// Asks for the memory that take() will need.
+    /// Prefetches the memory that take() needs.
     virtual void expect(unsigned depth) const = 0;
-    /// Something was sent there. Who can wait in the middle does so while too much waits already;
-    /// others find their messages dropped when the queue is full.
+    /// Backpressure after a send: fibers block while the connection is congested. Messages of
+    /// handlers are dropped when the queue is full.
     virtual void hold_back(detail::live_node&, actor_id, const send_options&) {}
-    /// Something is about to be sent there: waits until a reliable message can be kept. Requires:
-    /// the node has a delivery layer.
+    /// Blocks before a send until a reliable message can be buffered. Requires: a delivery layer.
     virtual void wait_for_room(detail::live_node&, actor_id, const send_options&) {}
     [[nodiscard]] virtual bool can_wait() const { return false; }
-    /// Whether it can wait in the middle, and is asked by its own code.
+    /// Whether the caller is running on this actor's fiber.
     [[nodiscard]] virtual bool runs_here() const { return false; }
     /// Requires: runs_here().
     virtual void sleep(detail::live_node&, duration) {}
@@ -45,8 +44,8 @@ class actor_cell {
     std::string name;
     std::uint64_t name_digest = 0;  // of the address by name; 0 = none
     bool alive = true;
-    bool is_answer = false;  // the message being handled
-    // Of the message being handled.
+    bool is_answer = false;  // the current message is a reply
+    // Origin of the current message.
     actor_id sender;
     partita::caller caller;
 
@@ -85,16 +84,16 @@ class fiber_cell final : public actor_cell {
         if (depth == 0 && fiber_) fiber_->expect();
     }
 
-    void hold_back(detail::live_node&, actor_id to, const send_options&) override;
-    void wait_for_room(detail::live_node&, actor_id to, const send_options&) override;
+    void hold_back(detail::live_node&, actor_id target, const send_options&) override;
+    void wait_for_room(detail::live_node&, actor_id target, const send_options&) override;
     [[nodiscard]] bool can_wait() const override { return true; }
     [[nodiscard]] bool runs_here() const override { return fiber_ && fiber_->runs_here(); }
     void sleep(detail::live_node&, duration) override;
 
-    /// Called on the fiber: the first envelope that fits, or null at the deadline.
+    /// Called on the fiber. Returns the first matching envelope, or null at the deadline.
     [[nodiscard]] envelope_ptr wait(detail::live_node&, const detail::awaited&,
                                     std::optional<time_point>);
-    /// Replies to these may come while something else is waited for; those to others no more.
+    /// Keeps replies in this correlation range during other waits, and drops all other replies.
     void expect_replies(std::uint64_t first, std::uint64_t count);
 
    private:

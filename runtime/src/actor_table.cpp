@@ -7,19 +7,19 @@ namespace {
 
 template <typename Cells>
 auto place_in(Cells& sorted, std::uint64_t ordinal) {
-    const auto found = std::lower_bound(
-        sorted.begin(), sorted.end(), ordinal,
-        [](const auto& each, std::uint64_t wanted) { return each.first < wanted; });
-    return found != sorted.end() && found->first == ordinal ? found : sorted.end();
+    const auto it =
+        std::lower_bound(sorted.begin(), sorted.end(), ordinal,
+                         [](const auto& each, std::uint64_t key) { return each.first < key; });
+    return it != sorted.end() && it->first == ordinal ? it : sorted.end();
 }
 
 }  // namespace
 
 void name_table::put(std::uint64_t digest, actor_cell* actor) {
     if (many_.size() == 0) {
-        for (const std::uint64_t wanted : {digest, std::uint64_t{0}}) {
+        for (const std::uint64_t key : {digest, std::uint64_t{0}}) {
             for (entry& each : few_) {
-                if (each.digest != wanted) continue;
+                if (each.digest != key) continue;
                 each = {digest, actor};
                 return;
             }
@@ -47,20 +47,20 @@ void cell_table::add(std::unique_ptr<actor_cell> cell) {
 }
 
 actor_cell* cell_table::find_old(std::uint64_t ordinal) const {
-    const auto found = place_in(old_, ordinal);
-    return found != old_.end() ? found->second.get() : nullptr;
+    const auto it = place_in(old_, ordinal);
+    return it != old_.end() ? it->second.get() : nullptr;
 }
 
 void cell_table::remove(std::uint64_t ordinal) {
-    const std::uint64_t place = ordinal - first_;
-    if (place < young_.size()) {
-        young_alive_ -= young_[place] != nullptr ? 1 : 0;
-        young_[place].reset();
+    const std::uint64_t index = ordinal - first_;
+    if (index < young_.size()) {
+        young_alive_ -= young_[index] != nullptr ? 1 : 0;
+        young_[index].reset();
         return;
     }
-    const auto found = place_in(old_, ordinal);
-    if (found == old_.end() || !found->second) return;
-    found->second.reset();
+    const auto it = place_in(old_, ordinal);
+    if (it == old_.end() || !it->second) return;
+    it->second.reset();
     --old_alive_;
     if (old_alive_ * 2 < old_.size()) {
         std::erase_if(old_, [](const old_cell& each) { return !each.second; });
@@ -68,9 +68,9 @@ void cell_table::remove(std::uint64_t ordinal) {
 }
 
 void cell_table::grow_old() {
-    for (std::size_t place = 0; place < young_.size(); ++place) {
-        if (!young_[place]) continue;
-        old_.emplace_back(first_ + place, std::move(young_[place]));
+    for (std::size_t index = 0; index < young_.size(); ++index) {
+        if (!young_[index]) continue;
+        old_.emplace_back(first_ + index, std::move(young_[index]));
         ++old_alive_;
     }
     first_ += young_.size();

@@ -34,14 +34,14 @@ std::optional<std::uint64_t> spawned_in(std::string_view text) {
 
 }  // namespace
 
-std::string to_text(actor_id who) {
-    std::string text = who.node.name() + "/";
-    if (!who.is_named()) {
-        return text + std::to_string(who.local >> incarnation_shift) + "." +
-               std::to_string(who.local & ordinal_mask);
+std::string to_text(actor_id actor) {
+    std::string text = actor.node.name() + "/";
+    if (!actor.is_named()) {
+        return text + std::to_string(actor.local >> incarnation_shift) + "." +
+               std::to_string(actor.local & ordinal_mask);
     }
     char digits[16];
-    const std::uint64_t digest = who.local & ~actor_id::named_bit;
+    const std::uint64_t digest = actor.local & ~actor_id::named_bit;
     text += '@';
     return text.append(digits, std::to_chars(digits, digits + sizeof digits, digest, 16).ptr);
 }
@@ -49,20 +49,20 @@ std::string to_text(actor_id who) {
 std::optional<actor_id> parse_actor(std::string_view text) {
     const std::size_t slash = text.find('/');
     if (slash == std::string_view::npos || slash + 1 == text.size()) return std::nullopt;
-    const auto where = node_in(text.substr(0, slash));
-    const std::string_view who = text.substr(slash + 1);
-    if (!where) return std::nullopt;
+    const auto home = node_in(text.substr(0, slash));
+    const std::string_view actor = text.substr(slash + 1);
+    if (!home) return std::nullopt;
     std::optional<std::uint64_t> local;
-    if (who.front() == '@') {
-        local = parse_hex(who.substr(1));
+    if (actor.front() == '@') {
+        local = parse_hex(actor.substr(1));
         if (local) local = *local | actor_id::named_bit;
-    } else if (is_digit(who.front())) {
-        local = spawned_in(who);
+    } else if (is_digit(actor.front())) {
+        local = spawned_in(actor);
     } else {
-        return actor_id::named(*where, who);
+        return actor_id::named(*home, actor);
     }
     if (!local) return std::nullopt;
-    return actor_id{*where, *local};
+    return actor_id{*home, *local};
 }
 
 // ---- events ------------------------------------------------------------------------------------

@@ -11,18 +11,18 @@
 namespace partita {
 namespace detail {
 
-/// The large blocks that nobody owns, by capacity.
+/// A cache of large free blocks, by capacity.
 class block_store {
    public:
     static constexpr std::size_t kept_bytes_min = 64 * 1024;
 
-    /// Never destroyed: blocks may be let go of while the program ends.
+    /// Never destroyed, because blocks may be released during program exit.
     [[nodiscard]] static block_store& shared() {
         static block_store& store = *new block_store;
         return store;
     }
 
-    /// Up to a quarter more than asked for, so that sizes that differ a little share blocks.
+    /// Rounds up by at most a quarter, so that similar sizes share blocks.
     [[nodiscard]] static std::size_t capacity_for(std::size_t bytes) {
         if (bytes < kept_bytes_min) return (bytes + 63) / 64 * 64;
         const std::size_t step = std::bit_floor(bytes) / 4;
@@ -31,10 +31,10 @@ class block_store {
 
     [[nodiscard]] memory_block* take(std::size_t capacity) {
         const std::lock_guard guard(mutex_);
-        const auto found = free_.find(capacity);
-        if (found == free_.end() || found->second.empty()) return nullptr;
-        memory_block* block = found->second.back();
-        found->second.pop_back();
+        const auto it = free_.find(capacity);
+        if (it == free_.end() || it->second.empty()) return nullptr;
+        memory_block* block = it->second.back();
+        it->second.pop_back();
         kept_bytes_ -= capacity;
         block->owners_.store(1, std::memory_order_relaxed);
         return block;
@@ -49,8 +49,9 @@ class block_store {
     }
 
     [[nodiscard]] static memory_block* allocate(std::size_t capacity) {
-        const std::size_t bytes = memory_block::alignment + capacity;  // whole lines, both
-        // To align a small one costs more than it saves. free() takes back either.
+        const std::size_t bytes =
+            memory_block::alignment + capacity;  // a multiple of the alignment
+        // Aligning a small block costs more than it saves. free() accepts both kinds.
         constexpr std::size_t aligned_bytes_min = 4096;
         void* const memory = bytes < aligned_bytes_min
                                  ? std::malloc(bytes)
@@ -73,14 +74,15 @@ memory_block* memory_block::make(std::size_t bytes) {
     static_assert(sizeof(memory_block) <= alignment);
     const std::size_t capacity = block_store::capacity_for(bytes);
     if (capacity >= block_store::kept_bytes_min) {
-        if (memory_block* kept = block_store::shared().take(capacity)) return kept;
+        if (memory_block* block = block_store::shared().take(capacity)) return block;
     }
     return block_store::allocate(capacity);
 }
 
 void memory_block::recycle() {
-    const bool kept = capacity_ >= block_store::kept_bytes_min && block_store::shared().keep(this);
-    if (!kept) block_store::release(this);
+    const bool is_cached =
+        capacity_ >= block_store::kept_bytes_min && block_store::shared().keep(this);
+    if (!is_cached) block_store::release(this);
 }
 
 }  // namespace detail

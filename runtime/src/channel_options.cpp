@@ -22,7 +22,7 @@ channel_table::channel_table(std::vector<channel_options> channels) {
 
 const channel_options& channel_table::find(std::uint64_t hash) const {
     const auto found = std::find(hashes_.begin(), hashes_.end(), hash);
-    if (found == hashes_.end()) return usual_;
+    if (found == hashes_.end()) return defaults_;
     return declared_[static_cast<std::size_t>(found - hashes_.begin())];
 }
 

@@ -10,7 +10,7 @@
 
 namespace partita {
 
-// ---- who and where -----------------------------------------------------------------------------
+// ---- identity ----------------------------------------------------------------------------------
 
 node_id context::node() const { return home_->id; }
 actor_id context::self() const { return cell_->id; }
@@ -18,7 +18,7 @@ actor_id context::sender() const { return cell_->sender; }
 caller context::caller() const { return cell_->caller; }
 time_point context::now() const { return home_->clock->now(); }
 const std::vector<node_id>& context::members() const { return home_->overlay->members(); }
-actor_id context::peer(node_id where) const { return actor_id{where, cell_->name_digest}; }
+actor_id context::peer(node_id id) const { return actor_id{id, cell_->name_digest}; }
 random_source& context::random() { return cell_->random(*home_->outside.random); }
 
 // ---- the disk ----------------------------------------------------------------------------------
@@ -62,11 +62,11 @@ envelope_ptr context::make_envelope(const message_type* type) {
     return fresh;
 }
 
-void context::send_envelope(actor_id to, envelope_ptr&& message, const send_options& options) {
-    // Not even the first message of somebody who can wait is to find no room.
-    if (home_->delivery && to.node != home_->id) cell_->wait_for_room(*home_, to, options);
-    home_->send(cell_->id, to, std::move(message), options);
-    if (to.node != home_->id) cell_->hold_back(*home_, to, options);
+void context::send_envelope(actor_id target, envelope_ptr&& message, const send_options& options) {
+    // Wait before sending, so that even a fiber's first message finds buffer space.
+    if (home_->delivery && target.node != home_->id) cell_->wait_for_room(*home_, target, options);
+    home_->send(cell_->id, target, std::move(message), options);
+    if (target.node != home_->id) cell_->hold_back(*home_, target, options);
 }
 
 void context::broadcast_envelope(envelope_ptr message, const send_options& options) {
@@ -104,13 +104,13 @@ timer_id context::start_timer(duration delay, envelope_ptr message) {
 }
 void context::cancel(timer_id timer) { home_->clock->cancel_timer(timer); }
 
-void context::record_note(const envelope& said) {
-    home_->record(event_kind::note, &said, cell_->id, home_->current_event);
+void context::record_note(const envelope& message) {
+    home_->record(event_kind::note, &message, cell_->id, home_->current_event);
 }
 
-request_id context::send_request(actor_id to, envelope_ptr&& message, duration timeout,
+request_id context::send_request(actor_id target, envelope_ptr&& message, duration timeout,
                                  const request_options& options) {
-    return home_->requests.ask(cell_->id, to, std::move(message), timeout, options);
+    return home_->requests.ask(cell_->id, target, std::move(message), timeout, options);
 }
 request_id context::answered() const {
     const std::uint64_t correlation = cell_->caller.correlation;
@@ -127,16 +127,16 @@ actor_id context::spawn_fiber(std::string_view name, fiber_function body) {
     return home_->spawn_fiber(name, std::move(body));
 }
 
-monitor_handle context::monitor(actor_id watched, const send_options& options) {
+monitor_handle context::monitor(actor_id target, const send_options& options) {
     const std::uint64_t number = home_->next_correlation();
-    home_->monitors.watch({cell_->id, number, false, options.reliable.value_or(false)}, watched,
+    home_->monitors.watch({cell_->id, number, false, options.reliable.value_or(false)}, target,
                           options);
-    return {watched, number};
+    return {target, number};
 }
 void context::demonitor(const monitor_handle& handle) {
     home_->monitors.unwatch(cell_->id, handle.watched, handle.number);
 }
-void context::demonitor(actor_id watched) { home_->monitors.unwatch(cell_->id, watched, {}); }
+void context::demonitor(actor_id target) { home_->monitors.unwatch(cell_->id, target, {}); }
 
 void context::link(actor_id other, const send_options& options) {
     if (other == cell_->id || !cell_->alive) return;
@@ -153,18 +153,18 @@ void context::stop_actor(actor_id actor, std::string_view reason, const send_opt
 void context::register_name(std::string_view name) { home_->take_name(*cell_, name); }
 void context::unregister_name() { home_->give_up_name(*cell_); }
 actor_id context::whereis(std::string_view name) const {
-    const actor_cell* const found = home_->find(local(name));
-    return found != nullptr ? found->id : actor_id{};
+    const actor_cell* const cell = home_->find(local(name));
+    return cell != nullptr ? cell->id : actor_id{};
 }
 
 void context::exit() { home_->end(*cell_, end_reason::normal); }
-void context::exit(std::string_view why) { home_->end(*cell_, "exit: " + std::string(why)); }
+void context::exit(std::string_view reason) { home_->end(*cell_, "exit: " + std::string(reason)); }
 
 // ---- other nodes -------------------------------------------------------------------------------
 
 void context::join(const peer_spec& contact) { home_->join(contact); }
 void context::leave() { home_->leave(home_->id); }
-void context::leave(node_id who) { home_->leave(who); }
+void context::leave(node_id id) { home_->leave(id); }
 std::vector<node_id> context::connected() const { return home_->connected(); }
 void context::monitor_nodes() { home_->peers.watch(cell_->id); }
 void context::demonitor_nodes() { home_->peers.unwatch(cell_->id); }
@@ -178,10 +178,10 @@ std::optional<time_point> fiber_context::deadline_after(std::optional<duration> 
 
 void fiber_context::sleep(duration time) { (void)wait({}, deadline_after(time)); }
 
-void fiber_context::ask(actor_id to, envelope_ptr&& question, std::uint64_t correlation,
+void fiber_context::ask(actor_id target, envelope_ptr&& question, std::uint64_t correlation,
                         const send_options& options) {
     question->correlation = correlation;
-    send_envelope(to, std::move(question), options);
+    send_envelope(target, std::move(question), options);
 }
 
 std::uint64_t fiber_context::next_correlation(std::uint64_t count) {
@@ -192,11 +192,11 @@ std::uint64_t fiber_context::next_correlation(std::uint64_t count) {
 void fiber_context::expect_no_reply() { static_cast<fiber_cell*>(cell_)->expect_replies(0, 0); }
 void fiber_context::reject(const envelope& message) { home_->drop(message, "does not decode"); }
 
-void fiber_context::watch_call(actor_id watched, std::uint64_t correlation) {
-    home_->monitors.watch({cell_->id, correlation, true, false}, watched, {});
+void fiber_context::watch_call(actor_id target, std::uint64_t correlation) {
+    home_->monitors.watch({cell_->id, correlation, true, false}, target, {});
 }
-void fiber_context::unwatch_call(actor_id watched, std::uint64_t correlation) {
-    home_->monitors.unwatch(cell_->id, watched, correlation);
+void fiber_context::unwatch_call(actor_id target, std::uint64_t correlation) {
+    home_->monitors.unwatch(cell_->id, target, correlation);
 }
 
 tl::expected<void, join_error> fiber_context::sync_join(const peer_spec& contact,
@@ -212,7 +212,7 @@ tl::expected<void, join_error> fiber_context::sync_join(const peer_spec& contact
     return {};
 }
 
-// ---- for the stock actors ----------------------------------------------------------------------
+// ---- for the built-in actors -------------------------------------------------------------------
 
 namespace detail {
 
@@ -222,8 +222,8 @@ void context_access::end(context& self, std::string_view reason) {
 void context_access::tolerate_exceptions(context& self) {
     self.home_->links().tolerate(self.cell_->id);
 }
-actor_id context_access::exchange_starting(context& self, actor_id who) {
-    return self.home_->links().exchange_starting(who);
+actor_id context_access::exchange_starting(context& self, actor_id actor) {
+    return self.home_->links().exchange_starting(actor);
 }
 bool context_access::ended(const context& self) { return !self.cell_->alive; }
 void context_access::set_origin(context& self, actor_id sender, const partita::caller& caller) {

@@ -6,100 +6,103 @@ namespace partita::detail {
 
 std::vector<causal_row> causal_order::past() const {
     std::vector<causal_row> all;
-    for (const auto& [source, known] : rows_) {
-        if (source != self_ && known.entries.empty() && !known.announced) continue;
-        causal_row& made = all.emplace_back(
-            causal_row{source, known.incarnation, known.version, known.announced, {}});
-        for (const auto& [destination, last] : known.entries) {
-            made.entries.push_back({destination, last.incarnation, last.sequence});
+    for (const auto& [source, state] : rows_) {
+        if (source != self_ && state.entries.empty() && !state.announced) continue;
+        causal_row& copy = all.emplace_back(
+            causal_row{source, state.incarnation, state.version, state.announced, {}});
+        for (const auto& [destination, last] : state.entries) {
+            copy.entries.push_back({destination, last.incarnation, last.sequence});
         }
     }
     return all;
 }
 
-void causal_order::outstanding(node_id to, std::uint64_t life, std::uint64_t sequence) {
-    row& mine = rows_[self_];
-    const auto place = mine.entries.find(to);
+void causal_order::outstanding(node_id peer, std::uint64_t incarnation, std::uint64_t sequence) {
+    row& local = rows_[self_];
+    const auto it = local.entries.find(peer);
     if (sequence == 0) {
-        if (place == mine.entries.end()) return;
-        mine.entries.erase(place);
+        if (it == local.entries.end()) return;
+        local.entries.erase(it);
     } else {
-        const sent now{life, sequence};
-        if (place != mine.entries.end() && place->second == now) return;
-        mine.entries[to] = now;
+        const sent now{incarnation, sequence};
+        if (it != local.entries.end() && it->second == now) return;
+        local.entries[peer] = now;
     }
-    ++mine.version;
+    ++local.version;
 }
 
 bool causal_order::matters(const causal_entry& entry) const {
-    if (entry.destination == self_) return false;  // delivered: the message that tells of it was
-    const auto life = lives_.find(entry.destination);
-    return entry.incarnation == 0 || life == lives_.end() || entry.incarnation >= life->second;
+    if (entry.destination == self_) return false;  // delivered before the carrying message
+    const auto latest = incarnations_.find(entry.destination);
+    return entry.incarnation == 0 || latest == incarnations_.end() ||
+           entry.incarnation >= latest->second;
 }
 
-void causal_order::take_over(const causal_row& told) {
-    row& mine = rows_[told.source];
-    mine.announced = mine.announced || told.announced;
-    if (std::pair(told.incarnation, told.version) <= std::pair(mine.incarnation, mine.version)) {
+void causal_order::take_over(const causal_row& remote) {
+    row& local = rows_[remote.source];
+    local.announced = local.announced || remote.announced;
+    if (std::pair(remote.incarnation, remote.version) <=
+        std::pair(local.incarnation, local.version)) {
         return;
     }
-    mine.incarnation = told.incarnation;
-    mine.version = told.version;
-    mine.entries.clear();
-    for (const causal_entry& entry : told.entries) {
-        if (matters(entry)) mine.entries[entry.destination] = {entry.incarnation, entry.sequence};
+    local.incarnation = remote.incarnation;
+    local.version = remote.version;
+    local.entries.clear();
+    for (const causal_entry& entry : remote.entries) {
+        if (matters(entry)) local.entries[entry.destination] = {entry.incarnation, entry.sequence};
     }
 }
 
 void causal_order::learn(const std::vector<causal_row>& past) {
-    for (const causal_row& told : past) {
-        if (told.source != self_) {
-            node_lives(told.source, told.incarnation);
-            take_over(told);
+    for (const causal_row& remote : past) {
+        if (remote.source != self_) {
+            node_lives(remote.source, remote.incarnation);
+            take_over(remote);
             continue;
         }
-        // Somebody may wait for a message of this node's earlier life, and has to hear of this one.
-        row& mine = rows_[self_];
-        const bool ended = told.incarnation < mine.incarnation && !told.entries.empty();
-        mine.announced = mine.announced || told.announced || ended;
+        // A node that waits for a message of an earlier incarnation must learn of this one.
+        row& local = rows_[self_];
+        const bool ended = remote.incarnation < local.incarnation && !remote.entries.empty();
+        local.announced = local.announced || remote.announced || ended;
     }
 }
 
-void causal_order::reached(node_id to, std::uint64_t life, const std::vector<causal_row>& past) {
-    for (const causal_row& carried : past) {
-        const auto place = rows_.find(carried.source);
-        if (carried.source == self_ || place == rows_.end()) continue;
-        if (place->second.incarnation != carried.incarnation) continue;
-        const auto known = place->second.entries.find(to);
-        if (known == place->second.entries.end()) continue;
-        for (const causal_entry& entry : carried.entries) {
-            const bool covers = entry.destination == to && entry.incarnation == life &&
-                                known->second.incarnation == life &&
-                                known->second.sequence <= entry.sequence;
+void causal_order::reached(node_id peer, std::uint64_t incarnation,
+                           const std::vector<causal_row>& past) {
+    for (const causal_row& remote : past) {
+        const auto it = rows_.find(remote.source);
+        if (remote.source == self_ || it == rows_.end()) continue;
+        if (it->second.incarnation != remote.incarnation) continue;
+        const auto last = it->second.entries.find(peer);
+        if (last == it->second.entries.end()) continue;
+        for (const causal_entry& entry : remote.entries) {
+            const bool covers = entry.destination == peer && entry.incarnation == incarnation &&
+                                last->second.incarnation == incarnation &&
+                                last->second.sequence <= entry.sequence;
             if (!covers) continue;
-            place->second.entries.erase(known);
+            it->second.entries.erase(last);
             break;
         }
     }
 }
 
 void causal_order::node_lives(node_id node, std::uint64_t incarnation) {
-    std::uint64_t& latest = lives_[node];
+    std::uint64_t& latest = incarnations_[node];
     if (node == self_ || incarnation <= latest) return;
     latest = incarnation;
-    const auto place = rows_.find(node);
-    if (place != rows_.end() && place->second.incarnation < incarnation) {
-        row& ended = place->second;
-        // Who still waits for a message of the ended life is to hear that it ended.
-        const bool announced = ended.announced || !ended.entries.empty();
-        ended = row{incarnation, 0, announced, {}};
+    const auto it = rows_.find(node);
+    if (it != rows_.end() && it->second.incarnation < incarnation) {
+        row& old = it->second;
+        // Announce the restart to nodes that still wait for a message of the old incarnation.
+        const bool announced = old.announced || !old.entries.empty();
+        old = row{incarnation, 0, announced, {}};
     }
     for (auto& each : rows_) {
         if (each.first == self_) continue;
         const auto entry = each.second.entries.find(node);
         if (entry == each.second.entries.end()) continue;
-        const std::uint64_t life = entry->second.incarnation;
-        if (life != 0 && life < incarnation) each.second.entries.erase(entry);
+        const std::uint64_t target = entry->second.incarnation;
+        if (target != 0 && target < incarnation) each.second.entries.erase(entry);
     }
 }
 

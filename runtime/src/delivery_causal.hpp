@@ -10,11 +10,11 @@
 
 namespace partita::detail {
 
-/// What one node knows of causal messages that were sent and may not have arrived: the matrix SENT
-/// of Raynal, Schiper and Toueg, without what is known to have arrived. Each node's row is its own
-/// to change; others take over the version that knows more.
+/// One node's view of the causal messages in flight: the SENT matrix of Raynal, Schiper and Toueg,
+/// minus entries known to have arrived. A node modifies its own row; others adopt the newest
+/// version.
 ///
-/// Entries of which nobody tells any more stay: at most one a pair of nodes.
+/// Entries that are never updated remain, at most one per pair of nodes.
 class causal_order {
    public:
     causal_order(node_id self, std::uint64_t incarnation) : self_(self) {
@@ -24,14 +24,14 @@ class causal_order {
 
     /// What a message sent now must not overtake.
     [[nodiscard]] std::vector<causal_row> past() const;
-    /// This node's last causal message to `to`, in that life of it, that is outstanding; 0 = none.
-    void outstanding(node_id to, std::uint64_t life, std::uint64_t sequence);
+    /// Records the last outstanding causal message to this incarnation of `peer`; 0 = none.
+    void outstanding(node_id peer, std::uint64_t incarnation, std::uint64_t sequence);
     /// A message with that past was delivered here.
     void learn(const std::vector<causal_row>& past);
-    /// A message with that past was delivered to that node, so what it waited for was too.
-    void reached(node_id to, std::uint64_t life, const std::vector<causal_row>& past);
+    /// A message with this past was delivered to `peer`, so its dependencies there were too.
+    void reached(node_id peer, std::uint64_t incarnation, const std::vector<causal_row>& past);
     void node_lives(node_id, std::uint64_t incarnation);
-    /// This node is in that life, and what it has sent is of that one.
+    /// Moves this node, and the messages it has sent, to a new incarnation.
     void live_on(std::uint64_t incarnation) { rows_[self_].incarnation = incarnation; }
 
    private:
@@ -51,7 +51,7 @@ class causal_order {
 
     node_id self_;
     std::map<node_id, row> rows_;
-    std::map<node_id, std::uint64_t> lives_;  // the latest known
+    std::map<node_id, std::uint64_t> incarnations_;  // latest known incarnations
 };
 
 }  // namespace partita::detail

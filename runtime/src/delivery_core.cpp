@@ -13,79 +13,79 @@ delivery_core::delivery_core(const delivery_end& self, std::uint64_t incarnation
       causal_(self.node, incarnation) {}
 
 delivery_core::peer& delivery_core::peer_of(node_id id) {
-    const auto [place, fresh] = peers_.try_emplace(id, options_);
-    if (const auto life = lives_.find(id); fresh && life != lives_.end()) {
-        (void)place->second.sender.destination_lives(life->second, {});
+    const auto [slot, fresh] = peers_.try_emplace(id, options_);
+    if (const auto latest = incarnations_.find(id); fresh && latest != incarnations_.end()) {
+        (void)slot->second.sender.destination_lives(latest->second, {});
     }
-    return place->second;
+    return slot->second;
 }
 
-/// Keeps what follows from a sender up to date: when it is due, and this node's causal row.
-void delivery_core::refresh(node_id id, peer& which) {
-    const reliable_sender& sender = which.sender;
+/// Updates the state derived from a sender: its deadline and this node's causal row.
+void delivery_core::refresh(node_id id, peer& state) {
+    const reliable_sender& sender = state.sender;
     const std::uint64_t newest = sender.newest_causal();
     causal_.outstanding(id, sender.life(), newest);
     const auto due = sender.next_due();
-    if (due == which.due) return;
-    if (which.due) dues_.erase({*which.due, id});
+    if (due == state.due) return;
+    if (state.due) dues_.erase({*state.due, id});
     if (due) dues_.insert({*due, id});
-    which.due = due;
+    state.due = due;
 }
 
-void delivery_core::adopt(node_id id, peer& which, reliable_sender::changes&& made) {
-    for (const std::uint64_t sequence : made.again) effects_.again.push_back({id, sequence});
-    for (const std::uint64_t sequence : made.reached) {
+void delivery_core::adopt(node_id id, peer& state, reliable_sender::changes&& changes) {
+    for (const std::uint64_t sequence : changes.again) effects_.again.push_back({id, sequence});
+    for (const std::uint64_t sequence : changes.reached) {
         effects_.reached.push_back({id, sequence});
-        const auto past = which.pasts.find(sequence);
-        if (past == which.pasts.end()) continue;
-        causal_.reached(id, which.sender.life(), past->second);
-        which.pasts.erase(past);
+        const auto past = state.pasts.find(sequence);
+        if (past == state.pasts.end()) continue;
+        causal_.reached(id, state.sender.life(), past->second);
+        state.pasts.erase(past);
     }
-    for (const reliable_sender::lost& each : made.given_up) {
+    for (const reliable_sender::lost& each : changes.given_up) {
         effects_.lost.push_back({{id, each.sequence}, each.tries, each.why});
-        which.pasts.erase(each.sequence);
+        state.pasts.erase(each.sequence);
     }
-    refresh(id, which);
+    refresh(id, state);
 }
 
-std::optional<std::uint64_t> delivery_core::send(node_id to, const delivery_lane& lane, bool causal,
-                                                 time_point now) {
-    peer& which = peer_of(to);
-    if (which.sender.full()) return std::nullopt;
+std::optional<std::uint64_t> delivery_core::send(node_id target, const delivery_lane& lane,
+                                                 bool causal, time_point now) {
+    peer& state = peer_of(target);
+    if (state.sender.full()) return std::nullopt;
     std::vector<causal_row> past;
     if (causal) past = causal_.past();
-    const std::uint64_t sequence = which.sender.add(lane, causal, now);
-    if (causal) which.pasts.emplace(sequence, std::move(past));
-    refresh(to, which);
+    const std::uint64_t sequence = state.sender.add(lane, causal, now);
+    if (causal) state.pasts.emplace(sequence, std::move(past));
+    refresh(target, state);
     return sequence;
 }
 
 std::shared_ptr<const delivery_stamp> delivery_core::stamp_of(const sent_id& id) const {
-    const peer& which = peers_.at(id.to);
-    auto made = std::make_shared<delivery_stamp>();
-    made->incarnation = incarnation_;
-    made->thread = self_.thread;
-    made->destination_incarnation = which.sender.life_of(id.sequence);
-    made->sequence = id.sequence;
-    made->after = which.sender.before(id.sequence);
-    made->floor = which.sender.floor();
-    const auto past = which.pasts.find(id.sequence);
-    if (past != which.pasts.end()) made->causal = causal_past{past->second};
-    return made;
+    const peer& state = peers_.at(id.to);
+    auto stamp = std::make_shared<delivery_stamp>();
+    stamp->incarnation = incarnation_;
+    stamp->thread = self_.thread;
+    stamp->destination_incarnation = state.sender.life_of(id.sequence);
+    stamp->sequence = id.sequence;
+    stamp->after = state.sender.before(id.sequence);
+    stamp->floor = state.sender.floor();
+    const auto past = state.pasts.find(id.sequence);
+    if (past != state.pasts.end()) stamp->causal = causal_past{past->second};
+    return stamp;
 }
 
-void delivery_core::acknowledged(node_id from, const acknowledgement& answer, time_point now) {
-    // Those to an earlier life of this node mean other messages.
+void delivery_core::acknowledged(node_id source, const acknowledgement& answer, time_point now) {
+    // Sequence numbers of another incarnation refer to different messages.
     if (answer.sender_incarnation != incarnation_) return;
-    peer& which = peer_of(from);
-    adopt(from, which, which.sender.acknowledged(answer, now));
-    node_lives(from, answer.incarnation, now);
+    peer& state = peer_of(source);
+    adopt(source, state, state.sender.acknowledged(answer, now));
+    node_lives(source, answer.incarnation, now);
 }
 
 void delivery_core::reconnected(node_id node, std::uint64_t incarnation, time_point now) {
-    const auto known = peers_.find(node);
-    if (known != peers_.end()) {
-        adopt(node, known->second, known->second.sender.reconnected(incarnation, now));
+    const auto it = peers_.find(node);
+    if (it != peers_.end()) {
+        adopt(node, it->second, it->second.sender.reconnected(incarnation, now));
     }
     node_lives(node, incarnation, now);
 }
@@ -94,37 +94,37 @@ void delivery_core::live_on(std::uint64_t incarnation, time_point now) {
     incarnation_ = incarnation;
     receiver_.live_on(incarnation);
     causal_.live_on(incarnation);
-    for (auto& [id, which] : peers_) adopt(id, which, which.sender.send_all(now));
+    for (auto& [id, state] : peers_) adopt(id, state, state.sender.send_all(now));
 }
 
 std::uint64_t delivery_core::life_of(node_id node) const {
-    const auto known = lives_.find(node);
-    return known == lives_.end() ? 0 : known->second;
+    const auto it = incarnations_.find(node);
+    return it == incarnations_.end() ? 0 : it->second;
 }
 
 void delivery_core::node_lives(node_id node, std::uint64_t incarnation, time_point now) {
     if (node == self_.node || incarnation == 0) return;
-    std::uint64_t& latest = lives_[node];
+    std::uint64_t& latest = incarnations_[node];
     if (incarnation <= latest) return;
     latest = incarnation;
     receiver_.node_lives(node, incarnation);
     causal_.node_lives(node, incarnation);
-    const auto known = peers_.find(node);
-    if (known == peers_.end()) return;
-    adopt(node, known->second, known->second.sender.destination_lives(incarnation, now));
+    const auto it = peers_.find(node);
+    if (it == peers_.end()) return;
+    adopt(node, it->second, it->second.sender.destination_lives(incarnation, now));
 }
 
-arrival delivery_core::arrive(const delivery_end& from,
+arrival delivery_core::arrive(const delivery_end& source,
                               const reliable_receiver::stamp_pointer& stamp, time_point now) {
-    const arrival what = receiver_.arrive(from, stamp, now);
-    if (what == arrival::malformed) return what;
-    node_lives(from.node, stamp->incarnation, now);
-    if (!stamp->causal) return what;
+    const arrival result = receiver_.arrive(source, stamp, now);
+    if (result == arrival::malformed) return result;
+    node_lives(source.node, stamp->incarnation, now);
+    if (!stamp->causal) return result;
     for (const causal_row& row : stamp->causal->rows) {
         node_lives(row.source, row.incarnation, now);
     }
-    if (what == arrival::deliver) causal_.learn(stamp->causal->rows);
-    return what;
+    if (result == arrival::deliver) causal_.learn(stamp->causal->rows);
+    return result;
 }
 
 std::optional<stamped_id> delivery_core::next_ready() {
@@ -138,22 +138,22 @@ void delivery_core::tick(time_point now) {
     receiver_.tick(now);
     while (!dues_.empty() && dues_.begin()->first <= now) {
         const node_id id = dues_.begin()->second;
-        peer& which = peers_.at(id);
-        adopt(id, which, which.sender.tick(now));
+        peer& state = peers_.at(id);
+        adopt(id, state, state.sender.tick(now));
     }
 }
 
 std::optional<time_point> delivery_core::next_due() const {
     const auto held = receiver_.next_due();
     if (dues_.empty()) return held;
-    const time_point again = dues_.begin()->first;
-    return held ? std::min(*held, again) : again;
+    const time_point retry = dues_.begin()->first;
+    return held ? std::min(*held, retry) : retry;
 }
 
 delivery_core::effects delivery_core::take_effects() {
-    effects made = std::exchange(effects_, {});
-    made.abandoned = receiver_.take_abandoned();
-    return made;
+    effects result = std::exchange(effects_, {});
+    result.abandoned = receiver_.take_abandoned();
+    return result;
 }
 
 std::size_t delivery_core::outstanding() const {
@@ -162,9 +162,9 @@ std::size_t delivery_core::outstanding() const {
     return sum;
 }
 
-std::size_t delivery_core::outstanding(node_id to) const {
-    const auto known = peers_.find(to);
-    return known == peers_.end() ? 0 : known->second.sender.outstanding();
+std::size_t delivery_core::outstanding(node_id target) const {
+    const auto it = peers_.find(target);
+    return it == peers_.end() ? 0 : it->second.sender.outstanding();
 }
 
 }  // namespace partita::detail

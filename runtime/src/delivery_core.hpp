@@ -21,9 +21,8 @@ struct sent_id {
     auto operator<=>(const sent_id&) const = default;
 };
 
-/// Both ends of reliable and causal delivery of one node, and its causal knowledge: a state machine
-/// without messages, network or clock. Its owner keeps the messages and does what take_effects()
-/// says after each call.
+/// The sender, receiver and causal state of one node, as a state machine without I/O. The owner
+/// stores the messages and executes take_effects() after each call.
 class delivery_core {
    public:
     struct given_up {
@@ -40,20 +39,19 @@ class delivery_core {
 
     delivery_core(const delivery_end& self, std::uint64_t incarnation, const delivery_options&);
 
-    /// The sequence of a message sent now; nothing when too many are unacknowledged.
-    [[nodiscard]] std::optional<std::uint64_t> send(node_id to, const delivery_lane&, bool causal,
-                                                    time_point now);
-    /// What the next transmission of an outstanding message bears.
+    /// Assigns the next sequence number, or returns nullopt if too many are unacknowledged.
+    [[nodiscard]] std::optional<std::uint64_t> send(node_id target, const delivery_lane&,
+                                                    bool causal, time_point now);
+    /// The stamp for the next transmission of an outstanding message.
     [[nodiscard]] std::shared_ptr<const delivery_stamp> stamp_of(const sent_id&) const;
-    void acknowledged(node_id from, const acknowledgement&, time_point now);
+    void acknowledged(node_id source, const acknowledgement&, time_point now);
     void reconnected(node_id, std::uint64_t incarnation, time_point now);
-    /// This node is known by that later life from now on: what is outstanding is sent again as of
-    /// that, and what was delivered here stays so.
+    /// Adopts a later incarnation and resends outstanding messages under it. Keeps receiver state.
     void live_on(std::uint64_t incarnation, time_point now);
 
-    [[nodiscard]] arrival arrive(const delivery_end& from, const reliable_receiver::stamp_pointer&,
-                                 time_point now);
-    void may_hold(bool room) { receiver_.may_hold(room); }
+    [[nodiscard]] arrival arrive(const delivery_end& source,
+                                 const reliable_receiver::stamp_pointer&, time_point now);
+    void may_hold(bool has_room) { receiver_.may_hold(has_room); }
     [[nodiscard]] std::optional<stamped_id> next_ready();
 
     void tick(time_point now);
@@ -61,12 +59,12 @@ class delivery_core {
     [[nodiscard]] effects take_effects();
 
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
-    /// The latest one known of that node; 0: none.
+    /// The latest known incarnation of a node, or 0.
     [[nodiscard]] std::uint64_t life_of(node_id) const;
     [[nodiscard]] std::size_t held() const { return receiver_.held(); }
     [[nodiscard]] std::size_t gaps() const { return receiver_.gaps(); }
     [[nodiscard]] std::size_t outstanding() const;
-    [[nodiscard]] std::size_t outstanding(node_id to) const;
+    [[nodiscard]] std::size_t outstanding(node_id target) const;
     [[nodiscard]] const causal_order& order() const { return causal_; }
 
    private:
@@ -86,7 +84,7 @@ class delivery_core {
     delivery_options options_;
     std::map<node_id, peer> peers_;
     std::set<std::pair<time_point, node_id>> dues_;  // of the peers
-    std::map<node_id, std::uint64_t> lives_;
+    std::map<node_id, std::uint64_t> incarnations_;
     reliable_receiver receiver_;
     causal_order causal_;
     effects effects_;

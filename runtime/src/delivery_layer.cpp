@@ -24,8 +24,8 @@ actor_id address_of(const delivery_end& end) {
 
 constexpr const char* too_many = "too many unacknowledged";
 
-std::string_view why_dropped(arrival what) {
-    switch (what) {
+std::string_view why_dropped(arrival result) {
+    switch (result) {
         case arrival::repetition:
             return "delivered before, or given up";
         case arrival::held_already:
@@ -45,17 +45,17 @@ std::string_view why_dropped(arrival what) {
     }
 }
 
-std::string_view why_abandoned(reliable_receiver::reason why) {
-    if (why == reliable_receiver::reason::source_restarted) return "its node restarted";
-    return why == reliable_receiver::reason::given_up ? "given up by its sender"
-                                                      : "waited too long";
+std::string_view why_abandoned(reliable_receiver::reason reason) {
+    if (reason == reliable_receiver::reason::source_restarted) return "its node restarted";
+    return reason == reliable_receiver::reason::given_up ? "given up by its sender"
+                                                         : "waited too long";
 }
 
-std::string why_lost(const delivery_core::given_up& lost) {
-    if (lost.why == loss::destination_restarted) return "destination restarted";
-    if (lost.why == loss::refused) return "refused: what depends on it was delivered";
-    return "not acknowledged after " + std::to_string(lost.tries) +
-           (lost.tries == 1 ? " try" : " tries");
+std::string why_lost(const delivery_core::given_up& failure) {
+    if (failure.why == loss::destination_restarted) return "destination restarted";
+    if (failure.why == loss::refused) return "refused: what depends on it was delivered";
+    return "not acknowledged after " + std::to_string(failure.tries) +
+           (failure.tries == 1 ? " try" : " tries");
 }
 
 }  // namespace
@@ -63,41 +63,42 @@ std::string why_lost(const delivery_core::given_up& lost) {
 delivery_layer::delivery_layer(node_core& home, const peer_table& connected)
     : home_(home), core_({home.id, home.options.thread}, home.life, home.options.delivery) {
     (void)registered_type<acknowledgement>::done;
-    for (const auto& [peer, life] : connected.lives()) core_.reconnected(peer, life, {});
+    for (const auto& [peer, incarnation] : connected.lives())
+        core_.reconnected(peer, incarnation, {});
 }
 
 // ---- sending -----------------------------------------------------------------------------------
 
 void delivery_layer::send(envelope_ptr&& message, bool causal) {
-    const actor_id to = message->destination;
+    const actor_id target = message->destination;
     const delivery_lane lane{message->channel.hash, message->partition_key,
-                             to.is_named() ? 0 : to.thread()};
+                             target.is_named() ? 0 : target.thread()};
     message->cause = home_.current_event;
-    const std::size_t more = message->payload.size();
-    if (more > home_.options.delivery.message_bytes_max) {
+    const std::size_t size = message->payload.size();
+    if (size > home_.options.delivery.message_bytes_max) {
         home_.drop(*message, too_long);
         return report(*message, 0, std::string(too_long));
     }
-    std::size_t& bytes = kept_bytes_[to.node];
-    const bool fits = bytes == 0 || bytes + more <= home_.options.delivery.outstanding_bytes_max;
+    std::size_t& bytes = kept_bytes_[target.node];
+    const bool fits = bytes == 0 || bytes + size <= home_.options.delivery.outstanding_bytes_max;
     const auto sequence =
-        fits ? core_.send(to.node, lane, causal, home_.outside.clock->now()) : std::nullopt;
+        fits ? core_.send(target.node, lane, causal, home_.outside.clock->now()) : std::nullopt;
     if (!sequence) {
         home_.drop(*message, too_many);
         return report(*message, 0, too_many);
     }
-    bytes += more;
-    const sent_id id{to.node, *sequence};
+    bytes += size;
+    const sent_id id{target.node, *sequence};
     kept_[id] = std::move(message);
     transmit(id);
     plan_timer();
 }
 
-bool delivery_layer::is_half_full(node_id to) const {
-    const delivery_options& most = home_.options.delivery;
-    const auto bytes = kept_bytes_.find(to);
-    return core_.outstanding(to) > most.outstanding_max / 2 ||
-           (bytes != kept_bytes_.end() && bytes->second > most.outstanding_bytes_max / 2);
+bool delivery_layer::is_half_full(node_id target) const {
+    const delivery_options& limits = home_.options.delivery;
+    const auto bytes = kept_bytes_.find(target);
+    return core_.outstanding(target) > limits.outstanding_max / 2 ||
+           (bytes != kept_bytes_.end() && bytes->second > limits.outstanding_bytes_max / 2);
 }
 
 envelope_ptr delivery_layer::forget(const sent_id& id) {
@@ -107,11 +108,11 @@ envelope_ptr delivery_layer::forget(const sent_id& id) {
     return std::move(node.mapped());
 }
 
-/// Sends a copy, as a message of its own: with its own ordinal, past the hooks.
+/// Sends a copy through the hooks, with a new ordinal.
 void delivery_layer::transmit(const sent_id& id) {
-    const auto place = kept_.find(id);
-    if (place == kept_.end()) return;
-    envelope& original = *place->second;
+    const auto it = kept_.find(id);
+    if (it == kept_.end()) return;
+    envelope& original = *it->second;
     envelope_ptr copy = home_.outside.envelopes->copy(original);
     copy->is_copy = false;
     copy->delivery = core_.stamp_of(id);
@@ -128,27 +129,28 @@ void delivery_layer::transmit(const sent_id& id) {
     home_.current_event = before;
 }
 
-void delivery_layer::give_up(const delivery_core::given_up& lost) {
-    const envelope_ptr message = forget(lost.id);
+void delivery_layer::give_up(const delivery_core::given_up& failure) {
+    const envelope_ptr message = forget(failure.id);
     if (!message) return;
-    const std::string why = why_lost(lost);
-    home_.drop(*message, why);
-    if (wants_to_know(message->source)) report(*message, lost.tries, why);
+    const std::string reason = why_lost(failure);
+    home_.drop(*message, reason);
+    if (wants_to_know(message->source)) report(*message, failure.tries, reason);
 }
 
 bool delivery_layer::wants_to_know(actor_id sender) const {
-    const delivery_options& how = home_.options.delivery;
+    const delivery_options& options = home_.options.delivery;
     const actor_cell* const cell = home_.find(sender);
-    return how.report_undelivered ||
-           (how.report_to_handlers && cell != nullptr && !cell->can_wait());
+    return options.report_undelivered ||
+           (options.report_to_handlers && cell != nullptr && !cell->can_wait());
 }
 
-void delivery_layer::report(const envelope& lost, std::uint32_t tries, const std::string& why) {
-    if (home_.find(lost.source) == nullptr) return;
-    envelope_ptr news =
-        home_.encoded(undelivered{lost.destination, std::string(lost.type->name), tries, why});
-    const event_id before = std::exchange(home_.current_event, lost.cause);
-    home_.send(address_of({home_.id, home_.options.thread}), lost.source, std::move(news), {});
+void delivery_layer::report(const envelope& message, std::uint32_t tries,
+                            const std::string& reason) {
+    if (home_.find(message.source) == nullptr) return;
+    envelope_ptr notice = home_.encoded(
+        undelivered{message.destination, std::string(message.type->name), tries, reason});
+    const event_id before = std::exchange(home_.current_event, message.cause);
+    home_.send(address_of({home_.id, home_.options.thread}), message.source, std::move(notice), {});
     home_.current_event = before;
 }
 
@@ -169,28 +171,28 @@ void delivery_layer::do_effects() {
 
 // ---- receiving ---------------------------------------------------------------------------------
 
-acknowledgement& delivery_layer::answer_to(const envelope& message, answers& to) const {
+acknowledgement& delivery_layer::answer_to(const envelope& message, answers& replies) const {
     const delivery_end source{message.source.node, message.delivery->thread};
-    answer& made = to[{source, message.channel.hash}];
-    made.what.incarnation = core_.incarnation();
-    made.what.sender_incarnation = message.delivery->incarnation;
-    made.on = message.channel;
-    return made.what;
+    answer& reply = replies[{source, message.channel.hash}];
+    reply.what.incarnation = core_.incarnation();
+    reply.what.sender_incarnation = message.delivery->incarnation;
+    reply.on = message.channel;
+    return reply.what;
 }
 
-/// Answered only when the actor has it, or there is none: then another try would not help.
-void delivery_layer::hand_over(envelope_ptr&& message, answers& to) {
-    answer_to(*message, to).reached.push_back(message->delivery->sequence);
+/// Acknowledges on delivery, even if the actor does not exist: a retry would not help.
+void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
+    answer_to(*message, replies).reached.push_back(message->delivery->sequence);
     home_.hand_over(std::move(message));
 }
 
-void delivery_layer::take_arrival(arrival what, envelope_ptr&& message, answers& to) {
+void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answers& replies) {
     const std::uint64_t sequence = message->delivery->sequence;
-    switch (what) {
+    switch (result) {
         case arrival::deliver:
-            return hand_over(std::move(message), to);
+            return hand_over(std::move(message), replies);
         case arrival::hold: {
-            answer_to(*message, to).held.push_back(sequence);
+            answer_to(*message, replies).held.push_back(sequence);
             home_.record(event_kind::delay, message.get(), message->destination, message->cause,
                          "waits for what was sent before it");
             const stamped_id id{{message->source.node, message->delivery->thread},
@@ -201,55 +203,58 @@ void delivery_layer::take_arrival(arrival what, envelope_ptr&& message, answers&
             return;
         }
         case arrival::repetition:
-            answer_to(*message, to).reached.push_back(sequence);
+            answer_to(*message, replies).reached.push_back(sequence);
             break;
         case arrival::held_already:
-            answer_to(*message, to).held.push_back(sequence);
+            answer_to(*message, replies).held.push_back(sequence);
             break;
         case arrival::refused:
-            answer_to(*message, to).refused.push_back(sequence);
+            answer_to(*message, replies).refused.push_back(sequence);
             break;
         case arrival::source_restarted:
-            // If it is of the present life after all, that one has to take a later number.
+            // If the sender is in fact current, this makes it adopt a greater incarnation.
             if (home_.options.outlived_by) {
-                answer_to(*message, to).sender_incarnation = core_.life_of(message->source.node);
+                answer_to(*message, replies).sender_incarnation =
+                    core_.life_of(message->source.node);
             }
             break;
         case arrival::destination_restarted:
             outlived_by(message->delivery->destination_incarnation);
-            (void)answer_to(*message, to);
+            (void)answer_to(*message, replies);
             break;
         case arrival::life_unknown:
-            (void)answer_to(*message, to);
+            (void)answer_to(*message, replies);
             break;
         default:
             break;
     }
-    home_.drop(*message, why_dropped(what));
+    home_.drop(*message, why_dropped(result));
 }
 
-/// What a message says of lives, its sender's and others', is for ever believed: one that never was
-/// would put an end to the messages of that node.
+/// Validates the incarnations in a stamp. They are remembered permanently, so a bogus one would
+/// block all messages of that node.
 bool delivery_layer::believes(const envelope& message) const {
-    const auto may_be = [&](node_id node, std::uint64_t life) {
-        return node == home_.id || may_have_life(life, core_.incarnation(), core_.life_of(node));
+    const auto plausible = [&](node_id node, std::uint64_t incarnation) {
+        return node == home_.id ||
+               may_have_life(incarnation, core_.incarnation(), core_.life_of(node));
     };
     const delivery_stamp& stamp = *message.delivery;
-    if (!may_be(message.source.node, stamp.incarnation)) return false;
-    return !stamp.causal ||
-           std::all_of(stamp.causal->rows.begin(), stamp.causal->rows.end(),
-                       [&](const causal_row& row) { return may_be(row.source, row.incarnation); });
+    if (!plausible(message.source.node, stamp.incarnation)) return false;
+    return !stamp.causal || std::all_of(stamp.causal->rows.begin(), stamp.causal->rows.end(),
+                                        [&](const causal_row& row) {
+                                            return plausible(row.source, row.incarnation);
+                                        });
 }
 
 void delivery_layer::receive(envelope_ptr&& message) {
     if (!believes(*message)) return home_.drop(*message, why_dropped(arrival::malformed));
-    const delivery_end from{message->source.node, message->delivery->thread};
+    const delivery_end source{message->source.node, message->delivery->thread};
     const auto stamp = message->delivery;
     const event_id cause = message->cause;
     answers due;
     core_.may_hold(held_bytes_ + message->payload.size() <=
                    home_.options.delivery.outstanding_bytes_max);
-    take_arrival(core_.arrive(from, stamp, home_.outside.clock->now()), std::move(message), due);
+    take_arrival(core_.arrive(source, stamp, home_.outside.clock->now()), std::move(message), due);
     follow_up(std::move(due), cause);
 }
 
@@ -260,7 +265,7 @@ envelope_ptr delivery_layer::take_held(const stamped_id& id) {
     return std::move(node.mapped());
 }
 
-/// Hands over what waits no longer, answers, and does what else the core wants done.
+/// Delivers unblocked messages, sends acknowledgements and executes the core's effects.
 void delivery_layer::follow_up(answers&& due, event_id cause) {
     while (!home_.stopping) {
         const auto ready = core_.next_ready();
@@ -270,21 +275,21 @@ void delivery_layer::follow_up(answers&& due, event_id cause) {
     if (home_.stopping) return;  // crashed before it could answer
     const event_id before = std::exchange(home_.current_event, cause);
     try {
-        for (auto& [to, what] : due) send_answer(to.first, std::move(what));
+        for (auto& [key, reply] : due) send_answer(key.first, std::move(reply));
         if (!home_.stopping) do_effects();
     } catch (const bound_reached& bound) {
-        // Outside of any actor it is the node's to record.
+        // No actor is running, so the node records the bound.
         home_.record(event_kind::bound, nullptr, {}, cause, bound.which);
     }
     home_.current_event = before;
 }
 
-void delivery_layer::send_answer(const delivery_end& to, answer&& what) {
+void delivery_layer::send_answer(const delivery_end& target, answer&& reply) {
     if (home_.stopping) return;
-    envelope_ptr fresh = home_.encoded(what.what);
+    envelope_ptr fresh = home_.encoded(reply.what);
     fresh->source = address_of({home_.id, home_.options.thread});
-    fresh->destination = address_of(to);
-    fresh->channel = what.on;
+    fresh->destination = address_of(target);
+    fresh->channel = reply.on;
     if (home_.choose_link(*fresh)) return home_.put_on_link(std::move(fresh));
     home_.seek_way(std::move(fresh));
 }
@@ -305,24 +310,24 @@ bool delivery_layer::take(const envelope& message) {
         follow_up({}, home_.current_event);
         return true;
     }
-    acknowledgement told;
-    if (!decode(message.payload, told)) {
+    acknowledgement ack;
+    if (!decode(message.payload, ack)) {
         home_.drop(message, "does not decode");
         return true;
     }
-    if (told.sender_incarnation != core_.incarnation()) {
-        outlived_by(told.sender_incarnation);
+    if (ack.sender_incarnation != core_.incarnation()) {
+        outlived_by(ack.sender_incarnation);
         home_.drop(message, "for another life of this node");
         return true;
     }
-    const node_id from = message.source.node;
-    if (!may_have_life(told.incarnation, core_.incarnation(), core_.life_of(from))) {
+    const node_id source = message.source.node;
+    if (!may_have_life(ack.incarnation, core_.incarnation(), core_.life_of(source))) {
         home_.drop(message, "of a life that never was");
         return true;
     }
     const event_id cause =
         home_.record(event_kind::deliver, &message, message.destination, message.cause);
-    core_.acknowledged(message.source.node, told, home_.outside.clock->now());
+    core_.acknowledged(message.source.node, ack, home_.outside.clock->now());
     follow_up({}, cause);
     return true;
 }
@@ -337,14 +342,15 @@ void delivery_layer::live_on(std::uint64_t incarnation) {
     follow_up({}, home_.current_event);
 }
 
-void delivery_layer::outlived_by(std::uint64_t life) const {
-    if (life > core_.incarnation() && home_.options.outlived_by) home_.options.outlived_by(life);
+void delivery_layer::outlived_by(std::uint64_t incarnation) const {
+    if (incarnation > core_.incarnation() && home_.options.outlived_by)
+        home_.options.outlived_by(incarnation);
 }
 
 // ---- the timer ---------------------------------------------------------------------------------
 
-/// One timer, for the first thing due. One that is early does no harm; one that nothing needs any
-/// more would keep a simulated world from coming to rest.
+/// Keeps one timer for the earliest deadline. Firing early is harmless, but an unneeded timer would
+/// keep a simulation from becoming quiescent.
 void delivery_layer::plan_timer() {
     const auto due = core_.next_due();
     if (timer_ != timer_id{} && due && timer_due_ <= *due) return;

@@ -11,22 +11,22 @@ namespace partita::detail {
 
 class peer_table;
 
-/// Reliable and causal delivery at work in a node: keeps the messages that delivery_core speaks of,
-/// and does what it says. Owned by its node, which makes it when the first message needs it.
+/// Connects delivery_core to a node: stores the messages and executes the core's effects. The node
+/// creates it on first use.
 class delivery_layer {
    public:
     delivery_layer(node_core&, const peer_table& connected);
 
     void send(envelope_ptr&&, bool causal);
-    /// So much is unacknowledged there that a sender who can wait should.
+    /// Whether so much is unacknowledged that senders that can block should do so.
     [[nodiscard]] bool is_half_full(node_id) const;
     /// A stamped message from the network.
     void receive(envelope_ptr&&);
     /// A message to the node itself: an acknowledgement or the layer's own timer. False: neither.
     [[nodiscard]] bool take(const envelope&);
-    /// Whether a message may be one for take().
+    /// Whether take() may handle this message.
     [[nodiscard]] static bool is_own(const envelope&);
-    /// The node can be reached, in that life.
+    /// This incarnation of the node is reachable.
     void reconnected(node_id, std::uint64_t incarnation);
     /// See running_node::live_on.
     void live_on(std::uint64_t incarnation);
@@ -36,24 +36,24 @@ class delivery_layer {
         acknowledgement what;
         channel on;
     };
-    /// What a received message and those it released are answered with.
+    /// Acknowledgements for a received message and those it unblocked.
     using answers = std::map<std::pair<delivery_end, std::uint64_t>, answer>;
 
     void take_arrival(arrival, envelope_ptr&&, answers&);
     void hand_over(envelope_ptr&&, answers&);
     [[nodiscard]] acknowledgement& answer_to(const envelope&, answers&) const;
-    void send_answer(const delivery_end& to, answer&&);
+    void send_answer(const delivery_end& target, answer&&);
     void transmit(const sent_id&);
     void follow_up(answers&&, event_id cause);
     void do_effects();
     void give_up(const delivery_core::given_up&);
     [[nodiscard]] bool wants_to_know(actor_id sender) const;
-    void report(const envelope& lost, std::uint32_t tries, const std::string& why);
+    void report(const envelope& message, std::uint32_t tries, const std::string& reason);
     [[nodiscard]] envelope_ptr forget(const sent_id&);
     [[nodiscard]] envelope_ptr take_held(const stamped_id&);
     void plan_timer();
     [[nodiscard]] bool believes(const envelope&) const;
-    void outlived_by(std::uint64_t life) const;
+    void outlived_by(std::uint64_t incarnation) const;
 
     node_core& home_;
     delivery_core core_;

@@ -8,8 +8,8 @@ namespace partita::detail {
 namespace {
 
 constexpr std::uint64_t sequence_max = std::numeric_limits<std::uint64_t>::max() - 1;
-/// Of one sender. A gap is a message that its sender still has, so this is only ever reached with
-/// senders that keep more than ten times the default.
+/// Per sender. Each gap is an outstanding message, so only a sender with over ten times the default
+/// outstanding_max can reach this.
 constexpr std::size_t gaps_max = 1'000'000;
 
 }  // namespace
@@ -18,22 +18,22 @@ constexpr std::size_t gaps_max = 1'000'000;
 
 bool sequence_window::contains(std::uint64_t sequence) const {
     if (sequence < floor_) return true;
-    const auto behind = ranges_.upper_bound(sequence);
-    return behind != ranges_.begin() && sequence < std::prev(behind)->second;
+    const auto next = ranges_.upper_bound(sequence);
+    return next != ranges_.begin() && sequence < std::prev(next)->second;
 }
 
 void sequence_window::insert(std::uint64_t sequence) {
     if (contains(sequence)) return;
     std::uint64_t first = sequence;
     std::uint64_t end = sequence + 1;
-    const auto behind = ranges_.upper_bound(sequence);
-    if (behind != ranges_.begin() && std::prev(behind)->second == sequence) {
-        first = std::prev(behind)->first;
-        ranges_.erase(std::prev(behind));
+    const auto next = ranges_.upper_bound(sequence);
+    if (next != ranges_.begin() && std::prev(next)->second == sequence) {
+        first = std::prev(next)->first;
+        ranges_.erase(std::prev(next));
     }
-    if (behind != ranges_.end() && behind->first == end) {
-        end = behind->second;
-        ranges_.erase(behind);
+    if (next != ranges_.end() && next->first == end) {
+        end = next->second;
+        ranges_.erase(next);
     }
     ranges_[first] = end;
     absorb();
@@ -58,12 +58,14 @@ bool reliable_receiver::well_formed(const delivery_stamp& stamp) {
            stamp.floor <= stamp.sequence && stamp.after < stamp.sequence;
 }
 
-bool reliable_receiver::met(const need& what, bool causally) const {
-    const auto found = sources_.find(what.source);
-    if (found == sources_.end()) return false;
-    const source_state& from = found->second;
-    if (from.incarnation != what.incarnation) return from.incarnation > what.incarnation;
-    return from.window.contains(what.sequence) || (causally && what.sequence <= from.overtaken);
+bool reliable_receiver::met(const need& dependency, bool causally) const {
+    const auto it = sources_.find(dependency.source);
+    if (it == sources_.end()) return false;
+    const source_state& source = it->second;
+    if (source.incarnation != dependency.incarnation)
+        return source.incarnation > dependency.incarnation;
+    return source.window.contains(dependency.sequence) ||
+           (causally && dependency.sequence <= source.overtaken);
 }
 
 std::optional<reliable_receiver::unmet> reliable_receiver::first_unmet(
@@ -74,7 +76,7 @@ std::optional<reliable_receiver::unmet> reliable_receiver::first_unmet(
     for (const causal_row& row : stamp.causal->rows) {
         for (const causal_entry& entry : row.entries) {
             if (entry.destination != self_ || row.source == self_) continue;
-            // What was for another life does not concern this one.
+            // Ignore messages addressed to another incarnation.
             if (entry.incarnation != 0 && entry.incarnation != incarnation_) continue;
             const need past{{row.source, 0}, row.incarnation, entry.sequence};
             if (!met(past, true)) return unmet{past, true};
@@ -84,23 +86,23 @@ std::optional<reliable_receiver::unmet> reliable_receiver::first_unmet(
 }
 
 void reliable_receiver::deliver(const stamped_id& id) {
-    source_state& from = sources_[id.source];
-    from.window.insert(id.sequence);
-    const need done{id.source, from.incarnation, id.sequence};
+    source_state& source = sources_[id.source];
+    source.window.insert(id.sequence);
+    const need done{id.source, source.incarnation, id.sequence};
     wake(done, done);
 }
 
 // ---- arrival -----------------------------------------------------------------------------------
 
-arrival reliable_receiver::arrive(const delivery_end& from, const stamp_pointer& stamp,
+arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointer& stamp,
                                   time_point now) {
     if (!well_formed(*stamp)) return arrival::malformed;
-    const auto known = sources_.find(from);
-    if (known != sources_.end() && stamp->incarnation < known->second.incarnation) {
+    const auto it = sources_.find(sender);
+    if (it != sources_.end() && stamp->incarnation < it->second.incarnation) {
         return arrival::source_restarted;
     }
-    node_lives(from.node, stamp->incarnation);
-    source_state& source = sources_[from];
+    node_lives(sender.node, stamp->incarnation);
+    source_state& source = sources_[sender];
     source.incarnation = stamp->incarnation;
     if (stamp->causal) {
         for (const causal_row& row : stamp->causal->rows) node_lives(row.source, row.incarnation);
@@ -110,11 +112,11 @@ arrival reliable_receiver::arrive(const delivery_end& from, const stamp_pointer&
     if (stamp->floor > source.floor_told) {
         source.floor_told = stamp->floor;
         source.window.raise(stamp->floor);
-        // Its successors count it as given up from here on, and must not be overtaken by it.
-        abandon_below({from, source.incarnation, stamp->floor}, reason::given_up);
-        wake({from, 0, 0}, {from, source.incarnation, stamp->floor - 1});
+        // A message below the floor must not be delivered after its successors.
+        abandon_below({sender, source.incarnation, stamp->floor}, reason::given_up);
+        wake({sender, 0, 0}, {sender, source.incarnation, stamp->floor - 1});
     }
-    return arrive_here({from, stamp->incarnation, stamp->sequence}, stamp, now);
+    return arrive_here({sender, stamp->incarnation, stamp->sequence}, stamp, now);
 }
 
 arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer& stamp,
@@ -126,7 +128,7 @@ arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer
         return once || id.sequence < source.floor_told ? arrival::repetition : arrival::deliver;
     }
     if (const auto held = held_.find(id); held != held_.end()) {
-        held->second.stamp = stamp;  // fewer may be before it by now
+        held->second.stamp = stamp;  // it may have fewer predecessors now
         look_again(id);
         return arrival::held_already;
     }
@@ -144,83 +146,83 @@ arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer
 
 void reliable_receiver::hold(const stamped_id& id, const stamp_pointer& stamp, const unmet& wait,
                              time_point now) {
-    held_message& kept = held_[id];
-    kept.stamp = stamp;
-    kept.waits_for = wait.what;
-    kept.causally = wait.causally;
-    kept.deadline = later(now, options_.hold_max);
-    deadlines_.insert({kept.deadline, id});
+    held_message& entry = held_[id];
+    entry.stamp = stamp;
+    entry.waits_for = wait.what;
+    entry.causally = wait.causally;
+    entry.deadline = later(now, options_.hold_max);
+    deadlines_.insert({entry.deadline, id});
     waiting_.insert({wait.what, id});
 }
 
-/// Whether it waits any longer, and for what.
+/// Re-evaluates the dependencies of a held message.
 void reliable_receiver::look_again(const stamped_id& id) {
-    held_message& kept = held_.at(id);
-    if (kept.ready) return;
-    waiting_.erase({kept.waits_for, id});
-    if (const auto wait = first_unmet(id, *kept.stamp)) {
-        kept.waits_for = wait->what;
-        kept.causally = wait->causally;
+    held_message& entry = held_.at(id);
+    if (entry.ready) return;
+    waiting_.erase({entry.waits_for, id});
+    if (const auto wait = first_unmet(id, *entry.stamp)) {
+        entry.waits_for = wait->what;
+        entry.causally = wait->causally;
         waiting_.insert({wait->what, id});
         return;
     }
-    kept.ready = true;
-    deadlines_.erase({kept.deadline, id});
+    entry.ready = true;
+    deadlines_.erase({entry.deadline, id});
     ready_.push_back(id);
 }
 
-/// Looks again at those that wait for something from `first` to `last`.
+/// Re-evaluates the messages that wait for a dependency in [first, last].
 void reliable_receiver::wake(const need& first, const need& last) {
-    std::vector<stamped_id> concerned;
-    for (auto place = waiting_.lower_bound({first, {}});
-         place != waiting_.end() && place->what <= last; ++place) {
-        concerned.push_back(place->who);
+    std::vector<stamped_id> waiters;
+    for (auto it = waiting_.lower_bound({first, {}}); it != waiting_.end() && it->what <= last;
+         ++it) {
+        waiters.push_back(it->who);
     }
-    for (const stamped_id& each : concerned) look_again(each);
+    for (const stamped_id& each : waiters) look_again(each);
 }
 
 std::optional<reliable_receiver::released> reliable_receiver::next_ready() {
     while (!ready_.empty()) {
         const stamped_id id = ready_.front();
         ready_.pop_front();
-        const auto place = held_.find(id);
-        if (place == held_.end() || !place->second.ready) continue;  // abandoned meanwhile
-        const stamp_pointer stamp = place->second.stamp;
-        held_.erase(place);
+        const auto it = held_.find(id);
+        if (it == held_.end() || !it->second.ready) continue;  // already abandoned
+        const stamp_pointer stamp = it->second.stamp;
+        held_.erase(it);
         deliver(id);
         return released{id, stamp};
     }
     return std::nullopt;
 }
 
-// ---- lives and deadlines -----------------------------------------------------------------------
+// ---- incarnations and deadlines ----------------------------------------------------------------
 
-void reliable_receiver::abandon(const stamped_id& id, reason why) {
-    const auto place = held_.find(id);
-    waiting_.erase({place->second.waits_for, id});
-    deadlines_.erase({place->second.deadline, id});
-    held_.erase(place);
-    abandoned_.push_back({id, why});
+void reliable_receiver::abandon(const stamped_id& id, reason cause) {
+    const auto it = held_.find(id);
+    waiting_.erase({it->second.waits_for, id});
+    deadlines_.erase({it->second.deadline, id});
+    held_.erase(it);
+    abandoned_.push_back({id, cause});
 }
 
-/// Those of that sender before `end`.
-void reliable_receiver::abandon_below(const stamped_id& end, reason why) {
-    std::vector<stamped_id> ended;
+/// Abandons the held messages of the same sender that precede `end`.
+void reliable_receiver::abandon_below(const stamped_id& end, reason cause) {
+    std::vector<stamped_id> ids;
     for (auto held = held_.lower_bound({end.source, 0, 0});
          held != held_.end() && held->first < end; ++held) {
-        ended.push_back(held->first);
+        ids.push_back(held->first);
     }
-    for (const stamped_id& each : ended) abandon(each, why);
+    for (const stamped_id& each : ids) abandon(each, cause);
 }
 
 void reliable_receiver::node_lives(node_id node, std::uint64_t incarnation) {
     if (node == self_ || incarnation == 0) return;
     sources_.try_emplace({node, 0}, source_state{incarnation, 0, 0, {}});
-    for (auto place = sources_.lower_bound({node, 0});
-         place != sources_.end() && place->first.node == node; ++place) {
-        if (place->second.incarnation >= incarnation) continue;
-        const delivery_end source = place->first;
-        place->second = source_state{incarnation, 0, 0, {}};
+    for (auto it = sources_.lower_bound({node, 0}); it != sources_.end() && it->first.node == node;
+         ++it) {
+        if (it->second.incarnation >= incarnation) continue;
+        const delivery_end source = it->first;
+        it->second = source_state{incarnation, 0, 0, {}};
         abandon_below({source, incarnation, 0}, reason::source_restarted);
         wake({source, 0, 0}, {source, incarnation - 1, sequence_max});
     }
@@ -231,9 +233,9 @@ std::optional<time_point> reliable_receiver::next_due() const {
     return deadlines_.begin()->first;
 }
 
-void reliable_receiver::set_deadline(const stamped_id& id, held_message& kept, time_point due) {
-    deadlines_.erase({kept.deadline, id});
-    kept.deadline = due;
+void reliable_receiver::set_deadline(const stamped_id& id, held_message& entry, time_point due) {
+    deadlines_.erase({entry.deadline, id});
+    entry.deadline = due;
     deadlines_.insert({due, id});
 }
 
@@ -244,27 +246,27 @@ void reliable_receiver::tick(time_point now) {
     }
 }
 
-/// Of its own sender, the predecessor comes or is given up as long as the sender lives, which then
-/// tries again. Another node may be gone for good: what it sent before is refused from now on.
+/// Handles a hold timeout. A message blocked in its lane is abandoned; a live sender retries it. A
+/// causal dependency's node may be down permanently, so it is skipped and refused later.
 void reliable_receiver::end_waiting(const stamped_id& id, time_point now) {
-    held_message& kept = held_.at(id);
-    const need what = kept.waits_for;
-    if (!kept.causally) {
+    held_message& entry = held_.at(id);
+    const need dependency = entry.waits_for;
+    if (!entry.causally) {
         return abandon(id, reason::waited_too_long);
     }
-    if (holds_causal(what)) {  // which is waiting itself, and ends that in its time
+    if (holds_causal(dependency)) {  // the dependency is held too and has its own deadline
         const duration pause = std::max(options_.retransmit_interval, duration(1));
-        return set_deadline(id, kept, later(now, pause));
+        return set_deadline(id, entry, later(now, pause));
     }
-    node_lives(what.source.node, what.incarnation);
-    source_state& source = sources_[what.source];
-    source.overtaken = std::max(source.overtaken, what.sequence);
-    wake({what.source, 0, 0}, what);
+    node_lives(dependency.source.node, dependency.incarnation);
+    source_state& source = sources_[dependency.source];
+    source.overtaken = std::max(source.overtaken, dependency.sequence);
+    wake({dependency.source, 0, 0}, dependency);
 }
 
-bool reliable_receiver::holds_causal(const need& up_to) const {
-    const stamped_id last{up_to.source, up_to.incarnation, up_to.sequence};
-    for (auto held = held_.lower_bound({up_to.source, up_to.incarnation, 0});
+bool reliable_receiver::holds_causal(const need& limit) const {
+    const stamped_id last{limit.source, limit.incarnation, limit.sequence};
+    for (auto held = held_.lower_bound({limit.source, limit.incarnation, 0});
          held != held_.end() && held->first <= last; ++held) {
         if (held->second.stamp->causal) return true;
     }

@@ -16,12 +16,12 @@
 
 namespace partita::detail {
 
-/// A set of sequences that is nearly all of those below some point.
+/// A set of sequence numbers: all below a floor, plus a few ranges above it.
 class sequence_window {
    public:
     [[nodiscard]] bool contains(std::uint64_t sequence) const;
     void insert(std::uint64_t sequence);
-    /// All below `floor` belong to it.
+    /// Adds all numbers below `floor`.
     void raise(std::uint64_t floor);
     [[nodiscard]] std::uint64_t floor() const { return floor_; }
     /// How many gaps there are, each of which costs memory.
@@ -30,7 +30,7 @@ class sequence_window {
    private:
     void absorb();
     std::uint64_t floor_ = 1;
-    std::map<std::uint64_t, std::uint64_t> ranges_;  // first -> behind the last, above the floor
+    std::map<std::uint64_t, std::uint64_t> ranges_;  // [first, end), above the floor
 };
 
 /// The sending end of a stream: one thread of a node.
@@ -47,23 +47,23 @@ struct stamped_id {
     auto operator<=>(const stamped_id&) const = default;
 };
 
-/// What becomes of a stamped message that arrives.
+/// The receiver's decision on a stamped message.
 enum class arrival : std::uint8_t {
     deliver,
     hold,                   // it waits for others
     repetition,             // delivered before, or given up by its sender
-    held_already,           // a repetition of one that waits
-    refused,                // what depends on it was delivered
+    held_already,           // duplicate of a held message
+    refused,                // a dependent message was already delivered
     full,                   // no room to hold it: the sender will try again
-    source_restarted,       // from an earlier life of its node
-    destination_restarted,  // for an earlier life of this node
-    life_unknown,           // its sender does not know yet which life this is
+    source_restarted,       // from an earlier incarnation of its node
+    destination_restarted,  // for another incarnation of this node
+    life_unknown,           // the sender does not know this node's incarnation yet
     malformed,
 };
 
-/// The receiving end of reliable and causal delivery, for all senders: what was delivered, what
-/// waits for what. Knows no message, node or clock; the owner keeps the held messages. What it says
-/// to deliver counts as delivered from then on.
+/// The receiving end of reliable and causal delivery: tracks deliveries and dependencies for all
+/// senders. Does no I/O; the owner stores held messages. A message counts as delivered once it is
+/// returned for delivery.
 class reliable_receiver {
    public:
     using stamp_pointer = std::shared_ptr<const delivery_stamp>;
@@ -80,18 +80,18 @@ class reliable_receiver {
     reliable_receiver(node_id self, std::uint64_t incarnation, const delivery_options& options)
         : self_(self), incarnation_(incarnation), options_(options) {}
 
-    [[nodiscard]] arrival arrive(const delivery_end& from, const stamp_pointer&, time_point now);
-    /// Whether there is memory for one more that has to wait.
-    void may_hold(bool room) { has_room_ = room; }
-    /// A held message that waits no longer, one at a time.
+    [[nodiscard]] arrival arrive(const delivery_end& sender, const stamp_pointer&, time_point now);
+    /// Sets whether there is memory to hold another message.
+    void may_hold(bool has_room) { has_room_ = has_room; }
+    /// Returns the next held message whose dependencies are met.
     [[nodiscard]] std::optional<released> next_ready();
     /// Held messages that will not be delivered from here; their senders may try again.
     [[nodiscard]] std::vector<abandoned> take_abandoned() { return std::exchange(abandoned_, {}); }
-    /// That node is in that life: nothing comes from earlier ones any more.
+    /// Records a node's incarnation. Messages from earlier ones are rejected.
     void node_lives(node_id, std::uint64_t incarnation);
-    /// Those for an earlier life of this node are for another one from now on.
+    /// Adopts a new incarnation. Messages addressed to earlier ones are rejected.
     void live_on(std::uint64_t incarnation) { incarnation_ = incarnation; }
-    /// Ends the waiting of those that waited for hold_max.
+    /// Times out the messages that were held for hold_max.
     void tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_due() const;
     [[nodiscard]] std::size_t held() const { return held_.size(); }
@@ -141,7 +141,7 @@ class reliable_receiver {
     void abandon(const stamped_id&, reason);
     void set_deadline(const stamped_id&, held_message&, time_point);
     void end_waiting(const stamped_id&, time_point now);
-    [[nodiscard]] bool holds_causal(const need& up_to) const;
+    [[nodiscard]] bool holds_causal(const need& limit) const;
 
     node_id self_;
     std::uint64_t incarnation_;

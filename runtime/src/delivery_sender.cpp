@@ -8,17 +8,17 @@ namespace partita::detail {
 std::uint64_t reliable_sender::add(const delivery_lane& lane, bool causal, time_point now) {
     const std::uint64_t sequence = ++last_;
     std::uint64_t& end = lane_end_[lane];
-    item fresh;
-    fresh.lane = lane;
-    fresh.causal = causal;
-    fresh.life = life_;
-    fresh.before = end;
-    fresh.wait = std::max(options_.retransmit_interval, duration(1));
+    item entry;
+    entry.lane = lane;
+    entry.causal = causal;
+    entry.life = incarnation_;
+    entry.before = end;
+    entry.wait = std::max(options_.retransmit_interval, duration(1));
     if (end != 0) items_.at(end).behind = sequence;
     end = sequence;
     if (causal) causal_.insert(sequence);
-    const auto place = items_.emplace_hint(items_.end(), sequence, fresh);
-    plan(*place, later(now, fresh.wait));
+    const auto it = items_.emplace_hint(items_.end(), sequence, entry);
+    plan(*it, later(now, entry.wait));
     return sequence;
 }
 
@@ -27,88 +27,88 @@ std::optional<time_point> reliable_sender::next_due() const {
     return schedule_.begin()->first;
 }
 
-void reliable_sender::plan(items::value_type& which, time_point due) {
-    schedule_.erase({which.second.due, which.first});
-    which.second.due = due;
-    schedule_.insert({due, which.first});
+void reliable_sender::plan(items::value_type& slot, time_point due) {
+    schedule_.erase({slot.second.due, slot.first});
+    slot.second.due = due;
+    schedule_.insert({due, slot.first});
 }
 
-void reliable_sender::send_again(items::value_type& which, time_point now, changes& to) {
-    item& one = which.second;
-    ++one.tries;
-    ++one.unanswered;
-    const duration most = std::max(options_.retransmit_interval_max, one.wait);
-    one.wait = one.wait > most / 2 ? most : one.wait * 2;
-    plan(which, later(now, one.wait));
-    to.again.push_back(which.first);
+void reliable_sender::send_again(items::value_type& slot, time_point now, changes& out) {
+    item& entry = slot.second;
+    ++entry.tries;
+    ++entry.unanswered;
+    const duration limit = std::max(options_.retransmit_interval_max, entry.wait);
+    entry.wait = entry.wait > limit / 2 ? limit : entry.wait * 2;
+    plan(slot, later(now, entry.wait));
+    out.again.push_back(slot.first);
 }
 
-void reliable_sender::remove(items::iterator place) {
-    const auto& [sequence, gone] = *place;
-    if (gone.before != 0) items_.at(gone.before).behind = gone.behind;
-    if (gone.behind != 0) {
-        items_.at(gone.behind).before = gone.before;
-    } else if (gone.before != 0) {
-        lane_end_[gone.lane] = gone.before;
+void reliable_sender::remove(items::iterator slot) {
+    const auto& [sequence, entry] = *slot;
+    if (entry.before != 0) items_.at(entry.before).behind = entry.behind;
+    if (entry.behind != 0) {
+        items_.at(entry.behind).before = entry.before;
+    } else if (entry.before != 0) {
+        lane_end_[entry.lane] = entry.before;
     } else {
-        lane_end_.erase(gone.lane);
+        lane_end_.erase(entry.lane);
     }
-    schedule_.erase({gone.due, sequence});
+    schedule_.erase({entry.due, sequence});
     causal_.erase(sequence);
-    items_.erase(place);
+    items_.erase(slot);
 }
 
-void reliable_sender::give_up(items::iterator place, loss why, time_point now, changes& to) {
-    const item gone = place->second;
-    to.given_up.push_back({place->first, gone.tries, why});
-    std::erase(to.again, place->first);
-    if (gone.causal && why == loss::unanswered) {
-        causal_lost_ = place->first;
+void reliable_sender::give_up(items::iterator slot, loss reason, time_point now, changes& out) {
+    const item entry = slot->second;
+    out.given_up.push_back({slot->first, entry.tries, reason});
+    std::erase(out.again, slot->first);
+    if (entry.causal && reason == loss::unanswered) {
+        causal_lost_ = slot->first;
         told_from_ = last_ + 1;
     }
-    remove(place);
-    const auto next = items_.find(gone.behind);
+    remove(slot);
+    const auto next = items_.find(entry.behind);
     if (next == items_.end() || !next->second.held) return;
-    // It waits there for the one that will not come, and is to hear of that.
+    // The destination holds it for the abandoned predecessor, so resend it with a new stamp.
     next->second.held = false;
     next->second.unanswered = 0;
     plan(*next, now);
 }
 
-void reliable_sender::run_due(time_point now, changes& to) {
+void reliable_sender::run_due(time_point now, changes& out) {
     while (!schedule_.empty() && schedule_.begin()->first <= now) {
-        const auto place = items_.find(schedule_.begin()->second);
-        // Only the lowest, by the invariant; another goes on until it is that.
-        const bool exhausted = place->second.unanswered >= options_.tries_max;
-        if (exhausted && place == items_.begin()) {
-            give_up(place, loss::unanswered, now, to);
+        const auto it = items_.find(schedule_.begin()->second);
+        // The invariant allows giving up only the lowest sequence; the others keep retrying.
+        const bool exhausted = it->second.unanswered >= options_.tries_max;
+        if (exhausted && it == items_.begin()) {
+            give_up(it, loss::unanswered, now, out);
         } else {
-            send_again(*place, now, to);
+            send_again(*it, now, out);
         }
     }
 }
 
-/// All are to be sent now; `afresh`: by a destination that saw none of them.
-void reliable_sender::hurry(time_point now, bool afresh) {
+/// Makes all messages due now. `reset`: the destination has seen none of them.
+void reliable_sender::hurry(time_point now, bool reset) {
     for (auto& each : items_) {
-        item& one = each.second;
-        one.wait = std::max(options_.retransmit_interval, duration(1)) / 2;
-        one.wait = std::max(one.wait, duration(1));
-        const std::uint32_t most = options_.tries_max > 0 ? options_.tries_max - 1 : 0;
-        one.unanswered = afresh ? 0 : std::min(one.unanswered, most);
-        if (afresh) one.held = false;
+        item& entry = each.second;
+        entry.wait = std::max(options_.retransmit_interval, duration(1)) / 2;
+        entry.wait = std::max(entry.wait, duration(1));
+        const std::uint32_t limit = options_.tries_max > 0 ? options_.tries_max - 1 : 0;
+        entry.unanswered = reset ? 0 : std::min(entry.unanswered, limit);
+        if (reset) entry.held = false;
         plan(each, now);
     }
 }
 
-void reliable_sender::enter_life(std::uint64_t incarnation, time_point now, changes& to) {
-    if (incarnation <= life_) return;
-    const bool restarted = life_ != 0;
-    life_ = incarnation;
+void reliable_sender::enter_life(std::uint64_t incarnation, time_point now, changes& out) {
+    if (incarnation <= incarnation_) return;
+    const bool restarted = incarnation_ != 0;
+    incarnation_ = incarnation;
     if (restarted) {
         const std::set<std::uint64_t> bound = causal_;
         for (const std::uint64_t sequence : bound) {
-            give_up(items_.find(sequence), loss::destination_restarted, now, to);
+            give_up(items_.find(sequence), loss::destination_restarted, now, out);
         }
     }
     causal_lost_ = 0;
@@ -118,62 +118,62 @@ void reliable_sender::enter_life(std::uint64_t incarnation, time_point now, chan
 
 reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& answer,
                                                        time_point now) {
-    changes made;
-    if (answer.incarnation < life_) return made;
+    changes result;
+    if (answer.incarnation < incarnation_) return result;
     const auto outstanding = [&](std::uint64_t sequence) {
-        const auto place = items_.find(sequence);
-        const bool counts = place != items_.end() && place->second.life == answer.incarnation;
-        return counts ? place : items_.end();
+        const auto it = items_.find(sequence);
+        const bool counts = it != items_.end() && it->second.life == answer.incarnation;
+        return counts ? it : items_.end();
     };
     for (const std::uint64_t sequence : answer.reached) {
-        const auto place = outstanding(sequence);
-        if (place == items_.end()) continue;
-        remove(place);
-        made.reached.push_back(sequence);
+        const auto it = outstanding(sequence);
+        if (it == items_.end()) continue;
+        remove(it);
+        result.reached.push_back(sequence);
         if (sequence >= told_from_) causal_lost_ = 0;
     }
     for (const std::uint64_t sequence : answer.held) {
-        const auto place = outstanding(sequence);
-        if (place == items_.end()) continue;
-        place->second.held = true;
-        place->second.unanswered = 0;
+        const auto it = outstanding(sequence);
+        if (it == items_.end()) continue;
+        it->second.held = true;
+        it->second.unanswered = 0;
     }
     for (const std::uint64_t sequence : answer.refused) {
-        const auto place = outstanding(sequence);
-        if (place != items_.end()) give_up(place, loss::refused, now, made);
+        const auto it = outstanding(sequence);
+        if (it != items_.end()) give_up(it, loss::refused, now, result);
     }
-    enter_life(answer.incarnation, now, made);
-    run_due(now, made);
-    return made;
+    enter_life(answer.incarnation, now, result);
+    run_due(now, result);
+    return result;
 }
 
 reliable_sender::changes reliable_sender::reconnected(std::uint64_t incarnation, time_point now) {
-    changes made;
-    enter_life(incarnation, now, made);
-    if (incarnation == 0 || incarnation == life_) hurry(now, false);
-    run_due(now, made);
-    return made;
+    changes result;
+    enter_life(incarnation, now, result);
+    if (incarnation == 0 || incarnation == incarnation_) hurry(now, false);
+    run_due(now, result);
+    return result;
 }
 
 reliable_sender::changes reliable_sender::destination_lives(std::uint64_t incarnation,
                                                             time_point now) {
-    changes made;
-    enter_life(incarnation, now, made);
-    run_due(now, made);
-    return made;
+    changes result;
+    enter_life(incarnation, now, result);
+    run_due(now, result);
+    return result;
 }
 
 reliable_sender::changes reliable_sender::send_all(time_point now) {
-    changes made;
+    changes result;
     hurry(now, true);
-    run_due(now, made);
-    return made;
+    run_due(now, result);
+    return result;
 }
 
 reliable_sender::changes reliable_sender::tick(time_point now) {
-    changes made;
-    run_due(now, made);
-    return made;
+    changes result;
+    run_due(now, result);
+    return result;
 }
 
 }  // namespace partita::detail

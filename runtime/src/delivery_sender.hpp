@@ -19,18 +19,18 @@ namespace partita::detail {
 struct delivery_lane {
     std::uint64_t channel = 0;
     std::uint64_t partition_key = 0;
-    std::uint32_t thread = 0;  // of the destination, which orders only its own
+    std::uint32_t thread = 0;  // of the destination; order is per thread
     auto operator<=>(const delivery_lane&) const = default;
 };
 
 enum class loss : std::uint8_t { unanswered, destination_restarted, refused };
 
-/// The sending end of reliable delivery to one node: which sequences are unacknowledged, and when
-/// each is sent again. Knows no message, node or clock; the owner keeps the messages.
+/// The sending end of reliable delivery to one node: tracks unacknowledged sequences and their
+/// retransmission times. Does no I/O; the owner stores the messages.
 ///
-/// Invariant: whatever is at or above floor() and not outstanding was acknowledged, or is refused
-/// by the destination in its present life. So the receiver may forget what is below the floor, and
-/// nothing given up is delivered late, behind its successors.
+/// Invariant: a sent sequence at or above floor() is outstanding, acknowledged, or refused by the
+/// destination's current incarnation. The receiver can therefore forget sequences below the floor,
+/// and an abandoned message is never delivered after its successors.
 class reliable_sender {
    public:
     struct lost {
@@ -46,36 +46,35 @@ class reliable_sender {
     };
 
     explicit reliable_sender(const delivery_options& options)
-        : options_(options), life_(options.incarnation_assumed) {}
+        : options_(options), incarnation_(options.incarnation_assumed) {}
 
     [[nodiscard]] bool full() const { return items_.size() >= options_.outstanding_max; }
     /// The sequence of a message that is sent now. Requires: not full.
     [[nodiscard]] std::uint64_t add(const delivery_lane&, bool causal, time_point now);
 
     [[nodiscard]] changes acknowledged(const acknowledgement&, time_point now);
-    /// The destination can be reached, in that life (0: not known which).
+    /// The destination is reachable in this incarnation (0 if unknown).
     [[nodiscard]] changes reconnected(std::uint64_t incarnation, time_point now);
-    /// The destination is known to be in that life.
+    /// Records the destination's incarnation.
     [[nodiscard]] changes destination_lives(std::uint64_t incarnation, time_point now);
-    /// All again, for the destination is to take them for those of another life.
+    /// Resends all messages after this node's incarnation has changed.
     [[nodiscard]] changes send_all(time_point now);
     [[nodiscard]] changes tick(time_point now);
 
     [[nodiscard]] std::uint64_t floor() const {
         return items_.empty() ? last_ + 1 : items_.begin()->first;
     }
-    /// The outstanding one before it in its lane; 0 = none.
+    /// The previous outstanding sequence in the same lane; 0 = none.
     [[nodiscard]] std::uint64_t before(std::uint64_t sequence) const {
         return items_.at(sequence).before;
     }
-    /// The life of the destination that a message is for; 0 = not known yet. A causal message is
-    /// never for another one.
+    /// The destination incarnation of a message, or 0. Once known, it is fixed for causal messages.
     [[nodiscard]] std::uint64_t life_of(std::uint64_t sequence) const {
         return items_.at(sequence).life;
     }
-    [[nodiscard]] std::uint64_t life() const { return life_; }
-    /// The last causal one that may still arrive: outstanding, or given up and the destination was
-    /// not yet told by a later floor to refuse it; 0 = none.
+    [[nodiscard]] std::uint64_t life() const { return incarnation_; }
+    /// The last causal sequence that may still be delivered, or 0. Includes an abandoned one until
+    /// the destination has seen a higher floor.
     [[nodiscard]] std::uint64_t newest_causal() const {
         return causal_.empty() ? causal_lost_ : std::max(causal_lost_, *causal_.rbegin());
     }
@@ -87,7 +86,7 @@ class reliable_sender {
         delivery_lane lane;
         bool causal = false;
         bool held = false;         // the destination has it, waiting for others
-        std::uint64_t life = 0;    // of the destination; 0 = not known yet
+        std::uint64_t life = 0;    // destination incarnation; 0 = not known yet
         std::uint64_t before = 0;  // neighbours in the lane
         std::uint64_t behind = 0;
         std::uint32_t tries = 1;
@@ -102,7 +101,7 @@ class reliable_sender {
     void give_up(items::iterator, loss, time_point now, changes&);
     void remove(items::iterator);
     void enter_life(std::uint64_t incarnation, time_point now, changes&);
-    void hurry(time_point now, bool afresh);
+    void hurry(time_point now, bool reset);
     void run_due(time_point now, changes&);
 
     delivery_options options_;
@@ -110,10 +109,10 @@ class reliable_sender {
     std::map<delivery_lane, std::uint64_t> lane_end_;  // the last outstanding one
     std::set<std::pair<time_point, std::uint64_t>> schedule_;
     std::set<std::uint64_t> causal_;
-    std::uint64_t causal_lost_ = 0;  // the last given up that may be on its way
-    std::uint64_t told_from_ = 0;    // those from here on tell the destination of it
+    std::uint64_t causal_lost_ = 0;  // last abandoned sequence that may be in flight
+    std::uint64_t told_from_ = 0;    // first sequence whose floor excludes causal_lost_
     std::uint64_t last_ = 0;
-    std::uint64_t life_;
+    std::uint64_t incarnation_;
 };
 
 }  // namespace partita::detail

@@ -9,7 +9,7 @@
 #include <partita/runtime/ids.hpp>
 #include <partita/runtime/wire.hpp>
 
-// What reliable and causal delivery say to each other (see delivery.hpp), and broadcast trees.
+// Wire metadata of reliable and causal delivery (see delivery.hpp) and of broadcast trees.
 namespace partita {
 
 /// The last causal message from a row's node to `destination` that is not known to have arrived.
@@ -21,28 +21,26 @@ struct causal_entry {
 };
 PARTITA_MESSAGE(causal_entry, destination, incarnation, sequence)
 
-/// What one node had sent and not known to have arrived. Of two rows of one life the greater
-/// version knows more.
+/// One node's causal messages in flight. Within an incarnation, the greater version is newer.
 struct causal_row {
     node_id source;
     std::uint64_t incarnation = 0;
     std::uint64_t version = 0;
-    /// Says that earlier lives of the node ended, which somebody may still wait for.
+    /// Announces a restart to nodes that may wait for messages of an earlier incarnation.
     bool announced = false;
     std::vector<causal_entry> entries;
     bool operator==(const causal_row&) const = default;
 };
 PARTITA_MESSAGE(causal_row, source, incarnation, version, announced, entries)
 
-/// What a causal message must not overtake: all that precedes it and may still be under way. The
-/// row of its sender is always there.
+/// The predecessors of a causal message that may be in flight. Always includes the sender's row.
 struct causal_past {
     std::vector<causal_row> rows;
     bool operator==(const causal_past&) const = default;
 };
 PARTITA_MESSAGE(causal_past, rows)
 
-/// Where a message is that goes by a broadcast tree; see plumtree.hpp.
+/// The header of a tree broadcast; see plumtree.hpp.
 struct tree_place {
     actor_id origin;
     std::uint64_t number = 0;  ///< of the broadcast_id, whose root is the node of the origin
@@ -53,17 +51,16 @@ struct tree_place {
 };
 PARTITA_MESSAGE(tree_place, origin, number, topic, round, age)
 
-/// What reliable and causal delivery add to a message. Sequences count the messages from one life
-/// of the sender (one thread of it) to one node, from 1. Broadcast trees add their place and
-/// nothing else.
+/// The header of a reliable or causal message. Sequences start at 1 per sender incarnation, sender
+/// thread and destination node. Tree broadcasts set only `tree`.
 struct delivery_stamp {
     std::uint64_t incarnation = 0;  ///< of the sender
     std::uint32_t thread = 0;       ///< of the sender's node
-    /// The life it is for, which alone accepts it; 0 = not known yet. So no copy that was for an
-    /// earlier life comes late, behind its successors.
+    /// Only this incarnation accepts the message, so that a stale copy cannot be delivered after
+    /// its successors. 0 = not known yet.
     std::uint64_t destination_incarnation = 0;
     std::uint64_t sequence = 0;
-    std::uint64_t after = 0;  ///< the unacknowledged one before it in its lane; 0 = none
+    std::uint64_t after = 0;  ///< previous unacknowledged sequence in the lane; 0 = none
     std::uint64_t floor = 0;  ///< all below it are acknowledged or given up
     std::optional<causal_past> causal;
     std::optional<tree_place> tree;
@@ -72,21 +69,21 @@ struct delivery_stamp {
 PARTITA_MESSAGE(delivery_stamp, incarnation, thread, destination_incarnation, sequence, after,
                 floor, causal, tree)
 
-/// Answers stamped messages, from node to node on their channel, so that the channel's faults apply
-/// to it too. Lost or repeated, it does no harm. With no sequence it only tells the incarnation.
+/// Acknowledges stamped messages on their channel, so that the channel's faults apply to it. Loss
+/// and duplication are harmless. Without sequences, it only reports the incarnation.
 struct acknowledgement {
-    std::uint64_t incarnation = 0;         ///< of who answers
-    std::uint64_t sender_incarnation = 0;  ///< whose sequences these are
+    std::uint64_t incarnation = 0;         ///< of the acknowledging node
+    std::uint64_t sender_incarnation = 0;  ///< that the sequences belong to
     std::vector<std::uint64_t> reached;    ///< handed over, or there is no such actor
     std::vector<std::uint64_t> held;       ///< arrived, and wait for others
-    std::vector<std::uint64_t> refused;    ///< came too late: what depends on it was handed over
+    std::vector<std::uint64_t> refused;    ///< too late: a dependent message was delivered
     bool operator==(const acknowledgement&) const = default;
 };
 PARTITA_MESSAGE(acknowledgement, incarnation, sender_incarnation, reached, held, refused)
 
 namespace detail {
 
-/// Why a message is not even tried.
+/// The drop reason for an oversized message.
 inline constexpr std::string_view too_long = "longer than a message may be";
 
 }  // namespace detail

@@ -7,7 +7,7 @@
 namespace partita::detail {
 namespace {
 
-/// Hands Boost.Context a stack the pool already gave out; the fiber itself gives it back.
+/// Lends a pool stack to Boost.Context. The fiber returns it to the pool.
 struct borrowed_stack {
     stack_pool::stack stack;
     boost::context::stack_context allocate() {
@@ -38,7 +38,7 @@ fiber::fiber(stack_pool& pool, std::function<void()> body)
             try {
                 if (!cancelled_) body_();
             } catch (const fiber_cancelled&) {
-                // The stack is unwound; that was all there was to do.
+                // Thrown only to unwind the stack.
             }
             before_switch_to(inside_, outside_.other_bottom, outside_.other_bytes, true,
                              outside_.own_fiber);

@@ -21,13 +21,12 @@ struct exception_state {
     void* caught = nullptr;
     unsigned int uncaught = 0;
 
-    /// This thread's.
+    /// The state of the calling thread.
     [[nodiscard]] static exception_state& current();
 };
 
-/// A function on a stack of its own that can stop in the middle. Destroying it while it is stopped
-/// unwinds its stack, so that its locals are destroyed. Requires: all calls come from one thread,
-/// and the body lets nothing but fiber_cancelled escape.
+/// A stackful coroutine. Destroying it while suspended unwinds its stack. Requires: all calls come
+/// from one thread, and no exception but fiber_cancelled escapes the body.
 class fiber {
    public:
     fiber(stack_pool&, std::function<void()> body);
@@ -35,8 +34,8 @@ class fiber {
     fiber(const fiber&) = delete;
     fiber& operator=(const fiber&) = delete;
 
-    // Inlined by force: behind a switch the processor's stack of return addresses is that of the
-    // other side, and every frame between the switch and a loop costs a mispredicted return.
+    // Force inlining: after a switch, the CPU's return stack belongs to the other side, so each
+    // frame between the switch and a loop costs a mispredicted return.
 
     /// Runs the body until it suspends or returns.
     [[gnu::always_inline]] void resume() {
@@ -47,7 +46,7 @@ class fiber {
         after_switch(outside_, nullptr, nullptr);
         std::swap(*current_exceptions_, exceptions_);
     }
-    /// Called inside the body: goes back to whoever resumed it.
+    /// Called inside the body. Returns control to the caller of resume().
     [[gnu::always_inline]] void suspend() {
         if (cancelled_) throw fiber_cancelled{};
         stopped_at_ = __builtin_frame_address(0);
@@ -57,7 +56,7 @@ class fiber {
         after_switch(inside_, &outside_.other_bottom, &outside_.other_bytes);
         if (cancelled_) throw fiber_cancelled{};
     }
-    /// Asks for the part of the stack that a stopped body will use when it is resumed.
+    /// Prefetches the stack region that the body will use when resumed.
     void expect() const {
         constexpr std::size_t below = 256;  // what was pushed after stopped_at_
         constexpr std::size_t hot_bytes = 1'024;
@@ -65,12 +64,12 @@ class fiber {
     }
     /// Whether this is called inside the body.
     [[nodiscard]] bool runs_here() const {
-        const auto* const here = static_cast<const std::byte*>(__builtin_frame_address(0));
-        return std::less_equal<>{}(stack_.bottom, here) &&
-               std::less<>{}(here, stack_.bottom + stack_.bytes);
+        const auto* const frame = static_cast<const std::byte*>(__builtin_frame_address(0));
+        return std::less_equal<>{}(stack_.bottom, frame) &&
+               std::less<>{}(frame, stack_.bottom + stack_.bytes);
     }
     [[nodiscard]] bool done() const { return !continuation_; }
-    /// False once the body ran over the end of its stack.
+    /// False after a stack overflow.
     [[nodiscard]] bool stack_intact() const { return stack_pool::intact(stack_); }
 
    private:
@@ -78,11 +77,11 @@ class fiber {
     stack_pool::stack stack_;
     std::function<void()> body_;
     boost::context::fiber continuation_;   // the body, while it is stopped
-    boost::context::fiber resumer_;        // whoever resumed it, while it runs
+    boost::context::fiber resumer_;        // the caller of resume(), while the body runs
     exception_state* current_exceptions_;  // of the one thread that uses this fiber
     exception_state exceptions_;           // of whichever side is not running
     bool cancelled_ = false;
-    const void* stopped_at_ = nullptr;  // some place on its stack
+    const void* stopped_at_ = nullptr;  // frame address at the last suspend()
     switch_record inside_;
     switch_record outside_;
 };

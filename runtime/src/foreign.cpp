@@ -24,27 +24,27 @@ void* foreign_actor::allocate_cleared(std::size_t count, std::size_t size) {
 }
 
 void* foreign_actor::resize(void* old, std::size_t size) {
-    block* const before = old == nullptr ? nullptr : static_cast<block*>(old) - 1;
-    block kept{&current_->blocks_, current_->blocks_.previous};
-    if (before != nullptr) kept = *before;
-    auto* const made = static_cast<block*>(std::realloc(before, sizeof(block) + size));
-    if (made == nullptr) throw std::bad_alloc();
-    if (size > kept.size) {
-        std::byte* const fresh = reinterpret_cast<std::byte*>(made + 1) + kept.size;
-        std::memset(fresh, 0, size - kept.size);
-        VALGRIND_MAKE_MEM_UNDEFINED(fresh, size - kept.size);
+    block* const original = old == nullptr ? nullptr : static_cast<block*>(old) - 1;
+    block header{&current_->blocks_, current_->blocks_.previous};
+    if (original != nullptr) header = *original;
+    auto* const result = static_cast<block*>(std::realloc(original, sizeof(block) + size));
+    if (result == nullptr) throw std::bad_alloc();
+    if (size > header.size) {
+        std::byte* const fresh = reinterpret_cast<std::byte*>(result + 1) + header.size;
+        std::memset(fresh, 0, size - header.size);
+        VALGRIND_MAKE_MEM_UNDEFINED(fresh, size - header.size);
     }
-    *made = {kept.next, kept.previous, size};
-    made->next->previous = made->previous->next = made;
-    return made + 1;
+    *result = {header.next, header.previous, size};
+    result->next->previous = result->previous->next = result;
+    return result + 1;
 }
 
 void foreign_actor::release(void* memory) {
     if (memory == nullptr) return;
-    block* const gone = static_cast<block*>(memory) - 1;
-    gone->next->previous = gone->previous;
-    gone->previous->next = gone->next;
-    std::free(gone);
+    block* const header = static_cast<block*>(memory) - 1;
+    header->next->previous = header->previous;
+    header->previous->next = header->next;
+    std::free(header);
 }
 
 void foreign_actor::after(duration time, std::function<void()> callback) {
@@ -54,13 +54,13 @@ void foreign_actor::after(duration time, std::function<void()> callback) {
     self().send_after(time, foreign_timer{static_cast<std::uint32_t>(free - timers_.begin())});
 }
 
-void foreign_actor::on_message(context& now, const foreign_timer& due) {
-    enter(now, std::exchange(timers_.at(due.place), nullptr));
+void foreign_actor::on_message(context& current, const foreign_timer& timer) {
+    enter(current, std::exchange(timers_.at(timer.place), nullptr));
 }
 
-void foreign_actor::on_message(context& now, const written& done) {
-    enter(now, [&, callback = std::move(writes_.extract(done.id.value).mapped())] {
-        callback(done.error);
+void foreign_actor::on_message(context& current, const written& receipt) {
+    enter(current, [&, callback = std::move(writes_.extract(receipt.id.value).mapped())] {
+        callback(receipt.error);
     });
 }
 

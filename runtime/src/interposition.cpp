@@ -6,56 +6,56 @@
 
 namespace partita {
 
-disposition disposition::drop(std::string_view why) { return {.dropped = true, .reason = why}; }
+disposition disposition::drop(std::string_view cause) { return {.dropped = true, .reason = cause}; }
 
-disposition disposition::hold(duration time, std::string_view why) {
-    return {.delay = time, .reason = why};
+disposition disposition::hold(duration time, std::string_view cause) {
+    return {.delay = time, .reason = cause};
 }
 
-disposition disposition::reorder(duration time, std::string_view why) {
-    return {.overtakable = true, .delay = time, .reason = why};
+disposition disposition::reorder(duration time, std::string_view cause) {
+    return {.overtakable = true, .delay = time, .reason = cause};
 }
 
-disposition disposition::wait(std::uint64_t ticket, std::string_view why) {
-    return {.ticket = ticket, .reason = why};
+disposition disposition::wait(std::uint64_t ticket, std::string_view cause) {
+    return {.ticket = ticket, .reason = cause};
 }
 
-disposition disposition::duplicate(std::uint32_t copies, std::string_view why, duration later) {
-    return {.copies = copies, .copies_after = later, .reason = why};
+disposition disposition::duplicate(std::uint32_t copies, std::string_view cause, duration later) {
+    return {.copies = copies, .copies_after = later, .reason = cause};
 }
 
-disposition disposition::rewrite(partita::payload bytes, std::string_view why) {
-    return {.rewritten = std::move(bytes), .reason = why};
+disposition disposition::rewrite(partita::payload bytes, std::string_view cause) {
+    return {.rewritten = std::move(bytes), .reason = cause};
 }
 
-/// One hook, as nearly every node has, is in the same block of memory as the list.
+/// Stores one hook inline, which is the common case.
 template <typename Hook>
 struct interposition::hook_list : boost::container::small_vector<named<Hook>, 1> {};
 
 template <typename Hook>
 void interposition::stage<Hook>::put(std::string name, Hook hook) {
-    auto changed = std::make_shared<hook_list<Hook>>();
-    changed->reserve(hooks ? hooks->size() + 1 : 1);
-    if (hooks) *changed = *hooks;
-    const auto place = std::find_if(changed->begin(), changed->end(),
-                                    [&](const named<Hook>& each) { return each.name >= name; });
-    if (place != changed->end() && place->name == name) {
-        place->hook = std::move(hook);
+    auto copy = std::make_shared<hook_list<Hook>>();
+    copy->reserve(hooks ? hooks->size() + 1 : 1);
+    if (hooks) *copy = *hooks;
+    const auto it = std::find_if(copy->begin(), copy->end(),
+                                 [&](const named<Hook>& each) { return each.name >= name; });
+    if (it != copy->end() && it->name == name) {
+        it->hook = std::move(hook);
     } else {
-        changed->insert(place, {std::move(name), std::move(hook)});
+        copy->insert(it, {std::move(name), std::move(hook)});
     }
-    hooks = std::move(changed);
+    hooks = std::move(copy);
 }
 
 template <typename Hook>
 bool interposition::stage<Hook>::erase(std::string_view name) {
     if (!hooks) return false;
-    auto changed = std::make_shared<hook_list<Hook>>(*hooks);
-    const auto rest = std::remove_if(changed->begin(), changed->end(),
+    auto copy = std::make_shared<hook_list<Hook>>(*hooks);
+    const auto rest = std::remove_if(copy->begin(), copy->end(),
                                      [&](const named<Hook>& each) { return each.name == name; });
-    if (rest == changed->end()) return false;
-    changed->erase(rest, changed->end());
-    hooks = changed->empty() ? nullptr : std::move(changed);
+    if (rest == copy->end()) return false;
+    copy->erase(rest, copy->end());
+    hooks = copy->empty() ? nullptr : std::move(copy);
     return true;
 }
 
@@ -76,17 +76,17 @@ void interposition::install_post(std::string name, post_interposer hook) {
 
 bool interposition::remove(std::string_view name) {
     const bool pre = pre_.erase(name);
-    const bool on = on_.erase(name);
+    const bool middle = on_.erase(name);
     const bool post = post_.erase(name);
     refresh_empty();
-    return pre || on || post;
+    return pre || middle || post;
 }
 
 void interposition::refresh_empty() { empty_ = !pre_.hooks && !on_.hooks && !post_.hooks; }
 
 namespace {
 
-/// Adds one hook's answer to what the hooks before it said.
+/// Merges one hook's disposition into those of the earlier hooks.
 void merge(disposition& sum, disposition&& answer, envelope& message) {
     sum.dropped = answer.dropped;
     sum.overtakable = sum.overtakable || answer.overtakable;
@@ -103,29 +103,30 @@ void merge(disposition& sum, disposition&& answer, envelope& message) {
 
 }  // namespace
 
-disposition interposition::apply(direction way, envelope& message) {
+disposition interposition::apply(direction side, envelope& message) {
     const auto before = pre_.hooks;
     const auto hooks = on_.hooks;
     const auto after = post_.hooks;
     if (!before && !after && hooks && hooks->size() == 1) [[likely]] {
-        disposition answer = hooks->front().hook(way, message);
+        disposition answer = hooks->front().hook(side, message);
         if (answer.rewritten) message.payload = *answer.rewritten;
         return answer;
     }
     if (before) {
-        for (const auto& each : *before) each.hook(way, message);
+        for (const auto& each : *before) each.hook(side, message);
     }
     std::optional<envelope> original;
     if (after) original.emplace(message);
     disposition sum;
     if (hooks) {
         for (const auto& each : *hooks) {
-            merge(sum, each.hook(way, message), message);
+            merge(sum, each.hook(side, message), message);
             if (sum.dropped) break;
         }
     }
     if (after) {
-        for (const auto& each : *after) each.hook(way, *original, sum.dropped ? nullptr : &message);
+        for (const auto& each : *after)
+            each.hook(side, *original, sum.dropped ? nullptr : &message);
     }
     return sum;
 }

@@ -14,16 +14,16 @@
 namespace partita {
 namespace detail {
 
-// ---- what the parts have in common -------------------------------------------------------------
+// ---- node_core ---------------------------------------------------------------------------------
 
 namespace {
 
-/// As many bits of the incarnation as an address has room for, and the thread.
+/// Packs the thread and the incarnation, hashed if it does not fit, into an address prefix.
 std::uint64_t prefix_of(const node_options& options) {
-    constexpr std::uint64_t room = (1ULL << 23) - 1;
-    const std::uint64_t incarnation = options.incarnation <= room
+    constexpr std::uint64_t mask = (1ULL << 23) - 1;
+    const std::uint64_t incarnation = options.incarnation <= mask
                                           ? options.incarnation
-                                          : (mix_bits(options.incarnation) & room) | 1;
+                                          : (mix_bits(options.incarnation) & mask) | 1;
     return incarnation << actor_id::incarnation_shift | std::uint64_t{options.thread}
                                                             << actor_id::thread_shift;
 }
@@ -35,16 +35,16 @@ const channel_table& channels_of(const node_options& options) {
 
 }  // namespace
 
-node_core::node_core(node_id self, const node_options& given, const ports& around,
-                     std::unique_ptr<partita::overlay> chosen)
+node_core::node_core(node_id self, const node_options& config, const ports& node_ports,
+                     std::unique_ptr<partita::overlay> routing)
     : id(self),
-      address_prefix(prefix_of(given)),
-      outside(around),
-      clock(around.clock),
-      overlay(std::move(chosen)),
-      channels(channels_of(given)),
-      options(given),
-      life(given.incarnation) {}
+      address_prefix(prefix_of(config)),
+      outside(node_ports),
+      clock(node_ports.clock),
+      overlay(std::move(routing)),
+      channels(channels_of(config)),
+      options(config),
+      life(config.incarnation) {}
 
 event_id node_core::record(event_kind kind, const envelope* message, actor_id actor, event_id cause,
                            std::string_view text) const {
@@ -52,10 +52,10 @@ event_id node_core::record(event_kind kind, const envelope* message, actor_id ac
     return outside.events->record({kind, outside.clock->now(), id, actor, message, cause, text});
 }
 
-void node_core::drop(const envelope& message, std::string_view why) const {
-    // An offer that an actor need not take.
+void node_core::drop(const envelope& message, std::string_view reason) const {
+    // Accepting `undelivered` is optional, so do not trace it as dropped.
     if (message.type != nullptr && message.type->hash == message_type_of<undelivered>.hash) return;
-    record(event_kind::drop, &message, message.destination, message.cause, why);
+    record(event_kind::drop, &message, message.destination, message.cause, reason);
 }
 
 void node_core::lose(const envelope& message) const {
@@ -64,20 +64,20 @@ void node_core::lose(const envelope& message) const {
                             &message, message.cause, "node crashed"});
 }
 
-timer_id node_core::start_timer(clock_port& by, actor_id actor, duration delay,
+timer_id node_core::start_timer(clock_port& timers, actor_id actor, duration delay,
                                 envelope_ptr message) {
     if (stopping) return {};
     message->source = message->destination = actor;
     message->is_timer = true;
     message->cause = record(event_kind::local, message.get(), actor, current_event);
-    return by.start_timer(std::max(delay, duration{0}), std::move(message));
+    return timers.start_timer(std::max(delay, duration{0}), std::move(message));
 }
 
 // ---- actors ------------------------------------------------------------------------------------
 
-live_node::live_node(node_id self, const node_options& given, const ports& around,
-                     std::unique_ptr<partita::overlay> chosen, stack_pool& pool)
-    : node_core(self, given, around, std::move(chosen)),
+live_node::live_node(node_id self, const node_options& config, const ports& node_ports,
+                     std::unique_ptr<partita::overlay> routing, stack_pool& pool)
+    : node_core(self, config, node_ports, std::move(routing)),
       held(*this),
       actors(address_prefix),
       stacks(pool),
@@ -91,25 +91,25 @@ live_node::~live_node() {
 }
 
 actor_id live_node::add(std::unique_ptr<actor_cell> cell, std::string_view name) {
-    actor_cell& added = *cell;
-    added.id = actor_id{id, actors.next_local()};
-    added.name = name;
+    actor_cell& entry = *cell;
+    entry.id = actor_id{id, actors.next_local()};
+    entry.name = name;
     if (!name.empty()) {
-        added.name_digest = actor_id::named(id, name).local;
-        actors.name(added.name_digest, added);
-        outside.tasks->name_changed(added.name_digest, true);
+        entry.name_digest = actor_id::named(id, name).local;
+        actors.name(entry.name_digest, entry);
+        outside.tasks->name_changed(entry.name_digest, true);
     }
     actors.add(std::move(cell));
     ++alive;
-    const actor_id made = added.id;
+    const actor_id actor = entry.id;
     const event_id before = current_event;
-    current_event = record(event_kind::spawn, nullptr, made, before, name);
+    current_event = record(event_kind::spawn, nullptr, actor, before, name);
     ++depth_;
-    if (!stopping) added.start(*this);  // in a handler that outlives its node nothing begins
+    if (!stopping) entry.start(*this);  // the node may have crashed in the calling handler
     --depth_;
     current_event = before;
     bury();
-    return made;
+    return actor;
 }
 
 void live_node::end(actor_cell& cell, std::string_view reason) {
@@ -117,38 +117,38 @@ void live_node::end(actor_cell& cell, std::string_view reason) {
     cell.alive = false;
     --alive;
     record(event_kind::exit, nullptr, cell.id, current_event, reason);
-    const bool bore_name = actors.forget_name(cell);
-    if (bore_name) outside.tasks->name_changed(cell.name_digest, false);
+    const bool had_name = actors.forget_name(cell);
+    if (had_name) outside.tasks->name_changed(cell.name_digest, false);
     dead_.push_back({&cell, std::string(reason)});
     monitors.gone(cell.id, reason, cell.id);
-    if (bore_name) monitors.gone(actor_id{id, cell.name_digest}, reason, cell.id);
+    if (had_name) monitors.gone(actor_id{id, cell.name_digest}, reason, cell.id);
     if (linked) linked->ended(cell.id, reason);
     monitors.forget(cell.id);
 }
 
-void live_node::fail(actor_cell& cell, event_kind kind, std::string_view what) {
+void live_node::fail(actor_cell& cell, event_kind kind, std::string_view reason) {
     if (stopping) return;
-    const bool tolerated = kind == event_kind::failure && what.starts_with("exception: ") &&
+    const bool tolerated = kind == event_kind::failure && reason.starts_with("exception: ") &&
                            linked && linked->tolerated(cell.id);
-    if (!tolerated) record(kind, nullptr, cell.id, current_event, what);
+    if (!tolerated) record(kind, nullptr, cell.id, current_event, reason);
     try {
-        end(cell, what);
+        end(cell, reason);
     } catch (const bound_reached&) {
-        // There was no room left to tell who watches. Nothing may leave a fiber, and it was
-        // recorded already why the trial ends.
+        // Notifying monitors hit a bound. No exception may leave a fiber, and the reason for ending
+        // the trial is already recorded.
     }
 }
 
 void live_node::bury() {
-    // A cell must not go while code of any actor of this node is still on some stack above us.
+    // Do not destroy cells while any actor of this node is on the call stack.
     if (depth_ != 0 || dead_.empty()) return;
-    const std::vector<ended_actor> gone = std::exchange(dead_, {});
-    for (const ended_actor& each : gone) actors.remove(*each.cell);
+    const std::vector<ended_actor> batch = std::exchange(dead_, {});
+    for (const ended_actor& each : batch) actors.remove(*each.cell);
 }
 
-std::string_view live_node::why_ended(actor_id who) const {
+std::string_view live_node::why_ended(actor_id actor) const {
     const auto dead = std::find_if(dead_.begin(), dead_.end(),
-                                   [&](const ended_actor& each) { return each.cell->id == who; });
+                                   [&](const ended_actor& each) { return each.cell->id == actor; });
     return dead == dead_.end() ? end_reason::no_actor : std::string_view(dead->reason);
 }
 
@@ -192,8 +192,8 @@ void live_node::neighbours_changed() {
 }
 
 void live_node::watch(node_id other) {
-    const bool is_told = overlay->knows_all() && !peers.may_part(other);
-    if (is_told || options.thread != 0 || overlay->next_hop(other) == other)
+    const bool is_notified = overlay->knows_all() && !peers.may_part(other);
+    if (is_notified || options.thread != 0 || overlay->next_hop(other) == other)
         return outside.connections->watch(id, other);
     trees().watch(other, false);
 }
@@ -208,8 +208,8 @@ void live_node::lost(node_id other) {
 }
 
 bool live_node::doubts(node_id other) {
-    const bool says_little = !overlay->knows_all() || peers.may_part(other);
-    if (!says_little || options.thread != 0 || !concerns_somebody(other)) return false;
+    const bool may_be_up = !overlay->knows_all() || peers.may_part(other);
+    if (!may_be_up || options.thread != 0 || !concerns_somebody(other)) return false;
     trees().watch(other, true);
     return true;
 }
@@ -222,36 +222,38 @@ void live_node::with_trees(const std::function<void(live_node&)>& action) {
 }
 
 void live_node::spread(envelope_ptr message, std::uint64_t topic) {
-    const std::shared_ptr<const envelope> kept =
+    const std::shared_ptr<const envelope> shared =
         options.thread == 0 ? std::move(message) : detached(std::move(message));
-    with_trees([kept, topic](live_node& first) { first.trees().start(*kept, topic); });
+    with_trees([shared, topic](live_node& first) { first.trees().start(*shared, topic); });
 }
 
-void live_node::subscribe(actor_id who, std::uint64_t topic, bool wanted) {
-    with_trees([=](live_node& first) { first.trees().subscribe(who, topic, wanted); });
+void live_node::subscribe(actor_id actor, std::uint64_t topic, bool enable) {
+    with_trees([=](live_node& first) { first.trees().subscribe(actor, topic, enable); });
 }
 
-bool live_node::is_reliable(const send_options& how) const {
-    const channel_options& usual = channels.of(how.channel);
-    return how.causal.value_or(usual.causal) || how.reliable.value_or(usual.reliable);
+bool live_node::is_reliable(const send_options& settings) const {
+    const channel_options& defaults = channels.of(settings.channel);
+    return settings.causal.value_or(defaults.causal) ||
+           settings.reliable.value_or(defaults.reliable);
 }
 
-void live_node::send(actor_id from, actor_id to, envelope_ptr&& message, const send_options& how) {
+void live_node::send(actor_id from, actor_id to, envelope_ptr&& message,
+                     const send_options& settings) {
     if (stopping) return;
     message->source = from;
     message->destination = to;
-    message->channel = how.channel;
-    message->partition_key = how.partition_key.value_or(from.local);
+    message->channel = settings.channel;
+    message->partition_key = settings.partition_key.value_or(from.local);
     if (to.node == id) {
         message->cause = record(event_kind::local, message.get(), from, current_event);
         return outside.tasks->post(std::move(message));
     }
-    if (!channels.plain() || how.reliable || how.causal) [[unlikely]] {
-        const bool causal = how.causal.value_or(channels.of(message->channel).causal);
+    if (!channels.plain() || settings.reliable || settings.causal) [[unlikely]] {
+        const bool causal = settings.causal.value_or(channels.of(message->channel).causal);
         if (causal && outside.tasks->threads() != 1) {
             throw std::logic_error("causal order needs a node of one thread");
         }
-        if (is_reliable(how)) {
+        if (is_reliable(settings)) {
             return reliable().send(std::move(message), causal);
         }
     }
@@ -268,8 +270,8 @@ void live_node::seek_way(envelope_ptr&& message) {
     if (message->source.node == id) message->cause = current_event;
     if (overlay->knows_all()) return drop(*message, "no route");
     if (options.thread == 0) return trees().seek_way(std::move(message));
-    const auto kept = std::make_shared<envelope_ptr>(detached(std::move(message)));
-    with_trees([kept](live_node& first) { first.trees().seek_way(std::move(*kept)); });
+    const auto shared = std::make_shared<envelope_ptr>(detached(std::move(message)));
+    with_trees([shared](live_node& first) { first.trees().seek_way(std::move(*shared)); });
 }
 
 bool live_node::choose_link(envelope& message) {
@@ -305,7 +307,7 @@ void live_node::lose_waiting() {
     for (const envelope_ptr& each : by_tree->take_waiting()) lose(*each);
 }
 
-/// What waited for a way goes on, if there is one now.
+/// Sends the queued messages that now have a route.
 void live_node::move_on() {
     for (envelope_ptr& each : trees().take_movable()) {
         if (stopping) return lose(*each);
@@ -330,7 +332,7 @@ void live_node::learn_way(const envelope& message) {
     move_on();
 }
 
-/// A message of others, on its way through this node.
+/// Forwards a message addressed to another node.
 void live_node::relay(envelope_ptr&& message) {
     learn_way(*message);
     pass_on(std::move(message));
@@ -339,10 +341,10 @@ void live_node::relay(envelope_ptr&& message) {
 void live_node::pass_on(envelope_ptr&& message) {
     const bool finds_ways = !overlay->knows_all();
     const auto hop = next_hop(message->destination.node);
-    // One that would go back where it came from was sent here by mistake.
+    // A message whose next hop is its previous hop was misrouted.
     if (!hop || (finds_ways && hop == message->link_from)) return seek_way(std::move(message));
-    const std::size_t most = std::max<std::size_t>(options.relays_max, overlay->relays_most());
-    if (message->relays >= std::min<std::size_t>(most, UINT8_MAX)) {
+    const std::size_t limit = std::max<std::size_t>(options.relays_max, overlay->relays_most());
+    if (message->relays >= std::min<std::size_t>(limit, UINT8_MAX)) {
         if (finds_ways && by_tree) by_tree->led_astray(*message);
         return drop(*message, "relayed too often");
     }
@@ -353,17 +355,17 @@ void live_node::pass_on(envelope_ptr&& message) {
 }
 
 void live_node::note(const envelope& message, const disposition& answer) const {
-    const auto tell = [&](event_kind kind) {
+    const auto trace = [&](event_kind kind) {
         record(kind, &message, message.source, message.cause, answer.reason);
     };
-    if (answer.rewritten) tell(event_kind::rewrite);
-    if (answer.delay > duration{0} || answer.ticket) tell(event_kind::delay);
-    if (answer.copies != 0) tell(event_kind::duplicate);
+    if (answer.rewritten) trace(event_kind::rewrite);
+    if (answer.delay > duration{0} || answer.ticket) trace(event_kind::delay);
+    if (answer.copies != 0) trace(event_kind::duplicate);
 }
 
 // ---- receiving ---------------------------------------------------------------------------------
 
-/// True: it is one of the runtime's own messages, which no actor gets.
+/// Returns true if the runtime consumed the message.
 bool live_node::runtime_message(envelope& message) {
     if (message.type == nullptr) return false;
     if (message.is_reply) [[unlikely]] {
@@ -387,7 +389,7 @@ bool live_node::runtime_message(envelope& message) {
 }
 
 // Inlined by force for the sake of fibers: see fiber::resume.
-[[gnu::always_inline]] inline void live_node::reach(envelope_ptr&& message, event_kind how) {
+[[gnu::always_inline]] inline void live_node::reach(envelope_ptr&& message, event_kind kind) {
     if (runtime_message(*message)) return;
     actor_cell* const cell = find(message->destination);
     if (cell == nullptr) {
@@ -402,13 +404,13 @@ bool live_node::runtime_message(envelope& message) {
     }
     const event_id before = current_event;
     ++depth_;
-    cell->take(*this, std::move(message), how);
+    cell->take(*this, std::move(message), kind);
     --depth_;
     current_event = before;
     bury();
 }
 
-[[gnu::always_inline]] inline void live_node::receive(envelope_ptr&& message, event_kind how) {
+[[gnu::always_inline]] inline void live_node::receive(envelope_ptr&& message, event_kind kind) {
     if (stopping) return;
     if (message->destination.node != id) [[unlikely]]
         return relay(std::move(message));
@@ -416,17 +418,17 @@ bool live_node::runtime_message(envelope& message) {
         learn_way(*message);
     if (message->delivery) [[unlikely]]
         return receive_stamped(std::move(message));
-    reach(std::move(message), how);
+    reach(std::move(message), kind);
 }
 
 void live_node::receive_stamped(envelope_ptr&& message) {
     if (!message->delivery->tree) return reliable().receive(std::move(message));
-    std::vector<actor_id> whom = trees().receive(*message);
-    while (!whom.empty()) {
+    std::vector<actor_id> recipients = trees().receive(*message);
+    while (!recipients.empty()) {
         envelope_ptr each =
-            whom.size() == 1 ? std::move(message) : outside.envelopes->copy(*message);
-        each->destination = whom.back();
-        whom.pop_back();
+            recipients.size() == 1 ? std::move(message) : outside.envelopes->copy(*message);
+        each->destination = recipients.back();
+        recipients.pop_back();
         if (outside.tasks->threads() == 1) {
             hand_over(std::move(each));
             continue;
@@ -437,7 +439,7 @@ void live_node::receive_stamped(envelope_ptr&& message) {
     }
 }
 
-/// What reliable or causal delivery lets through.
+/// Delivers a message released by the delivery or broadcast layer.
 void live_node::hand_over(envelope_ptr&& message) {
     if (stopping) return lose(*message);
     reach(std::move(message), event_kind::deliver);
@@ -451,9 +453,9 @@ void live_node::pass_receive_hooks(envelope_ptr&& message) {
         if (answer.dropped) return drop(*message, answer.reason);
         note(*message, answer);
     }
-    const auto pass = [this](envelope_ptr each, const disposition& how) {
-        const bool free = how.delay == duration{0} && !how.ticket && held.empty();
-        if (free || !held.keep(each, how)) receive(std::move(each), event_kind::deliver);
+    const auto pass = [this](envelope_ptr each, const disposition& action) {
+        const bool free = action.delay == duration{0} && !action.ticket && held.empty();
+        if (free || !held.keep(each, action)) receive(std::move(each), event_kind::deliver);
     };
     if (answer.copies != 0) {
         disposition later = answer;
@@ -508,21 +510,21 @@ void running_node::deliver_local(envelope_ptr message) {
 
 void running_node::deliver_timer(envelope_ptr message) {
     auto& self = static_cast<detail::live_node&>(*this);
-    const event_kind how = message->is_timer ? event_kind::fire : event_kind::deliver;
+    const event_kind kind = message->is_timer ? event_kind::fire : event_kind::deliver;
     if (!message->is_timer && !self.held.empty()) self.held.came_back(*message);
     if (gate_ != nullptr && message->source.node == self.id) gate_->before_local(*message);
-    self.receive(std::move(message), how);
+    self.receive(std::move(message), kind);
     if (gate_ != nullptr) gate_->handled(self.id);
 }
 
-void running_node::expect(const envelope& coming, memory which) const {
+void running_node::expect(const envelope& message, memory stage) const {
     constexpr std::size_t cell_bytes = 320;
     const auto& self = static_cast<const detail::live_node&>(*this);
-    if (which == memory::node) return detail::prefetch(&self, self.hot_bytes());
-    const actor_cell* const cell = self.find(coming.destination);
+    if (stage == memory::node) return detail::prefetch(&self, self.hot_bytes());
+    const actor_cell* const cell = self.find(message.destination);
     if (cell == nullptr) return;
-    if (which == memory::actor) return detail::prefetch(cell, cell_bytes);
-    cell->expect(static_cast<unsigned>(which) - static_cast<unsigned>(memory::body));
+    if (stage == memory::actor) return detail::prefetch(cell, cell_bytes);
+    cell->expect(static_cast<unsigned>(stage) - static_cast<unsigned>(memory::body));
 }
 
 }  // namespace partita

@@ -22,32 +22,32 @@ namespace partita::detail {
 class broadcast_layer;
 class delivery_layer;
 
-/// A node, put together: every `node` is one. The way of a message from actor to actor and the life
-/// of actors are here; what else a node does, its parts do.
-/// Each trial allocates one for each node: above 1,032 bytes glibc takes ten times as long.
+/// The only implementation of `node`. Handles the message path and the actor lifecycle, and
+/// delegates the rest to its components. Each trial allocates one per node; above 1,032 bytes,
+/// glibc takes ten times as long.
 class live_node final : public running_node, public node_core {
    public:
     live_node(node_id, const node_options&, const ports&, std::unique_ptr<partita::overlay>,
               stack_pool&);
     ~live_node() override;
 
-    // These are meant, and not the functions of `node` that tell of them.
+    // Prefer these fields to the accessors of the same name in `node`.
     using node_core::channels;
     using node_core::id;
     using node_core::overlay;
 
     // ---- actors ----
     actor_id add(std::unique_ptr<actor_cell>, std::string_view name);
-    [[nodiscard]] actor_cell* find(actor_id who) const override { return actors.find(who); }
+    [[nodiscard]] actor_cell* find(actor_id actor) const override { return actors.find(actor); }
     void end(actor_cell&, std::string_view reason) override;
     /// User code threw, or a bound was hit.
-    void fail(actor_cell&, event_kind, std::string_view what);
+    void fail(actor_cell&, event_kind, std::string_view reason);
     void take_name(actor_cell&, std::string_view name);
     void give_up_name(actor_cell&);
-    /// Why an actor that ended in what is being handled now did so; of others, "no such actor".
+    /// The exit reason of an actor that ended during the current event, else "no such actor".
     [[nodiscard]] std::string_view why_ended(actor_id) const;
 
-    // ---- the way of a message ----
+    // ---- message path ----
     void send(actor_id from, actor_id to, envelope_ptr&&, const send_options&) override;
     [[nodiscard]] bool is_reliable(const send_options&) const;
     [[nodiscard]] bool choose_link(envelope&) override;
@@ -56,26 +56,26 @@ class live_node final : public running_node, public node_core {
     void pass_receive_hooks(envelope_ptr&&);
     void receive(envelope_ptr&&, event_kind);
     void hand_over(envelope_ptr&&) override;
-    /// The node crashed: those are lost that waited for a way.
+    /// On a crash, records the messages that await a route as lost.
     void lose_waiting();
     void neighbours_changed() override;
     void watch(node_id) override;
     [[nodiscard]] bool concerns_somebody(node_id) const override;
-    /// What watches it here is told.
+    /// Notifies local monitors and links that a node is down.
     void lost(node_id);
-    /// The connection with it is. True: where connections come and go that says little, and it is
-    /// being asked whether it is still there.
+    /// Called when a connection ends. Returns true, and starts probing, if the node may still be up
+    /// because the overlay closes connections routinely.
     [[nodiscard]] bool doubts(node_id);
-    /// By a tree; see broadcast_layer::start.
+    /// Broadcasts over a tree; see broadcast_layer::start.
     void spread(envelope_ptr, std::uint64_t topic);
-    void subscribe(actor_id, std::uint64_t topic, bool wanted);
+    void subscribe(actor_id, std::uint64_t topic, bool enable);
     [[nodiscard]] node_links& links();
-    /// It is the actor's turn to handle that.
-    void reached(const actor_cell& cell, const envelope& message, event_kind how) {
-        current_event = record(how, &message, cell.id, message.cause);
+    /// Records the delivery and makes it the current event.
+    void reached(const actor_cell& cell, const envelope& message, event_kind kind) {
+        current_event = record(kind, &message, cell.id, message.cause);
     }
 
-    /// How much of it every message needs: what comes before the monitors.
+    /// The size of the members that every message touches: those before `monitors`.
     [[nodiscard]] std::size_t hot_bytes() const {
         return static_cast<std::size_t>(reinterpret_cast<const char*>(&monitors) -
                                         reinterpret_cast<const char*>(this));
@@ -101,10 +101,10 @@ class live_node final : public running_node, public node_core {
     void bury();
 
     std::vector<ended_actor> dead_;  // until none of their code can be running
-    std::uint32_t depth_ = 0;  // how many actors of this node are at work, one called by another
+    std::uint32_t depth_ = 0;        // nesting depth of running actors
 
    public:
-    std::uint32_t alive = 0;  ///< actors
+    std::uint32_t alive = 0;  ///< number of live actors
     interposition hooks;
     node_held held;
     actor_table actors;
@@ -115,7 +115,7 @@ class live_node final : public running_node, public node_core {
     node_monitors monitors;
     node_requests requests;
     node_peers peers;
-    std::shared_ptr<clock_port> decorated_clock;  ///< what `clock` is, if it is not the real one
+    std::shared_ptr<clock_port> decorated_clock;  ///< owns `clock` after set_clock()
 };
 
 }  // namespace partita::detail

@@ -6,30 +6,30 @@
 namespace partita {
 namespace {
 
-/// Filled while the program starts, from several files in no order, hence made on first use.
+/// Created on first use, because static initialisers fill it in unspecified order.
 struct type_register {
     std::mutex mutex;
     std::map<std::uint64_t, const message_type*> types;
 
     [[nodiscard]] static type_register& shared() {
-        static type_register& made = *new type_register;
-        return made;
+        static type_register& instance = *new type_register;
+        return instance;
     }
 };
 
 }  // namespace
 
 const message_type* find_message_type(std::uint64_t hash) {
-    type_register& known = type_register::shared();
-    const std::lock_guard guard(known.mutex);
-    const auto found = known.types.find(hash);
-    return found == known.types.end() ? nullptr : found->second;
+    type_register& registry = type_register::shared();
+    const std::lock_guard guard(registry.mutex);
+    const auto it = registry.types.find(hash);
+    return it == registry.types.end() ? nullptr : it->second;
 }
 
 bool detail::register_message_type(const message_type& type) {
-    type_register& known = type_register::shared();
-    const std::lock_guard guard(known.mutex);
-    known.types.emplace(type.hash, &type);
+    type_register& registry = type_register::shared();
+    const std::lock_guard guard(registry.mutex);
+    registry.types.emplace(type.hash, &type);
     return true;
 }
 

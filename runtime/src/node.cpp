@@ -9,16 +9,16 @@
 namespace partita {
 namespace {
 
-detail::live_node& whole(node& seen) { return static_cast<detail::live_node&>(seen); }
+detail::live_node& whole(node& base) { return static_cast<detail::live_node&>(base); }
 constexpr std::string_view restarted = "restarted";
 
-const detail::live_node& whole(const node& seen) {
-    return static_cast<const detail::live_node&>(seen);
+const detail::live_node& whole(const node& base) {
+    return static_cast<const detail::live_node&>(base);
 }
 
 }  // namespace
 
-// ---- as those see it who put something on it ---------------------------------------------------
+// ---- node --------------------------------------------------------------------------------------
 
 node_id node::id() const { return whole(*this).id; }
 std::uint64_t node::incarnation() const { return whole(*this).life; }
@@ -41,7 +41,7 @@ void node::on_thread(std::size_t thread, std::function<void(node&)> action) {
 }
 
 void node::join(const peer_spec& contact) { whole(*this).peers.join(contact); }
-void node::leave(node_id who) { whole(*this).peers.leave(who); }
+void node::leave(node_id peer) { whole(*this).peers.leave(peer); }
 const std::vector<node_id>& node::members() const { return whole(*this).overlay->members(); }
 std::vector<node_id> node::connected() const {
     std::vector<node_id> all;
@@ -63,27 +63,26 @@ event_handle node::on_down(down_callback call, const event_filter& filter) {
 bool node::cancel(event_handle handle) { return whole(*this).peers.cancel(handle); }
 
 bool node::release(std::uint64_t ticket) { return whole(*this).held.release(ticket); }
-void node::set_clock(std::shared_ptr<clock_port> decorated) {
+void node::set_clock(std::shared_ptr<clock_port> clock) {
     detail::live_node& self = whole(*this);
-    self.clock = decorated ? decorated.get() : self.outside.clock;
-    self.decorated_clock = std::move(decorated);
+    self.clock = clock ? clock.get() : self.outside.clock;
+    self.decorated_clock = std::move(clock);
 }
 clock_port& node::real_clock() { return *whole(*this).outside.clock; }
 bool node::delay_fiber(duration time) {
     detail::live_node& self = whole(*this);
-    actor_cell* const running =
-        self.actors.find_if([](const auto& each) { return each.runs_here(); });
-    if (running != nullptr) running->sleep(self, time);
-    return running != nullptr;
+    actor_cell* const cell = self.actors.find_if([](const auto& each) { return each.runs_here(); });
+    if (cell != nullptr) cell->sleep(self, time);
+    return cell != nullptr;
 }
 
-// ---- as those have it who run it ---------------------------------------------------------------
+// ---- running_node ------------------------------------------------------------------------------
 
 std::unique_ptr<running_node> running_node::make(node_id id, const node_options& options,
                                                  const ports& outside,
-                                                 std::unique_ptr<partita::overlay> chosen,
+                                                 std::unique_ptr<partita::overlay> routing,
                                                  stack_pool& stacks) {
-    return std::make_unique<detail::live_node>(id, options, outside, std::move(chosen), stacks);
+    return std::make_unique<detail::live_node>(id, options, outside, std::move(routing), stacks);
 }
 
 void running_node::start_membership() {
@@ -109,8 +108,8 @@ void running_node::crash() {
 void running_node::peer_up(const peer_spec& peer, std::uint64_t incarnation) {
     detail::live_node& self = whole(*this);
     if (self.stopping) return;
-    if (const auto life = self.peers.connected().life_of(peer.id)) {
-        if (*life == incarnation) return;
+    if (const auto previous = self.peers.connected().life_of(peer.id)) {
+        if (*previous == incarnation) return;
         peer_down(peer.id, restarted);
     }
     if (self.delivery) self.delivery->reconnected(peer.id, incarnation);
@@ -135,20 +134,20 @@ void running_node::channel_down(node_id peer, std::uint64_t channel) {
     }
 }
 
-void running_node::contact_known(const std::string& address, node_id who) {
-    if (!whole(*this).stopping) whole(*this).peers.contact_known(address, who);
+void running_node::contact_known(const std::string& address, node_id peer) {
+    if (!whole(*this).stopping) whole(*this).peers.contact_known(address, peer);
 }
 
-void running_node::hear(const peer_change& news) {
-    switch (news.what) {
+void running_node::hear(const peer_change& change) {
+    switch (change.what) {
         case peer_change::kind::up:
-            return peer_up(news.peer, news.number);
+            return peer_up(change.peer, change.number);
         case peer_change::kind::down:
-            return peer_down(news.peer.id, news.reason);
+            return peer_down(change.peer.id, change.reason);
         case peer_change::kind::channel_up:
-            return channel_up(news.peer.id, news.number);
+            return channel_up(change.peer.id, change.number);
         case peer_change::kind::channel_down:
-            return channel_down(news.peer.id, news.number);
+            return channel_down(change.peer.id, change.number);
     }
 }
 

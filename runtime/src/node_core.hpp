@@ -18,49 +18,49 @@
 
 namespace partita::detail {
 
-/// What a node has to know of the overlays that it had, or may have.
+/// A node's state for overlay switches.
 struct overlay_moves {
     std::string last;                ///< see overlay_state
-    std::vector<overlay_row> known;  ///< besides those of the table
-    std::set<node_id> parted;        ///< one that is no more had them connected, and none since
+    std::vector<overlay_row> known;  ///< custom overlays
+    std::set<node_id> parted;        ///< peers connected only by a retired overlay
     bool going_on = false;
 };
 
-/// What the parts of a node (links, monitors, requests, peers, held messages, reliable delivery)
-/// have of it, and of each other nothing: who it is, its ports, what is being handled, and ten
-/// things to ask for. Each part keeps its own table. Owned by live_node, which is all of them.
+/// The state and services shared by a node's components (links, monitors, requests, peers, held
+/// messages, reliable delivery). Each component keeps its own table and depends on this class
+/// rather than on the others. Implemented by live_node.
 class node_core {
    public:
     node_core(node_id, const node_options&, const ports&, std::unique_ptr<partita::overlay>);
     node_core(const node_core&) = delete;
     node_core& operator=(const node_core&) = delete;
 
-    /// From an actor of this node to any other.
+    /// Sends from a local actor to any actor.
     virtual void send(actor_id from, actor_id to, envelope_ptr&&, const send_options&) = 0;
-    /// Null when it lives no more, or elsewhere.
+    /// Returns null if the actor has ended or is not local.
     [[nodiscard]] virtual actor_cell* find(actor_id) const = 0;
     virtual void end(actor_cell&, std::string_view reason) = 0;
-    // What reliable delivery stands on.
-    /// Chooses the link and numbers the message. False: there is no way known.
+    // Used by reliable delivery.
+    /// Chooses the link and numbers the message. Returns false if there is no route.
     [[nodiscard]] virtual bool choose_link(envelope&) = 0;
-    /// Past the send hooks, to the transport.
+    /// Runs the send hooks and passes the message to the transport.
     virtual void put_on_link(envelope_ptr&&) = 0;
-    /// Lets it wait until a way is found, where there may be one; else drops it.
+    /// Queues the message for route discovery, or drops it if discovery does not apply.
     virtual void seek_way(envelope_ptr&&) = 0;
-    /// To its actor.
+    /// Delivers the message to its actor.
     virtual void hand_over(envelope_ptr&&) = 0;
-    /// The overlay has other neighbours, or other connections.
+    /// Called when the overlay's neighbours or connections change.
     virtual void neighbours_changed() = 0;
-    /// Has this node told when that one is gone.
+    /// Requests a notification when the node goes down.
     virtual void watch(node_id) = 0;
-    /// Whether somebody here still wants to know, or is watched from there.
+    /// Whether a monitor or link exists between this node and that one.
     [[nodiscard]] virtual bool concerns_somebody(node_id) const = 0;
 
-    /// A message of the runtime itself, on the default channel.
+    /// Sends a runtime message, on the default channel unless `settings` names another.
     template <described T>
-    void send_plain(actor_id from, actor_id to, const T& message, const send_options& how = {},
+    void send_plain(actor_id from, actor_id to, const T& message, const send_options& settings = {},
                     std::uint64_t correlation = 0) {
-        send(from, to, encoded(message, correlation), how);
+        send(from, to, encoded(message, correlation), settings);
     }
     template <described T>
     [[nodiscard]] envelope_ptr encoded(const T& message, std::uint64_t correlation = 0) const {
@@ -71,9 +71,9 @@ class node_core {
         fresh->correlation = correlation;
         return fresh;
     }
-    /// Comes back to that actor, by this clock.
+    /// Starts a timer for the actor on the given clock.
     timer_id start_timer(clock_port&, actor_id, duration, envelope_ptr);
-    /// Names calls, requests and monitors: the first of so many numbers.
+    /// Reserves `count` ids for calls, requests or monitors and returns the first.
     [[nodiscard]] std::uint64_t next_correlation(std::uint64_t count = 1) {
         return address_prefix + std::exchange(last_correlation_, last_correlation_ + count) + 1;
     }
@@ -84,23 +84,23 @@ class node_core {
     }
     event_id record(event_kind, const envelope*, actor_id, event_id cause,
                     std::string_view text = {}) const;
-    void drop(const envelope&, std::string_view why) const;
-    /// The node crashed, and this message with it: what became of it is still told.
+    void drop(const envelope&, std::string_view reason) const;
+    /// Records a message as lost in a crash, even while stopping.
     void lose(const envelope&) const;
 
-    // What every message needs comes first, to be together in memory.
-    event_id current_event;  ///< being handled: what is sent and recorded follows from it
+    // Fields that every message needs come first, for cache locality.
+    event_id current_event;  ///< the cause of events recorded now
     bool stopping = false;   ///< nothing has an effect any more
     const node_id id;
     const std::uint64_t address_prefix;  ///< of its actors; see actor_id::local
     const ports outside;
-    clock_port* clock;  ///< as actors see it; the runtime keeps to that of the ports
+    clock_port* clock;  ///< the actors' clock; the runtime uses outside.clock
     std::unique_ptr<partita::overlay> overlay;  ///< changes by switch_overlay only
     /// Null until something needs it: few nodes ever change their overlay.
     std::unique_ptr<overlay_moves> moves;
     const channel_table& channels;  ///< kept alive by the options, unless it has none
     const node_options options;
-    std::uint64_t life;  ///< the incarnation; at first that of the options
+    std::uint64_t life;  ///< the current incarnation; initially options.incarnation
 
    protected:
     ~node_core() = default;

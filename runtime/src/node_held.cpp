@@ -15,12 +15,12 @@ bool node_held::keep(envelope_ptr& message, const disposition& answer) {
     const time_point due = later(now, answer.delay);
     lane_name name = name_of(*message);
     if (answer.ticket && answer.overtakable) name.alone = mix_bits(*answer.ticket) | 1;
-    const auto known = lanes_.find(name);
-    // Those kept back until this very instant may still be on their way.
-    const bool behind = known != lanes_.end() && !answer.overtakable &&
-                        (known->second.until >= now || known->second.last != timer_id{} ||
-                         !known->second.waiting.empty());
-    if (answer.ticket || (behind && !known->second.waiting.empty())) {
+    const auto it = lanes_.find(name);
+    // Messages due at this instant may not have been delivered yet.
+    const bool blocked =
+        it != lanes_.end() && !answer.overtakable &&
+        (it->second.until >= now || it->second.last != timer_id{} || !it->second.waiting.empty());
+    if (answer.ticket || (blocked && !it->second.waiting.empty())) {
         if (waiting_ >= home_.options.mailbox_max) {
             home_.drop(*message, "too many held back");
             message.reset();
@@ -30,11 +30,11 @@ bool node_held::keep(envelope_ptr& message, const disposition& answer) {
         lanes_[name].waiting.push_back({std::move(message), answer.ticket, due});
         return true;
     }
-    if (due == now && !behind) {
-        if (known != lanes_.end() && !answer.overtakable) lanes_.erase(known);
+    if (due == now && !blocked) {
+        if (it != lanes_.end() && !answer.overtakable) lanes_.erase(it);
         return false;
     }
-    const time_point until = behind ? std::max(due, known->second.until) : due;
+    const time_point until = blocked ? std::max(due, it->second.until) : due;
     if (answer.overtakable) {
         home_.outside.clock->start_timer(until - now, std::move(message));
     } else {
@@ -43,27 +43,26 @@ bool node_held::keep(envelope_ptr& message, const disposition& answer) {
     return true;
 }
 
-/// Where time goes on meanwhile, the message is due somewhat later than it was to be, and so is
-/// what comes behind it.
-void node_held::give_to_clock(lane& of, duration wait, envelope_ptr message) {
-    // A simulated clock hands one for another node to that node, never to this one.
+/// A real clock advances during the call, so read it again for the lane's deadline.
+void node_held::give_to_clock(lane& queue, duration wait, envelope_ptr message) {
+    // A simulated clock delivers a relayed message to its destination, not to this node.
     const bool comes_back = message->destination.node == home_.id;
     const timer_id timer = home_.outside.clock->start_timer(wait, std::move(message));
-    if (comes_back) of.last = timer;
-    of.until = later(home_.outside.clock->now(), wait);
+    if (comes_back) queue.last = timer;
+    queue.until = later(home_.outside.clock->now(), wait);
 }
 
 void node_held::came_back(const envelope& message) {
-    const auto known = lanes_.find(name_of(message));
-    if (known != lanes_.end() && known->second.last == message.timer) known->second.last = {};
+    const auto it = lanes_.find(name_of(message));
+    if (it != lanes_.end() && it->second.last == message.timer) it->second.last = {};
 }
 
 bool node_held::release(std::uint64_t ticket) {
     bool found = false;
     for (auto& [name, each] : lanes_) {
-        for (waiting_envelope& kept : each.waiting) {
-            if (kept.ticket != ticket) continue;
-            kept.ticket.reset();
+        for (waiting_envelope& entry : each.waiting) {
+            if (entry.ticket != ticket) continue;
+            entry.ticket.reset();
             found = true;
         }
         let_go(each);
@@ -74,20 +73,20 @@ bool node_held::release(std::uint64_t ticket) {
     return found;
 }
 
-/// Those at the front that wait for nothing but their time. What comes behind them at this instant
-/// has to find the lane taken.
-void node_held::let_go(lane& from) {
+/// Schedules the leading messages that have no ticket. The lane stays occupied, so that a message
+/// arriving at this instant cannot overtake them.
+void node_held::let_go(lane& queue) {
     const time_point now = home_.outside.clock->now();
-    while (!from.waiting.empty() && !from.waiting.front().ticket) {
-        waiting_envelope first = std::move(from.waiting.front());
-        from.waiting.pop_front();
+    while (!queue.waiting.empty() && !queue.waiting.front().ticket) {
+        waiting_envelope first = std::move(queue.waiting.front());
+        queue.waiting.pop_front();
         --waiting_;
-        const bool overdue = from.last != timer_id{} && from.until < now;
-        from.until = std::max({from.until, first.due, now});
-        if (in_event_ && from.until == now && !overdue) {
+        const bool overdue = queue.last != timer_id{} && queue.until < now;
+        queue.until = std::max({queue.until, first.due, now});
+        if (in_event_ && queue.until == now && !overdue) {
             ready_.push_back(std::move(first.message));
         } else {
-            give_to_clock(from, from.until - now, std::move(first.message));
+            give_to_clock(queue, queue.until - now, std::move(first.message));
         }
     }
 }
@@ -106,7 +105,7 @@ void node_held::lose() {
     for (const envelope_ptr& each : ready_) home_.lose(*each);
     ready_.clear();
     for (const auto& [name, each] : lanes_) {
-        for (const waiting_envelope& kept : each.waiting) home_.lose(*kept.message);
+        for (const waiting_envelope& entry : each.waiting) home_.lose(*entry.message);
     }
     lanes_.clear();
 }

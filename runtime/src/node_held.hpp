@@ -14,28 +14,26 @@
 
 namespace partita::detail {
 
-/// The part of a node that keeps back received messages, because a hook said so: for a time, or
-/// until they are released. Those that come behind one in its lane (source node, channel,
-/// connection) wait with it, in order.
+/// Holds received messages that a hook has delayed or blocked. Later messages of the same lane
+/// (source node, channel, connection) wait after them, in order.
 class node_held {
    public:
     explicit node_held(node_core& home) : home_(home) {}
 
-    /// Nothing ever was, or is no longer, kept back.
+    /// Whether no lane is occupied.
     [[nodiscard]] bool empty() const { return lanes_.empty(); }
-    /// Takes the message if it has to wait; it then comes through running_node::deliver_timer.
-    /// Else leaves it alone, and returns false.
+    /// Takes the message if it must wait, for later delivery through running_node::deliver_timer.
+    /// Otherwise returns false.
     [[nodiscard]] bool keep(envelope_ptr&, const disposition&);
-    /// That message came back from the clock, and is about to be handled.
+    /// Called before handling a message whose delay has expired.
     void came_back(const envelope&);
-    /// False: none waits for that.
+    /// Returns false if no message has this ticket.
     bool release(std::uint64_t ticket);
-    /// While a message passes its hooks and is handled, those released are ready to follow it at
-    /// once; at other times they come through the clock.
+    /// Messages released during an event follow it immediately; otherwise they use the clock.
     void begin_event() { in_event_ = true; }
-    /// The next of them; null when there is none, and the event is over.
+    /// Returns the next released message, or ends the event and returns null.
     [[nodiscard]] envelope_ptr take_ready();
-    /// The node crashed.
+    /// Records all held messages as lost in a crash.
     void lose();
 
    private:
@@ -43,17 +41,17 @@ class node_held {
         node_id source;
         std::uint64_t channel = 0;
         std::uint32_t index = 0;
-        std::uint64_t alone = 0;  // of the ticket of messages that wait, but may be overtaken
+        std::uint64_t alone = 0;  // ticket hash: a separate lane for overtakable messages
         auto operator<=>(const lane_name&) const = default;
     };
     struct waiting_envelope {
         envelope_ptr message;
         std::optional<std::uint64_t> ticket;  // none: only waits for those before it
-        time_point due;                       // not before
+        time_point due;                       // earliest delivery
     };
     struct lane {
-        time_point until;  // the last one that went through the clock is due
-        timer_id last;     // its timer, until it is back: a real clock may bring it late
+        time_point until;  // deadline of the last scheduled message
+        timer_id last;     // its timer while pending; a real clock may fire late
         std::deque<waiting_envelope> waiting;
     };
     [[nodiscard]] lane_name name_of(const envelope&) const;
@@ -64,7 +62,7 @@ class node_held {
     std::map<lane_name, lane> lanes_;
     std::uint32_t waiting_ = 0;
     bool in_event_ = false;
-    std::vector<envelope_ptr> ready_;  // seldom any; an empty deque takes memory
+    std::vector<envelope_ptr> ready_;  // usually empty; an empty deque would allocate
 };
 
 }  // namespace partita::detail

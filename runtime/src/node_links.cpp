@@ -19,22 +19,22 @@ std::string over_a_link(std::string_view reason) {
 }
 
 void node_links::link(const actor_cell& self, actor_id other, std::string_view reason,
-                      const send_options& how) {
-    auto& mine = links_[self.id];
-    for (const end& each : mine) {
+                      const send_options& options) {
+    auto& ends = links_[self.id];
+    for (const end& each : ends) {
         if (each.other == other) return;
     }
-    mine.push_back({other, self.id, how.reliable.value_or(false)});
+    ends.push_back({other, self.id, options.reliable.value_or(false)});
     if (other.node == home_.id && home_.outside.tasks->threads() == 1) {
-        // At once, so that a parent hears even of a child that ends before it ever waits.
-        if (const actor_cell* const found = home_.find(other)) {
-            links_[found->id].push_back({self.id, other, false});
+        // Link immediately, so that a parent sees the exit of a child that never waits.
+        if (const actor_cell* const cell = home_.find(other)) {
+            links_[cell->id].push_back({self.id, other, false});
             return;
         }
         return home_.send_plain(other, self.id, actor_exit_signal{std::string(reason), false});
     }
     if (other.node != home_.id) home_.watch(other.node);
-    home_.send_plain(self.id, other, actor_link_request{}, how);
+    home_.send_plain(self.id, other, actor_link_request{}, options);
 }
 
 void node_links::unlink(actor_id self, actor_id other) {
@@ -56,23 +56,23 @@ bool node_links::forget(actor_id self, actor_id other) {
     return found;
 }
 
-void node_links::trap(actor_id who, bool on) {
-    if (on) {
-        trapping_.insert(who);
+void node_links::trap(actor_id actor, bool enable) {
+    if (enable) {
+        trapping_.insert(actor);
     } else {
-        trapping_.erase(who);
+        trapping_.erase(actor);
     }
 }
 
 void node_links::stop(actor_id from, actor_id to, std::string_view reason,
-                      const send_options& how) {
-    home_.send_plain(from, to, actor_exit_signal{std::string(reason), true}, how);
+                      const send_options& options) {
+    home_.send_plain(from, to, actor_exit_signal{std::string(reason), true}, options);
 }
 
-bool node_links::tolerated(actor_id who) const {
+bool node_links::tolerated(actor_id actor) const {
     if (tolerant_.empty()) return false;
     if (tolerant_.contains(starting_)) return true;
-    const auto row = links_.find(who);
+    const auto row = links_.find(actor);
     return row != links_.end() &&
            std::any_of(row->second.begin(), row->second.end(),
                        [&](const end& each) { return tolerant_.contains(each.other); });
@@ -81,10 +81,10 @@ bool node_links::tolerated(actor_id who) const {
 bool node_links::take(const envelope& message) {
     actor_cell* const cell = home_.find(message.destination);
     if (*message.type == message_type_of<actor_exit_signal>) {
-        actor_exit_signal told;
-        if (cell == nullptr || !decode(message.payload, told)) return true;
-        if (told.asked || forget(cell->id, message.source)) {
-            signal(*cell, message.source, told.reason, told.asked);
+        actor_exit_signal notice;
+        if (cell == nullptr || !decode(message.payload, notice)) return true;
+        if (notice.asked || forget(cell->id, message.source)) {
+            signal(*cell, message.source, notice.reason, notice.asked);
         }
         return true;
     }
@@ -98,7 +98,7 @@ bool node_links::take(const envelope& message) {
                          actor_exit_signal{std::string(end_reason::no_actor), false});
         return true;
     }
-    (void)forget(cell->id, message.source);  // a repetition
+    (void)forget(cell->id, message.source);  // in case of a duplicate
     links_[cell->id].push_back({message.source, message.destination, message.delivery != nullptr});
     if (message.source.node != home_.id) {
         home_.watch(message.source.node);
@@ -106,23 +106,24 @@ bool node_links::take(const envelope& message) {
     return true;
 }
 
-void node_links::signal(actor_cell& cell, actor_id from, std::string_view reason, bool asked) {
-    if (asked && reason == end_reason::kill) return home_.end(cell, end_reason::killed);
+void node_links::signal(actor_cell& cell, actor_id sender, std::string_view reason,
+                        bool is_request) {
+    if (is_request && reason == end_reason::kill) return home_.end(cell, end_reason::killed);
     if (trapping_.contains(cell.id)) {
-        return home_.send_plain(from, cell.id, exited{from, std::string(reason), asked});
+        return home_.send_plain(sender, cell.id, exited{sender, std::string(reason), is_request});
     }
-    if (asked) return home_.end(cell, reason);
+    if (is_request) return home_.end(cell, reason);
     if (reason != end_reason::normal) home_.end(cell, over_a_link(reason));
 }
 
-void node_links::ended(actor_id who, std::string_view reason) {
-    trapping_.erase(who);
-    tolerant_.erase(who);
-    const auto row = links_.find(who);
+void node_links::ended(actor_id actor, std::string_view reason) {
+    trapping_.erase(actor);
+    tolerant_.erase(actor);
+    const auto row = links_.find(actor);
     if (row == links_.end()) return;
-    const std::vector<end> told = std::move(row->second);
+    const std::vector<end> ends = std::move(row->second);
     links_.erase(row);
-    for (const end& each : told) {
+    for (const end& each : ends) {
         send_options options;
         if (each.reliable) options.reliable = true;
         home_.send_plain(each.self, each.other, actor_exit_signal{std::string(reason), false},
@@ -137,18 +138,18 @@ bool node_links::concern(node_id other) const {
     });
 }
 
-void node_links::node_lost(node_id gone) {
-    std::vector<std::pair<actor_id, actor_id>> told;
+void node_links::node_lost(node_id peer) {
+    std::vector<std::pair<actor_id, actor_id>> pairs;
     for (const auto& [self, ends] : links_) {
         for (const end& each : ends) {
-            if (each.other.node == gone) told.emplace_back(self, each.other);
+            if (each.other.node == peer) pairs.emplace_back(self, each.other);
         }
     }
-    for (const auto& [self, other] : told) {
-        const actor_exit_signal lost{std::string(end_reason::node_down), false};
-        home_.send_plain(other, self, lost);
-        // Only this connection may be gone, and the other node not told.
-        home_.send_plain(self, other, lost);
+    for (const auto& [self, other] : pairs) {
+        const actor_exit_signal notice{std::string(end_reason::node_down), false};
+        home_.send_plain(other, self, notice);
+        // The peer may still be up and unaware of the disconnect.
+        home_.send_plain(self, other, notice);
     }
 }
 

@@ -13,51 +13,53 @@
 
 namespace partita::detail {
 
-/// The part of a node that lets linked actors end with each other, and keeps who traps exits. Each
-/// end of a link keeps it; whoever hears that the other is gone forgets it.
+/// Propagates exits between linked actors and tracks which actors trap exits. Each end stores the
+/// link until it learns that the other has ended.
 class node_links {
    public:
     explicit node_links(node_core& home) : home_(home) {}
 
-    /// `reason`: why the other one ended, if it did in what is being handled now.
+    /// `reason` is the exit reason of `other`, if it ended during the current event.
     void link(const actor_cell&, actor_id other, std::string_view reason, const send_options&);
     void unlink(actor_id self, actor_id other);
     void trap(actor_id, bool);
-    /// Ends another, if that lets itself be ended.
+    /// Sends a stop request, which the target may trap.
     void stop(actor_id from, actor_id to, std::string_view reason, const send_options&);
 
-    /// Exceptions of actors linked with this one, or that it is starting, are nothing to report.
-    void tolerate(actor_id who) { tolerant_.insert(who); }
-    [[nodiscard]] actor_id exchange_starting(actor_id who) { return std::exchange(starting_, who); }
+    /// Exceptions in actors linked with or being started by `actor` are not reported as failures.
+    void tolerate(actor_id actor) { tolerant_.insert(actor); }
+    [[nodiscard]] actor_id exchange_starting(actor_id actor) {
+        return std::exchange(starting_, actor);
+    }
     [[nodiscard]] bool tolerated(actor_id) const;
 
-    /// The messages of links; false: it is none.
+    /// Handles a link message. Returns false for other messages.
     [[nodiscard]] bool take(const envelope&);
     [[nodiscard]] static bool is_own(const message_type& type) {
         return type == message_type_of<actor_link_request> ||
                type == message_type_of<actor_unlink_request> ||
                type == message_type_of<actor_exit_signal>;
     }
-    /// Tells those linked with it.
+    /// Notifies the linked actors.
     void ended(actor_id, std::string_view reason);
     void node_lost(node_id);
-    /// Whether there is one between this node and that.
+    /// Whether any link involves that node.
     [[nodiscard]] bool concern(node_id) const;
 
    private:
     struct end {
         actor_id other;
-        actor_id self;  ///< my address as the other knows it
+        actor_id self;  ///< the address by which `other` knows this actor
         bool reliable = false;
     };
     bool forget(actor_id self, actor_id other);
-    void signal(actor_cell&, actor_id from, std::string_view reason, bool asked);
+    void signal(actor_cell&, actor_id sender, std::string_view reason, bool is_request);
 
     node_core& home_;
-    std::map<actor_id, std::vector<end>> links_;  // by the actor here
+    std::map<actor_id, std::vector<end>> links_;  // by local actor
     std::set<actor_id> trapping_;
     std::set<actor_id> tolerant_;
-    actor_id starting_;  // who is starting others
+    actor_id starting_;  // the supervisor that is starting a child
 };
 
 }  // namespace partita::detail

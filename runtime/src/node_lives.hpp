@@ -4,14 +4,14 @@
 
 namespace partita::detail {
 
-/// Whether a node may have that life, as one sees it whose own is `own` and who knew `known` of it
-/// (0: none). Lives are counted from 1, or are microseconds since 1970; whoever passes one that is
-/// known takes a number not far above it. What is beyond was made up, and nobody could pass it.
-[[nodiscard]] constexpr bool may_have_life(std::uint64_t life, std::uint64_t own,
-                                           std::uint64_t known) {
-    constexpr std::uint64_t lifetimes = std::uint64_t{1} << 51;  // some 70 years
+/// Whether `claim` is a plausible incarnation for a peer, given this node's `own` and the peer's
+/// `latest` known one (0: none). Incarnations count from 1 or are microseconds since 1970, and a
+/// node supersedes one by a small step. A larger claim is bogus and could never be superseded.
+[[nodiscard]] constexpr bool may_have_life(std::uint64_t claim, std::uint64_t own,
+                                           std::uint64_t latest) {
+    constexpr std::uint64_t lead_max = std::uint64_t{1} << 51;  // some 70 years
     constexpr std::uint64_t step = std::uint64_t{1} << 32;
-    return life <= own || life - own <= lifetimes || (life > known && life - known <= step);
+    return claim <= own || claim - own <= lead_max || (claim > latest && claim - latest <= step);
 }
 
 }  // namespace partita::detail

@@ -5,10 +5,10 @@
 
 #include <partita/runtime/context.hpp>
 
-// What nodes say to each other for their actors' monitors and links.
+// Protocol messages for monitors and links.
 namespace partita::detail {
 
-/// Asks a node to tell when an actor of it is gone, and takes that back.
+/// Create and cancel a monitor on the watched actor's node.
 struct monitor_request {
     actor_id watched;
 };
@@ -22,15 +22,15 @@ struct actor_link_request {};
 PARTITA_MESSAGE(actor_link_request)
 struct actor_unlink_request {};
 PARTITA_MESSAGE(actor_unlink_request)
-/// Its source ended, and was linked with the destination; or it asks the destination to end.
+/// Reports that the linked source has ended or, if `asked`, requests the destination to stop.
 struct actor_exit_signal {
     std::string reason;
     bool asked = false;
 };
 PARTITA_MESSAGE(actor_exit_signal, reason, asked)
 
-/// Whether it may be one of these, `down` or `request_failed`. A look at a bit of the hash: all but
-/// one in ten messages are known by it not to be the runtime's own.
+/// A hash filter for the types above, `down` and `request_failed`. Rules out about nine in ten
+/// application messages.
 [[nodiscard]] inline bool may_be_runtime_message(const message_type& type) {
     constexpr auto bit_of = [](const message_type& each) { return 1ULL << (each.hash & 63); };
     constexpr std::uint64_t bits =

@@ -9,25 +9,25 @@
 namespace partita::detail {
 namespace {
 
-/// Takes out the monitor with that number, or with none given all of the watcher.
+/// Removes and returns the monitor with `number`, or all of the watcher's monitors.
 template <typename Table, typename Key>
 std::vector<node_monitors::monitor> take_out(Table& table, const Key& key, actor_id watcher,
                                              std::optional<std::uint64_t> number) {
-    std::vector<node_monitors::monitor> removed;
-    const auto found = table.find(key);
-    if (found == table.end()) return removed;
-    std::erase_if(found->second, [&](const node_monitors::monitor& each) {
-        const bool gone = each.watcher == watcher && (!number || each.number == *number);
-        if (gone) removed.push_back(each);
-        return gone;
+    std::vector<node_monitors::monitor> result;
+    const auto it = table.find(key);
+    if (it == table.end()) return result;
+    std::erase_if(it->second, [&](const node_monitors::monitor& each) {
+        const bool matches = each.watcher == watcher && (!number || each.number == *number);
+        if (matches) result.push_back(each);
+        return matches;
     });
-    if (found->second.empty()) table.erase(found);
-    return removed;
+    if (it->second.empty()) table.erase(it);
+    return result;
 }
 
-send_options options_of(const node_monitors::monitor& one) {
+send_options options_of(const node_monitors::monitor& entry) {
     send_options options;
-    if (one.reliable) options.reliable = true;
+    if (entry.reliable) options.reliable = true;
     return options;
 }
 
@@ -35,10 +35,10 @@ send_options options_of(const node_monitors::monitor& one) {
 
 // ---- monitors ----------------------------------------------------------------------------------
 
-void node_monitors::watch(const monitor& added, actor_id watched, const send_options& how) {
-    watching_[{added.watcher, watched}].push_back(added);
+void node_monitors::watch(const monitor& entry, actor_id watched, const send_options& options) {
+    watching_[{entry.watcher, watched}].push_back(entry);
     if (watched.node != home_.id) home_.watch(watched.node);
-    home_.send_plain(added.watcher, watched, monitor_request{watched}, how, added.number);
+    home_.send_plain(entry.watcher, watched, monitor_request{watched}, options, entry.number);
 }
 
 void node_monitors::unwatch(actor_id watcher, actor_id watched,
@@ -51,9 +51,9 @@ void node_monitors::unwatch(actor_id watcher, actor_id watched,
 
 void node_monitors::forget(actor_id watcher) {
     std::vector<actor_id> watched;
-    for (auto at = watching_.lower_bound({watcher, actor_id{}});
-         at != watching_.end() && at->first.first == watcher; ++at) {
-        watched.push_back(at->first.second);
+    for (auto it = watching_.lower_bound({watcher, actor_id{}});
+         it != watching_.end() && it->first.first == watcher; ++it) {
+        watched.push_back(it->first.second);
     }
     for (const actor_id each : watched) unwatch(watcher, each, {});
 }
@@ -63,12 +63,12 @@ bool node_monitors::take(const envelope& message) {
     if (*message.type == message_type_of<monitor_request>) {
         monitor_request request;
         if (!decode(message.payload, request)) return true;
-        const monitor asked{message.source, message.correlation, false,
+        const monitor entry{message.source, message.correlation, false,
                             message.delivery != nullptr};
         if (home_.find(request.watched) == nullptr) {
-            tell(asked, request.watched, end_reason::no_actor, {});
+            tell(entry, request.watched, end_reason::no_actor, {});
         } else {
-            watchers_[request.watched].push_back(asked);
+            watchers_[request.watched].push_back(entry);
         }
         return true;
     }
@@ -81,37 +81,37 @@ bool node_monitors::take(const envelope& message) {
 }
 
 bool node_monitors::take_down(const envelope& message) {
-    down told;
-    if (!decode(message.payload, told)) return false;
-    const std::vector<monitor> asked =
-        take_out(watching_, watched_by{message.destination, told.actor}, message.destination,
+    down notice;
+    if (!decode(message.payload, notice)) return false;
+    const std::vector<monitor> matches =
+        take_out(watching_, watched_by{message.destination, notice.actor}, message.destination,
                  message.correlation);
-    // Not (any longer) asked for: a repetition, or one that crossed a demonitor.
-    if (asked.empty()) return true;
-    if (!asked.front().for_reply) return false;
-    const call_error why =
-        told.reason == end_reason::node_down ? call_error::node_down : call_error::no_actor;
-    envelope_ptr failed =
-        home_.encoded(request_failed{{message.correlation}, why}, message.correlation);
-    failed->is_reply = true;
-    home_.send(told.actor, message.destination, std::move(failed), {});
+    // No such monitor: a duplicate, or a race with demonitor.
+    if (matches.empty()) return true;
+    if (!matches.front().for_reply) return false;
+    const call_error error =
+        notice.reason == end_reason::node_down ? call_error::node_down : call_error::no_actor;
+    envelope_ptr reply =
+        home_.encoded(request_failed{{message.correlation}, error}, message.correlation);
+    reply->is_reply = true;
+    home_.send(notice.actor, message.destination, std::move(reply), {});
     return true;
 }
 
-void node_monitors::tell(const monitor& asked, actor_id watched, std::string_view reason,
+void node_monitors::tell(const monitor& entry, actor_id watched, std::string_view reason,
                          std::optional<std::uint64_t> partition_key) {
-    send_options options = options_of(asked);
+    send_options options = options_of(entry);
     options.partition_key = partition_key;
-    home_.send_plain(watched, asked.watcher, down{watched, std::string(reason)}, options,
-                     asked.number);
+    home_.send_plain(watched, entry.watcher, down{watched, std::string(reason)}, options,
+                     entry.number);
 }
 
 void node_monitors::gone(actor_id address, std::string_view reason, actor_id last) {
     const auto row = watchers_.find(address);
     if (row == watchers_.end()) return;
-    const std::vector<monitor> told = std::move(row->second);
+    const std::vector<monitor> entries = std::move(row->second);
     watchers_.erase(row);
-    for (const monitor& each : told) tell(each, address, reason, last.local);
+    for (const monitor& each : entries) tell(each, address, reason, last.local);
 }
 
 bool node_monitors::concern(node_id other) const {
@@ -123,22 +123,22 @@ bool node_monitors::concern(node_id other) const {
            });
 }
 
-void node_monitors::node_lost(node_id lost) {
-    std::vector<std::pair<actor_id, monitor>> told;
-    // Only this connection may be gone, and the other node not told: then what it watches here says
-    // so on whatever way there is.
-    for (auto at = watchers_.begin(); at != watchers_.end();) {
-        std::erase_if(at->second, [&](const monitor& each) {
-            if (each.watcher.node == lost) told.emplace_back(at->first, each);
-            return each.watcher.node == lost;
+void node_monitors::node_lost(node_id peer) {
+    std::vector<std::pair<actor_id, monitor>> entries;
+    // The peer may still be up and unaware of the disconnect, so notify its watchers over any
+    // remaining route.
+    for (auto it = watchers_.begin(); it != watchers_.end();) {
+        std::erase_if(it->second, [&](const monitor& each) {
+            if (each.watcher.node == peer) entries.emplace_back(it->first, each);
+            return each.watcher.node == peer;
         });
-        at = at->second.empty() ? watchers_.erase(at) : std::next(at);
+        it = it->second.empty() ? watchers_.erase(it) : std::next(it);
     }
-    for (const auto& [who, monitors] : watching_) {
-        if (who.second.node != lost) continue;
-        for (const monitor& each : monitors) told.emplace_back(who.second, each);
+    for (const auto& [key, monitors] : watching_) {
+        if (key.second.node != peer) continue;
+        for (const monitor& each : monitors) entries.emplace_back(key.second, each);
     }
-    for (const auto& [watched, each] : told) {
+    for (const auto& [watched, each] : entries) {
         home_.send_plain(watched, each.watcher, down{watched, std::string(end_reason::node_down)},
                          {}, each.number);
     }
@@ -146,28 +146,29 @@ void node_monitors::node_lost(node_id lost) {
 
 // ---- requests ----------------------------------------------------------------------------------
 
-request_id node_requests::ask(actor_id self, actor_id to, envelope_ptr&& message, duration timeout,
-                              const request_options& how) {
+request_id node_requests::ask(actor_id self, actor_id target, envelope_ptr&& message,
+                              duration timeout, const request_options& options) {
     const std::uint64_t correlation = correlation_bit | home_.next_correlation();
     const timer_id timer = home_.start_timer(
         *home_.clock, self, timeout,
         home_.encoded(request_failed{{correlation}, call_error::timeout}, correlation));
-    questions_[correlation] = {self, to, timer, how.monitored};
-    if (how.monitored) {
-        monitors_.watch({self, correlation, true, how.send.reliable.value_or(false)}, to, how.send);
+    questions_[correlation] = {self, target, timer, options.monitored};
+    if (options.monitored) {
+        monitors_.watch({self, correlation, true, options.send.reliable.value_or(false)}, target,
+                        options.send);
     }
     message->correlation = correlation;
-    home_.send(self, to, std::move(message), how.send);
+    home_.send(self, target, std::move(message), options.send);
     return {correlation};
 }
 
 bool node_requests::settle(envelope& message) {
-    const auto found = questions_.find(message.correlation);
-    if (found == questions_.end() || found->second.asker != message.destination) return false;
-    const question asked = found->second;
-    questions_.erase(found);
-    if (!message.is_timer) home_.clock->cancel_timer(asked.timer);
-    if (asked.monitored) monitors_.unwatch(asked.asker, asked.asked, message.correlation);
+    const auto it = questions_.find(message.correlation);
+    if (it == questions_.end() || it->second.asker != message.destination) return false;
+    const question entry = it->second;
+    questions_.erase(it);
+    if (!message.is_timer) home_.clock->cancel_timer(entry.timer);
+    if (entry.monitored) monitors_.unwatch(entry.asker, entry.asked, message.correlation);
     message.is_reply = true;  // a timeout too
     return true;
 }

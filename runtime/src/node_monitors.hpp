@@ -11,8 +11,7 @@
 
 namespace partita::detail {
 
-/// The part of a node that tells who watches an actor that it is gone. A monitor is a row at both
-/// ends: of what is watched here, and of who watches from here.
+/// Notifies watchers when an actor ends. A monitor is stored on the nodes of both actors.
 class node_monitors {
    public:
     explicit node_monitors(node_core& home) : home_(home) {}
@@ -20,23 +19,22 @@ class node_monitors {
     struct monitor {
         actor_id watcher;
         std::uint64_t number = 0;
-        /// The watcher waits for a reply that has this number: then it gets request_failed in place
-        /// of `down`.
+        /// The watcher awaits the reply with this number and gets request_failed, not `down`.
         bool for_reply = false;
         bool reliable = false;
     };
     void watch(const monitor&, actor_id watched, const send_options&);
-    /// Without a number: all of that watcher.
+    /// Without a number, cancels all of the watcher's monitors of `watched`.
     void unwatch(actor_id watcher, actor_id watched, std::optional<std::uint64_t> number);
 
-    /// The messages of monitors. False: it is for the actor.
+    /// Handles a monitor message. Returns false if it must be delivered to the actor.
     [[nodiscard]] bool take(const envelope&);
-    /// Nobody is at that address any more. `last` is what was there: its messages come first.
+    /// Notifies the watchers of `address`, after the messages of its former holder `last`.
     void gone(actor_id address, std::string_view reason, actor_id last);
-    /// That actor needs no more to be told.
+    /// Cancels all monitors of this watcher.
     void forget(actor_id watcher);
     void node_lost(node_id);
-    /// Whether there is one between this node and that.
+    /// Whether any monitor involves that node.
     [[nodiscard]] bool concern(node_id) const;
 
    private:
@@ -47,8 +45,8 @@ class node_monitors {
     [[nodiscard]] bool take_down(const envelope&);
 
     node_core& home_;
-    std::map<actor_id, std::vector<monitor>> watchers_;    // of those watched here
-    std::map<watched_by, std::vector<monitor>> watching_;  // who here watches, whom anywhere
+    std::map<actor_id, std::vector<monitor>> watchers_;    // by local watched actor
+    std::map<watched_by, std::vector<monitor>> watching_;  // monitors held by local actors
 };
 
 /// The part of a node that keeps the requests of handler actors until they are answered, fail or
@@ -57,11 +55,11 @@ class node_requests {
    public:
     node_requests(node_core& home, node_monitors& monitors) : home_(home), monitors_(monitors) {}
 
-    request_id ask(actor_id self, actor_id to, envelope_ptr&&, duration timeout,
+    request_id ask(actor_id self, actor_id target, envelope_ptr&&, duration timeout,
                    const request_options&);
-    /// A reply to a request, its failure or its timeout: false when nobody waits for it any more.
+    /// Completes a request with its reply, failure or timeout. Returns false if it is not pending.
     [[nodiscard]] bool settle(envelope&);
-    /// Correlations of requests bear it, those of calls do not.
+    /// Set in the correlations of requests, but not of calls.
     static constexpr std::uint64_t correlation_bit = 1ULL << 63;
 
    private:

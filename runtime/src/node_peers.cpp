@@ -12,34 +12,34 @@ namespace partita::detail {
 void peer_table::add(node_id id, std::uint64_t incarnation) {
     entry& fresh = up_[id];
     fresh = {incarnation, {}};
-    fresh.channels.reserve(2);  // where none are declared there are so many
+    fresh.channels.reserve(2);  // the count when none are declared
 }
 
 std::optional<std::uint64_t> peer_table::life_of(node_id id) const {
-    const auto found = up_.find(id);
-    if (found == up_.end()) return std::nullopt;
-    return found->second.incarnation;
+    const auto it = up_.find(id);
+    if (it == up_.end()) return std::nullopt;
+    return it->second.incarnation;
 }
 
 bool peer_table::remove(node_id id) { return up_.erase(id) != 0; }
 
 bool peer_table::add_channel(node_id id, std::uint64_t channel) {
-    const auto found = up_.find(id);
-    if (found == up_.end()) return false;
-    auto& channels = found->second.channels;
+    const auto it = up_.find(id);
+    if (it == up_.end()) return false;
+    auto& channels = it->second.channels;
     if (std::find(channels.begin(), channels.end(), channel) != channels.end()) return false;
     channels.push_back(channel);
     return true;
 }
 
 bool peer_table::remove_channel(node_id id, std::uint64_t channel) {
-    const auto found = up_.find(id);
-    return found != up_.end() && std::erase(found->second.channels, channel) != 0;
+    const auto it = up_.find(id);
+    return it != up_.end() && std::erase(it->second.channels, channel) != 0;
 }
 
 std::vector<std::uint64_t> peer_table::channels_of(node_id id) const {
-    const auto found = up_.find(id);
-    return found == up_.end() ? std::vector<std::uint64_t>{} : found->second.channels;
+    const auto it = up_.find(id);
+    return it == up_.end() ? std::vector<std::uint64_t>{} : it->second.channels;
 }
 
 std::vector<std::pair<node_id, std::uint64_t>> peer_table::lives() const {
@@ -68,12 +68,12 @@ bool peer_table::callback::wants(node_id id, std::optional<std::uint64_t> channe
 template <typename Call>
 void peer_table::each_callback(const Call& call) {
     const std::uint64_t last = last_handle_;
-    for (auto at = callbacks_.begin(); at != callbacks_.end() && at->first <= last;) {
-        if (stopping_) return;  // it crashed in one of them
-        const std::uint64_t handle = at->first;
-        const std::shared_ptr<const callback> kept = at->second;  // it may cancel itself
-        call(*kept);
-        at = callbacks_.upper_bound(handle);
+    for (auto it = callbacks_.begin(); it != callbacks_.end() && it->first <= last;) {
+        if (stopping_) return;  // the node crashed in a callback
+        const std::uint64_t handle = it->first;
+        const std::shared_ptr<const callback> current = it->second;  // it may cancel itself
+        call(*current);
+        it = callbacks_.upper_bound(handle);
     }
 }
 
@@ -90,7 +90,7 @@ void peer_table::tell_down(node_id id, std::optional<std::uint64_t> channel,
     });
 }
 
-// ---- peers that come and go --------------------------------------------------------------------
+// ---- connection events -------------------------------------------------------------------------
 
 actor_id node_peers::manager() const { return actor_id::named(home_.id, membership_name); }
 
@@ -99,15 +99,15 @@ void node_peers::tell_manager(const Event& event) {
     if (home_.overlay->dynamic()) home_.send_plain(manager(), manager(), event);
 }
 
-void node_peers::contact_known(const std::string& address, node_id who) {
-    tell_manager(membership_contact{address, who});
+void node_peers::contact_known(const std::string& address, node_id peer) {
+    tell_manager(membership_contact{address, peer});
 }
 
 void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
     table_.add(peer.id, incarnation);
     if (home_.moves) home_.moves->parted.erase(peer.id);
     tell(node_up{peer.id, incarnation});
-    // The first thread tells it.
+    // Only the first thread notifies the membership actor.
     if (home_.options.thread == 0) tell_manager(membership_peer_up{peer, incarnation});
     table_.tell_up(peer.id, {});
 }
@@ -115,7 +115,7 @@ void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
 void node_peers::down(node_id peer, std::string_view reason) {
     const bool was_up = table_.contains(peer);
     if (was_up) forget(peer, reason);
-    if (home_.options.thread != 0) return;  // the first one tells it
+    if (home_.options.thread != 0) return;  // as in up()
     if (reason == nobody_asks) return tell_manager(membership_peer_parted{peer});
     if (was_up || home_.overlay->writes_letters()) tell_manager(membership_peer_down{peer});
 }
@@ -142,24 +142,25 @@ void node_peers::forget(node_id peer, std::string_view reason) {
 
 void node_peers::join(const peer_spec& contact) {
     if (home_.overlay->dynamic()) return tell_manager(membership_join{contact, duration{0}});
-    const overlay_actions wanted = home_.overlay->handle(join_asked{contact});
-    for (const peer_spec& each : wanted.connect) home_.outside.connections->connect(home_.id, each);
-    for (const node_id each : wanted.joined) tell(member_joined{each});
+    const overlay_actions actions = home_.overlay->handle(join_asked{contact});
+    for (const peer_spec& each : actions.connect)
+        home_.outside.connections->connect(home_.id, each);
+    for (const node_id each : actions.joined) tell(member_joined{each});
 }
 
-void node_peers::leave(node_id who) {
-    if (home_.overlay->dynamic()) return tell_manager(membership_leave{who});
-    const overlay_actions wanted = home_.overlay->handle(leave_asked{who});
-    for (const node_id each : wanted.disconnect) {
+void node_peers::leave(node_id peer) {
+    if (home_.overlay->dynamic()) return tell_manager(membership_leave{peer});
+    const overlay_actions actions = home_.overlay->handle(leave_asked{peer});
+    for (const node_id each : actions.disconnect) {
         home_.outside.connections->disconnect(home_.id, each);
         forget(each, "disconnected");
     }
-    for (const node_id each : wanted.left) tell(member_left{each});
+    for (const node_id each : actions.left) tell(member_left{each});
 }
 
-// ---- who wants to know -------------------------------------------------------------------------
+// ---- subscriptions -----------------------------------------------------------------------------
 
-/// Where everybody is a member from the start, nobody asked for connections yet.
+/// With preset membership, connections are first requested here.
 void node_peers::ask_for_all() {
     if (home_.overlay->dynamic() || std::exchange(asked_, true)) return;
     const std::vector<node_id> members = home_.overlay->members();

@@ -16,15 +16,15 @@
 
 namespace partita::detail {
 
-/// Who is connected, on which channels, and who is called back. A callback may add and cancel
-/// callbacks; those it adds hear of the next event.
+/// Connected peers, their channels, and callbacks. A callback may add or cancel callbacks; new ones
+/// first run on the next event.
 class peer_table {
    public:
-    /// `stopping`: whether the node is no more, and calls nobody.
+    /// No callbacks run while `stopping` is true.
     explicit peer_table(const bool& stopping = runs_on) : stopping_(stopping) {}
 
     void add(node_id, std::uint64_t incarnation);
-    /// Of one that is up.
+    /// The incarnation of a connected peer.
     [[nodiscard]] std::optional<std::uint64_t> life_of(node_id) const;
     /// False when it was not up.
     bool remove(node_id);
@@ -62,8 +62,8 @@ class peer_table {
     std::uint64_t last_handle_ = 0;
 };
 
-/// The part of a node that knows its peers, and whom on this node it concerns when one comes or
-/// goes: callbacks, actors that called monitor_nodes, and the overlay.
+/// Tracks a node's peers and reports changes to callbacks, to actors that called monitor_nodes, and
+/// to the overlay.
 class node_peers {
    public:
     explicit node_peers(node_core& home) : home_(home), table_(home.stopping) {}
@@ -72,21 +72,21 @@ class node_peers {
     void up(const peer_spec&, std::uint64_t incarnation);
     void down(node_id, std::string_view reason);
     void contact_known(const std::string& address, node_id);
-    /// True: that was its last channel.
+    /// Returns true if this was the peer's last channel.
     [[nodiscard]] bool channel_down(node_id, std::uint64_t channel);
     void channel_up(node_id, std::uint64_t channel);
-    /// Like down, but the overlay is not told: it may be the one that wants it.
+    /// Like down, but does not notify the overlay, which may be the caller.
     void forget(node_id, std::string_view reason);
 
     void join(const peer_spec& contact);
     void leave(node_id);
 
-    /// The overlay is changing: connections end, here and elsewhere, that say nothing of nodes.
+    /// During an overlay switch, a closed connection does not imply a node failure.
     void set_changing(bool changing) { home_.overlay_changes().going_on = changing; }
     [[nodiscard]] bool is_changing() const { return home_.moves && home_.moves->going_on; }
-    /// An overlay that is no more had it connected.
+    /// Marks a peer as connected only by a retired overlay.
     void part(node_id peer) { home_.overlay_changes().parted.insert(peer); }
-    /// Whether its connection may end though the node is well.
+    /// Whether the connection may close while the peer is healthy.
     [[nodiscard]] bool may_part(node_id peer) const {
         return home_.moves && (home_.moves->going_on || home_.moves->parted.contains(peer));
     }
@@ -96,16 +96,16 @@ class node_peers {
     bool cancel(event_handle handle) { return table_.cancel(handle); }
     void watch(actor_id watcher);
     void unwatch(actor_id watcher) { std::erase(watchers_, watcher); }
-    /// Tells the actors that watch: node_up, member_joined, ...
+    /// Sends an event such as node_up or member_joined to all watchers.
     template <described Event>
     void tell(const Event& event) {
-        std::erase_if(watchers_, [&](actor_id who) { return home_.find(who) == nullptr; });
-        const std::vector<actor_id> told = watchers_;
-        for (const actor_id watcher : told) home_.send_plain(manager(), watcher, event);
+        std::erase_if(watchers_, [&](actor_id actor) { return home_.find(actor) == nullptr; });
+        const std::vector<actor_id> recipients = watchers_;
+        for (const actor_id watcher : recipients) home_.send_plain(manager(), watcher, event);
     }
 
    private:
-    /// Who runs the overlay, if it has a protocol.
+    /// The membership actor, which exists only for dynamic overlays.
     [[nodiscard]] actor_id manager() const;
     template <described Event>
     void tell_manager(const Event&);

@@ -5,27 +5,27 @@
 
 namespace partita::detail {
 
-bool read_option(std::string_view text, std::uint32_t& into) {
-    const auto read = parse_number<std::uint32_t>(text, 0, 1'000'000);
-    if (read) into = *read;
-    return read.has_value();
+bool read_option(std::string_view text, std::uint32_t& value) {
+    const auto result = parse_number<std::uint32_t>(text, 0, 1'000'000);
+    if (result) value = *result;
+    return result.has_value();
 }
 
-/// No timer may be over at once again and again.
-bool read_option(std::string_view text, duration& into) {
-    const auto read = parse_duration(text);
-    const bool fits = read && (*read == duration{0} || *read >= std::chrono::milliseconds(1));
-    if (fits) into = *read;
+/// Rejects nonzero durations below 1 ms, which would make timers spin.
+bool read_option(std::string_view text, duration& value) {
+    const auto result = parse_duration(text);
+    const bool fits = result && (*result == duration{0} || *result >= std::chrono::milliseconds(1));
+    if (fits) value = *result;
     return fits;
 }
 
-bool read_option(std::string_view text, bool& into) {
-    into = text == "yes";
-    return into || text == "no";
+bool read_option(std::string_view text, bool& value) {
+    value = text == "yes";
+    return value || text == "no";
 }
 
-bool read_option(std::string_view text, std::string& into) {
-    into = text;
+bool read_option(std::string_view text, std::string& value) {
+    value = text;
     return true;
 }
 

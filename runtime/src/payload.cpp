@@ -9,8 +9,8 @@
 namespace partita {
 
 void payload::grow(std::size_t needed) const {
-    const std::size_t wanted = needed > capacity_ ? std::max(needed, capacity_ * 2) : needed;
-    detail::block_ref block(detail::memory_block::make(std::max(wanted, inline_capacity)));
+    const std::size_t capacity = needed > capacity_ ? std::max(needed, capacity_ * 2) : needed;
+    detail::block_ref block(detail::memory_block::make(std::max(capacity, inline_capacity)));
     if (size_ != 0) std::memcpy(block->data(), data(), size_);
     capacity_ = block->capacity();
     large_ = std::move(block);
@@ -37,20 +37,20 @@ std::size_t payload::attached_bytes() const {
 
 void payload::flatten() const {
     const std::unique_ptr<std::vector<attachment>> pieces = std::move(attached_);
-    payload whole;
+    payload flat;
     std::size_t bytes = size_;
     for (const attachment& each : *pieces) bytes += each.content.size();
-    whole.grow(bytes);
-    std::size_t done = 0;
+    flat.grow(bytes);
+    std::size_t offset = 0;
     for (const attachment& each : *pieces) {
-        whole.append(data() + done, each.position - done);
-        whole.append(each.content.bytes().data(), each.content.size());
-        done = each.position;
+        flat.append(data() + offset, each.position - offset);
+        flat.append(each.content.bytes().data(), each.content.size());
+        offset = each.position;
     }
-    whole.append(data() + done, size_ - done);
-    size_ = whole.size_;
-    capacity_ = whole.capacity_;
-    large_ = std::move(whole.large_);
+    flat.append(data() + offset, size_ - offset);
+    size_ = flat.size_;
+    capacity_ = flat.capacity_;
+    large_ = std::move(flat.large_);
 }
 
 void payload::copy(const payload& other) {
@@ -69,7 +69,7 @@ void payload::take(payload& other) noexcept {
 
 namespace {
 
-/// Bytes as a little-endian word, whatever the machine's own order.
+/// Reads a little-endian word on any host.
 std::uint64_t word_at(const std::byte* bytes, std::size_t count) {
     std::uint64_t word = 0;
     std::memcpy(&word, bytes, count);
@@ -82,15 +82,16 @@ std::uint64_t word_at(const std::byte* bytes, std::size_t count) {
 std::uint64_t digest_of(std::span<const std::byte> bytes) {
     constexpr std::uint64_t multiplier = 0x9fb21c651e98df25ULL;
     std::uint64_t hash = bytes.size() * multiplier;
-    const std::byte* at = bytes.data();
-    for (const std::byte* const end = at + bytes.size() / 8 * 8; at != end; at += 8) {
-        hash = (hash ^ word_at(at, 8)) * multiplier;
+    const std::byte* cursor = bytes.data();
+    for (const std::byte* const end = cursor + bytes.size() / 8 * 8; cursor != end; cursor += 8) {
+        hash = (hash ^ word_at(cursor, 8)) * multiplier;
         hash ^= hash >> 29;
     }
     if (const std::size_t rest = bytes.size() % 8; rest != 0) {
         // One load is faster than a copy of variable length.
-        const std::uint64_t last =
-            bytes.size() > 8 ? word_at(at + rest - 8, 8) >> (64 - 8 * rest) : word_at(at, rest);
+        const std::uint64_t last = bytes.size() > 8
+                                       ? word_at(cursor + rest - 8, 8) >> (64 - 8 * rest)
+                                       : word_at(cursor, rest);
         hash = (hash ^ last) * multiplier;
     }
     return mix_bits(hash);

@@ -15,9 +15,9 @@ namespace partita {
 
 namespace detail {
 
-/// What a message did to an actor.
+/// The effect of a message on an actor.
 struct reaction {
-    rehearsal::state after = 0;  // 0: it did more than can be taken back
+    rehearsal::state after = 0;  // 0: it had effects outside the sandbox
     std::uint64_t effects = 0;
 };
 
@@ -49,9 +49,9 @@ class rehearsal::sandbox final : private clock_port,
     explicit sandbox(std::vector<node_id> members) : members_(std::move(members)) {}
     ~sandbox() override { nodes_.clear(); }
 
-    state state_of(running_node& where, actor_id who) {
+    state state_of(running_node& home, actor_id actor) {
         const auto* const cell =
-            dynamic_cast<const handler_cell*>(static_cast<detail::live_node&>(where).find(who));
+            dynamic_cast<const handler_cell*>(static_cast<detail::live_node&>(home).find(actor));
         if (cell == nullptr) return 0;
         std::unique_ptr<behaviour> copy = cell->body().copy();
         if (!copy) return 0;
@@ -67,9 +67,9 @@ class rehearsal::sandbox final : private clock_port,
     bool commutes(state before, const envelope& message, std::span<const envelope* const> others) {
         std::uint64_t key = mix_bits(before ^ digest_of_content(message));
         for (const envelope* const each : others) key += mix_bits(digest_of_content(*each));
-        const auto known = commuting_.insert(mix_bits(key));
-        if (known.fresh) known.value = commutes_anywhere(before, message, others);
-        return known.value;
+        const auto slot = commuting_.insert(mix_bits(key));
+        if (slot.fresh) slot.value = commutes_anywhere(before, message, others);
+        return slot.value;
     }
 
    private:
@@ -94,34 +94,35 @@ class rehearsal::sandbox final : private clock_port,
         sandbox& ports;
     };
 
-    state add(actor_state one) {
+    state add(actor_state actor) {
         const state digest =
-            mix_bits(one.body->state_digest() ^ mix_bits(one.id.node.bits() ^ one.id.local)) | 1;
-        const auto known = states_.insert(digest);
-        if (known.fresh) known.value = std::move(one);
+            mix_bits(actor.body->state_digest() ^ mix_bits(actor.id.node.bits() ^ actor.id.local)) |
+            1;
+        const auto slot = states_.insert(digest);
+        if (slot.fresh) slot.value = std::move(actor);
         return digest;
     }
 
-    /// In every state that some of the others lead to, each of which comes once.
+    /// Checks every state reachable by delivering a subset of `others` in any order.
     bool commutes_anywhere(state before, const envelope& message,
                            std::span<const envelope* const> others) {
         constexpr std::size_t others_max = 16;
         constexpr std::size_t places_max = 4'096;
         struct place {
             state now = 0;
-            std::uint32_t taken = 0;  // of the others, a bit each
+            std::uint32_t taken = 0;  // bit set of delivered `others`
         };
         if (others.size() > others_max) return false;
         std::vector<place> open{{before}};
-        digest_table<bool> seen;
-        for (std::size_t at = 0; at < open.size(); ++at) {
+        digest_table<bool> visited;
+        for (std::size_t index = 0; index < open.size(); ++index) {
             if (open.size() > places_max) return false;
-            const place from = open[at];
-            for (std::size_t which = 0; which < others.size(); ++which) {
-                if ((from.taken >> which & 1) != 0) continue;
-                if (!commute_in(from.now, message, *others[which])) return false;
-                const place next{take(from.now, *others[which]).after, from.taken | 1U << which};
-                if (seen.insert(mix_bits(next.now ^ next.taken)).fresh) open.push_back(next);
+            const place origin = open[index];
+            for (std::size_t bit = 0; bit < others.size(); ++bit) {
+                if ((origin.taken >> bit & 1) != 0) continue;
+                if (!commute_in(origin.now, message, *others[bit])) return false;
+                const place next{take(origin.now, *others[bit]).after, origin.taken | 1U << bit};
+                if (visited.insert(mix_bits(next.now ^ next.taken)).fresh) open.push_back(next);
             }
         }
         return true;
@@ -141,33 +142,33 @@ class rehearsal::sandbox final : private clock_port,
 
     reaction take(state before, const envelope& message) {
         if (before == 0) return {};
-        const auto known = reactions_.insert(mix_bits(before ^ digest_of_content(message)));
-        if (known.fresh) {
-            const reaction found = react(*states_.find(before), message);
-            *reactions_.find(mix_bits(before ^ digest_of_content(message))) = found;
-            return found;
+        const auto slot = reactions_.insert(mix_bits(before ^ digest_of_content(message)));
+        if (slot.fresh) {
+            const reaction result = react(*states_.find(before), message);
+            *reactions_.find(mix_bits(before ^ digest_of_content(message))) = result;
+            return result;
         }
-        return known.value;
+        return slot.value;
     }
 
-    reaction react(const actor_state& from, const envelope& message) {
-        // Another actor of the node is no part of the state.
-        if (message.destination.local != from.id.local &&
-            message.destination != actor_id::named(from.id.node, from.name))
+    reaction react(const actor_state& origin, const envelope& message) {
+        // Other actors of the node are not part of the state.
+        if (message.destination.local != origin.id.local &&
+            message.destination != actor_id::named(origin.id.node, origin.name))
             return {};
-        detail::live_node& home = node_of(from.id.node);
+        detail::live_node& home = node_of(origin.id.node);
         effects_ = 0;
         is_isolated_ = true;
-        handler_cell cell(from.body->copy());
-        cell.id = from.id;
-        cell.name = from.name;
+        handler_cell cell(origin.body->copy());
+        cell.id = origin.id;
+        cell.name = origin.name;
         cell.take(home, envelopes_.copy(message), event_kind::deliver);
         if (!cell.alive || home.delivery || home.by_tree) is_isolated_ = false;
         if (!is_isolated_) {
-            nodes_.erase(from.id.node);  // with all that it did there
+            nodes_.erase(origin.id.node);  // discard the side effects
             return {};
         }
-        return {add({from.id, from.name, cell.body().copy()}), effects_};
+        return {add({origin.id, origin.name, cell.body().copy()}), effects_};
     }
 
     detail::live_node& node_of(node_id id) {
@@ -189,11 +190,11 @@ class rehearsal::sandbox final : private clock_port,
         return static_cast<detail::live_node&>(*node);
     }
 
-    void add_effect(const envelope& message, std::uint64_t how) {
-        effects_ = mix_bits(effects_ + digest_of_content(message) + how) | 1;  // in order
+    void add_effect(const envelope& message, std::uint64_t salt) {
+        effects_ = mix_bits(effects_ + digest_of_content(message) + salt) | 1;  // in order
     }
 
-    // What actors do with messages and timers.
+    // Messages and timers are recorded as effects.
     [[nodiscard]] time_point now() const override { return {}; }
     timer_id start_timer(duration delay, envelope_ptr message) override {
         const auto length = static_cast<std::uint64_t>(delay.count());
@@ -213,7 +214,7 @@ class rehearsal::sandbox final : private clock_port,
         return {};
     }
 
-    // All else.
+    // All other operations break isolation.
     void watch(node_id, node_id) override { is_isolated_ = false; }
     void connect(node_id, const peer_spec&) override { is_isolated_ = false; }
     void disconnect(node_id, node_id) override { is_isolated_ = false; }
@@ -254,8 +255,8 @@ rehearsal::rehearsal(std::vector<node_id> members)
     : sandbox_(std::make_unique<sandbox>(std::move(members))) {}
 rehearsal::~rehearsal() = default;
 
-rehearsal::state rehearsal::state_of(running_node& where, actor_id who) {
-    return sandbox_->state_of(where, who);
+rehearsal::state rehearsal::state_of(running_node& home, actor_id actor) {
+    return sandbox_->state_of(home, actor);
 }
 const envelope* rehearsal::keep(const envelope& message) { return sandbox_->keep(message); }
 bool rehearsal::commutes(state before, const envelope& message,

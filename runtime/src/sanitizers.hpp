@@ -2,8 +2,7 @@
 
 #include <cstddef>
 
-// AddressSanitizer and ThreadSanitizer must be told of every switch between stacks; without them
-// these calls are nothing.
+// Reports stack switches to AddressSanitizer and ThreadSanitizer. No-ops in other builds.
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
 #define PARTITA_ASAN 1
@@ -46,10 +45,10 @@ struct switch_record {
 
 inline void before_switch_to([[maybe_unused]] switch_record& record,
                              [[maybe_unused]] const void* bottom,
-                             [[maybe_unused]] std::size_t bytes,
-                             [[maybe_unused]] bool leaving_for_good, [[maybe_unused]] void* fiber) {
+                             [[maybe_unused]] std::size_t bytes, [[maybe_unused]] bool is_final,
+                             [[maybe_unused]] void* fiber) {
 #if defined(PARTITA_ASAN)
-    __sanitizer_start_switch_fiber(leaving_for_good ? nullptr : &record.fake_stack, bottom, bytes);
+    __sanitizer_start_switch_fiber(is_final ? nullptr : &record.fake_stack, bottom, bytes);
 #endif
 #if defined(PARTITA_TSAN)
     __tsan_switch_to_fiber(fiber, 0);

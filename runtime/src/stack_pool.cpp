@@ -15,12 +15,12 @@ namespace {
 
 constexpr std::size_t stack_bytes_least = 16u << 10;
 constexpr std::size_t stack_bytes_most = 16u << 20;
-constexpr std::size_t slab_bytes = 17u << 20;  // one stack of the largest, 256 of the usual
+constexpr std::size_t slab_bytes = 17u << 20;  // one stack of maximum size, or 256 of default size
 constexpr std::uint64_t canary = 0x7061727469746121ULL;
 constexpr std::size_t canary_words = 8;
 constexpr std::size_t line_bytes = 64;
-// Tops lie 24 to 64 lines above the start of a page, so that what a waiting fiber usually has on
-// its stack, about a kilobyte, is on one page.
+// Stack tops are 24 to 64 cache lines above a page boundary, so that the typical kilobyte used by a
+// waiting fiber fits in one page.
 constexpr std::size_t colour_least = 24;
 constexpr std::size_t colours = 41;
 
@@ -30,8 +30,8 @@ std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
 
 }  // namespace
 
-stack_pool::stack_pool(const options& wanted)
-    : options_(wanted), page_bytes_(static_cast<std::size_t>(sysconf(_SC_PAGESIZE))) {
+stack_pool::stack_pool(const options& config)
+    : options_(config), page_bytes_(static_cast<std::size_t>(sysconf(_SC_PAGESIZE))) {
     options_.stack_bytes = rounded_up(
         std::clamp<std::size_t>(options_.stack_bytes, stack_bytes_least, stack_bytes_most),
         page_bytes_);
@@ -46,50 +46,50 @@ stack_pool::~stack_pool() {
 
 void stack_pool::map_slab() {
     // NORESERVE: a stack costs memory only where it is touched.
-    void* const fresh = mmap(nullptr, slab_bytes, PROT_READ | PROT_WRITE,
-                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
-    if (fresh == MAP_FAILED) throw std::bad_alloc();
-    madvise(fresh, slab_bytes, MADV_NOHUGEPAGE);
-    slabs_.push_back(static_cast<std::byte*>(fresh));
-    free_.reserve(made_ + slab_bytes / stride_);
+    void* const slab = mmap(nullptr, slab_bytes, PROT_READ | PROT_WRITE,
+                            MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+    if (slab == MAP_FAILED) throw std::bad_alloc();
+    madvise(slab, slab_bytes, MADV_NOHUGEPAGE);
+    slabs_.push_back(static_cast<std::byte*>(slab));
+    free_.reserve(total_ + slab_bytes / stride_);
 }
 
-/// Within its place a stack begins `colour` bytes in; its lowest page, or nearly that, is the guard
-/// page's or lies below the canary.
-stack_pool::stack stack_pool::carve(std::byte* place, std::size_t number) const {
+/// The stack starts `colour` bytes after `base`. About its lowest page is the guard page or lies
+/// below the canary.
+stack_pool::stack stack_pool::carve(std::byte* base, std::size_t number) const {
     const std::size_t colour = (colour_least + number % colours) * line_bytes;
-    stack carved{place + colour, options_.stack_bytes, nullptr};
+    stack result{base + colour, options_.stack_bytes, nullptr};
     const bool guarded =
-        number < options_.guarded_max && mprotect(place, page_bytes_, PROT_NONE) == 0;
+        number < options_.guarded_max && mprotect(base, page_bytes_, PROT_NONE) == 0;
     // Also when the kernel has no mapping left for a guard.
-    if (!guarded) carved.canary = carved.bottom + page_bytes_;
-    return carved;
+    if (!guarded) result.canary = result.bottom + page_bytes_;
+    return result;
 }
 
 stack_pool::stack stack_pool::take() {
     if (free_.empty()) {  // one at a time: each guard page takes a system call
-        const std::size_t index = made_ % (slab_bytes / stride_);
+        const std::size_t index = total_ % (slab_bytes / stride_);
         if (index == 0) map_slab();
-        free_.push_back(carve(slabs_.back() + index * stride_, made_++));
+        free_.push_back(carve(slabs_.back() + index * stride_, total_++));
     }
-    const stack taken = free_.back();
+    const stack result = free_.back();
     free_.pop_back();
     // A guarded stack has no canary: it would be a page and a cache line more to touch.
-    for (std::size_t word = 0; taken.canary != nullptr && word < canary_words; ++word) {
-        std::memcpy(taken.canary + word * sizeof canary, &canary, sizeof canary);
+    for (std::size_t word = 0; result.canary != nullptr && word < canary_words; ++word) {
+        std::memcpy(result.canary + word * sizeof canary, &canary, sizeof canary);
     }
-    return taken;
+    return result;
 }
 
-void stack_pool::give_back(stack used) noexcept {
-    detail::unpoison(used.bottom, used.bytes);
-    free_.push_back(used);
+void stack_pool::give_back(stack region) noexcept {
+    detail::unpoison(region.bottom, region.bytes);
+    free_.push_back(region);
 }
 
-bool stack_pool::intact(const stack& checked) {
-    if (checked.canary == nullptr) return true;
+bool stack_pool::intact(const stack& region) {
+    if (region.canary == nullptr) return true;
     std::uint64_t word = 0;
-    std::memcpy(&word, checked.canary + (canary_words - 1) * sizeof canary, sizeof word);
+    std::memcpy(&word, region.canary + (canary_words - 1) * sizeof canary, sizeof word);
     return word == canary;
 }
 

@@ -10,15 +10,15 @@
 
 namespace partita {
 
-std::string label_of(const disk_operation& what) {
-    std::string text(to_text(what.verb));
-    if (what.file.empty() && !what.of_storage) text += " batch";
-    if (!what.file.empty()) text += what.file == "batch" ? " ./" : " ";
-    for (const char each : what.file) {
-        const bool divides = each == ' ' || each == '\t' || each == '\\';
-        divides ? text += hex_escape(each) : text += each;
+std::string label_of(const disk_operation& operation) {
+    std::string text(to_text(operation.verb));
+    if (operation.file.empty() && !operation.of_storage) text += " batch";
+    if (!operation.file.empty()) text += operation.file == "batch" ? " ./" : " ";
+    for (const char each : operation.file) {
+        const bool needs_escape = each == ' ' || each == '\t' || each == '\\';
+        needs_escape ? text += hex_escape(each) : text += each;
     }
-    return text + " #" + std::to_string(what.ordinal);
+    return text + " #" + std::to_string(operation.ordinal);
 }
 
 void conclude(envelope& receipt, std::optional<disk_error> error) {

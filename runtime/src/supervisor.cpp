@@ -8,7 +8,7 @@
 namespace partita {
 namespace {
 
-/// What is spawned meanwhile is not linked yet.
+/// Marks the supervisor as starting a child, which is not linked yet.
 class starting {
    public:
     explicit starting(context& self)
@@ -31,54 +31,54 @@ child_spec child_fiber(std::string name, fiber_function body) {
     return {std::move(name), std::move(start)};
 }
 
-child_spec child_supervisor(std::string name, supervision what) {
-    return child<supervisor>(std::move(name), std::move(what)).shut_down_within(duration::max());
+child_spec child_supervisor(std::string name, supervision config) {
+    return child<supervisor>(std::move(name), std::move(config)).shut_down_within(duration::max());
 }
 
-supervisor::supervisor(supervision what) : what_(std::move(what)) {
-    for (child_spec& each : what_.children) children_.push_back({std::move(each), {}});
+supervisor::supervisor(supervision config) : config_(std::move(config)) {
+    for (child_spec& each : config_.children) children_.push_back({std::move(each), {}});
 }
 
 void supervisor::on_start(context& self) {
     self.trap_exits(true);
-    if (what_.tolerates_exceptions) detail::context_access::tolerate_exceptions(self);
+    if (config_.tolerates_exceptions) detail::context_access::tolerate_exceptions(self);
     for (kept_child& each : children_) start_or_report(self, each);
 }
 
 // ---- children that end -------------------------------------------------------------------------
 
-void supervisor::on_message(context& self, const exited& told) {
-    if (told.actor == stopping_child_ && !told.asked) {
+void supervisor::on_message(context& self, const exited& notice) {
+    if (notice.actor == stopping_child_ && !notice.asked) {
         self.cancel(stopping_timer_);
         stopping_child_ = {};
-        find(told.actor)->actor = {};
+        find(notice.actor)->actor = {};
         return stop_next(self);
     }
-    const place child = told.asked ? children_.end() : find(told.actor);
+    const place child = notice.asked ? children_.end() : find(notice.actor);
     if (child != children_.end()) {
         child->actor = {};
-        // One that was about to be stopped is no failure.
+        // The exit of a child that was about to be stopped is not a failure.
         if (std::find(stopping_.begin(), stopping_.end(), child->spec.id) != stopping_.end())
             return;
-        return when_free(self, [this, id = child->spec.id, reason = told.reason](context& then) {
-            failed(then, id, reason);
-        });
+        return when_free(self, [this, id = child->spec.id, reason = notice.reason](
+                                   context& current) { failed(current, id, reason); });
     }
-    if (told.asked) return end(self, told.reason);
-    if (told.reason != end_reason::normal) end(self, detail::over_a_link(told.reason));
+    if (notice.asked) return end(self, notice.reason);
+    if (notice.reason != end_reason::normal) end(self, detail::over_a_link(notice.reason));
 }
 
-void supervisor::on_message(context& self, const detail::start_failed& told) {
-    when_free(self, [this, told](context& then) { failed(then, told.id, told.reason); });
+void supervisor::on_message(context& self, const detail::start_failed& notice) {
+    when_free(self,
+              [this, notice](context& current) { failed(current, notice.id, notice.reason); });
 }
 
 void supervisor::failed(context& self, std::string_view id, std::string_view reason) {
     const place child = find(id);
     if (child == children_.end() || child->actor.valid()) return;
-    const bool well = reason == end_reason::normal || reason == end_reason::shutdown;
+    const bool is_normal = reason == end_reason::normal || reason == end_reason::shutdown;
     if (child->spec.restart == restart_rule::temporary) {
         children_.erase(child);
-    } else if (child->spec.restart == restart_rule::permanent || !well) {
+    } else if (child->spec.restart == restart_rule::permanent || !is_normal) {
         if (too_often(self.now())) return end(self, std::string(gave_up));
         restart_with(self, child);
     }
@@ -86,16 +86,16 @@ void supervisor::failed(context& self, std::string_view id, std::string_view rea
 
 bool supervisor::too_often(time_point now) {
     restarts_.push_back(now);
-    while (later(restarts_.front(), what_.period) < now) restarts_.pop_front();
-    return restarts_.size() > what_.restarts_max;
+    while (later(restarts_.front(), config_.period) < now) restarts_.pop_front();
+    return restarts_.size() > config_.restarts_max;
 }
 
 void supervisor::restart_with(context& self, place child) {
     child->start_again = true;
     const place first =
-        what_.strategy == restart_strategy::rest_for_one ? child : children_.begin();
+        config_.strategy == restart_strategy::rest_for_one ? child : children_.begin();
     std::vector<std::string> others;
-    if (what_.strategy != restart_strategy::one_for_one) {
+    if (config_.strategy != restart_strategy::one_for_one) {
         for (place each = first; each != children_.end(); ++each) {
             if (!each->actor.valid()) continue;
             each->start_again = true;
@@ -103,7 +103,7 @@ void supervisor::restart_with(context& self, place child) {
         }
         std::reverse(others.begin(), others.end());
     }
-    stop(self, std::move(others), [this](context& then) { start_again(then); });
+    stop(self, std::move(others), [this](context& current) { start_again(current); });
 }
 
 void supervisor::start_again(context& self) {
@@ -129,7 +129,7 @@ supervisor::place supervisor::find(actor_id actor) {
 
 std::optional<std::string> supervisor::start(context& self, kept_child& child) {
     ++child.starts;
-    const starting now(self);
+    const starting guard(self);
     try {
         child.actor = child.spec.start(self);
     } catch (const std::exception& error) {
@@ -140,11 +140,11 @@ std::optional<std::string> supervisor::start(context& self, kept_child& child) {
     return std::nullopt;
 }
 
-/// A start that fails is a child that ended; told by a message, so that a child that can never
-/// start is no endless loop.
+/// A failed start counts as an exit. It is reported by message, so that a child that never starts
+/// cannot cause an endless loop.
 void supervisor::start_or_report(context& self, kept_child& child) {
-    if (const auto why = start(self, child)) {
-        self.send(self.self(), detail::start_failed{child.spec.id, *why});
+    if (const auto reason = start(self, child)) {
+        self.send(self.self(), detail::start_failed{child.spec.id, *reason});
     }
 }
 
@@ -173,8 +173,8 @@ void supervisor::stop_next(context& self) {
     run_waiting(self);
 }
 
-void supervisor::on_message(context& self, const detail::shutdown_late& late) {
-    if (late.child == stopping_child_) self.stop_actor(late.child, end_reason::kill);
+void supervisor::on_message(context& self, const detail::shutdown_late& timeout) {
+    if (timeout.child == stopping_child_) self.stop_actor(timeout.child, end_reason::kill);
 }
 
 void supervisor::end(context& self, std::string reason) {
@@ -190,14 +190,14 @@ void supervisor::end(context& self, std::string reason) {
     if (!stopping_child_.valid()) stop_next(self);
 }
 
-void supervisor::when_free(context& self, task what) {
+void supervisor::when_free(context& self, task action) {
     if (end_for_) return;
-    waiting_.push_back(std::move(what));
+    waiting_.push_back(std::move(action));
     run_waiting(self);
 }
 
 void supervisor::run_waiting(context& self) {
-    // What one task leads to is left to the same loop, however many wait.
+    // Nested calls defer to the outer loop, which bounds recursion.
     if (std::exchange(at_work_, true)) return;
     while (!waiting_.empty() && !stopping_child_.valid() && !end_for_) {
         const task next = std::move(waiting_.front());
@@ -217,66 +217,68 @@ void supervisor::on_message(context& self, const which_children&) {
     self.reply(self.caller(), answer);
 }
 
-void supervisor::start_for(context& self, const caller& who, std::string_view id) {
+void supervisor::start_for(context& self, const caller& recipient, std::string_view id) {
     const place child = find(id);
-    if (const auto why = start(self, *child)) {
-        self.reply(who, child_refused{child->spec.id, *why});
+    if (const auto reason = start(self, *child)) {
+        self.reply(recipient, child_refused{child->spec.id, *reason});
         if (child->starts == 1) children_.erase(child);
         return;
     }
-    self.reply(who, child_started{child->spec.id, child->actor});
+    self.reply(recipient, child_started{child->spec.id, child->actor});
 }
 
-void supervisor::on_message(context& self, const start_child& asked) {
-    when_free(self, [this, asked, who = self.caller()](context& then) {
-        const auto refuse = [&](std::string why) {
-            then.reply(who, child_refused{asked.id, std::move(why)});
+void supervisor::on_message(context& self, const start_child& request) {
+    when_free(self, [this, request, recipient = self.caller()](context& current) {
+        const auto refuse = [&](std::string reason) {
+            current.reply(recipient, child_refused{request.id, std::move(reason)});
         };
-        if (find(asked.id) != children_.end()) return refuse("there is such a child");
-        if (children_.size() >= what_.children_max) return refuse("too many children");
-        std::optional<child_spec> made;
-        if (what_.make_child) made = what_.make_child(asked);
-        if (!made) return refuse("no such kind");
-        made->id = asked.id;
-        children_.push_back({std::move(*made), {}});
-        start_for(then, who, asked.id);
+        if (find(request.id) != children_.end()) return refuse("there is such a child");
+        if (children_.size() >= config_.children_max) return refuse("too many children");
+        std::optional<child_spec> spec;
+        if (config_.make_child) spec = config_.make_child(request);
+        if (!spec) return refuse("no such kind");
+        spec->id = request.id;
+        children_.push_back({std::move(*spec), {}});
+        start_for(current, recipient, request.id);
     });
 }
 
-void supervisor::on_message(context& self, const restart_child& asked) {
-    when_free(self, [this, asked, who = self.caller()](context& then) {
-        const place child = find(asked.id);
+void supervisor::on_message(context& self, const restart_child& request) {
+    when_free(self, [this, request, recipient = self.caller()](context& current) {
+        const place child = find(request.id);
         if (child == children_.end()) {
-            return then.reply(who, child_refused{asked.id, "no such child"});
+            return current.reply(recipient, child_refused{request.id, "no such child"});
         }
-        if (child->actor.valid()) return then.reply(who, child_refused{asked.id, "it runs"});
-        start_for(then, who, asked.id);
+        if (child->actor.valid())
+            return current.reply(recipient, child_refused{request.id, "it runs"});
+        start_for(current, recipient, request.id);
     });
 }
 
-void supervisor::on_message(context& self, const terminate_child& asked) {
-    when_free(self, [this, asked, who = self.caller()](context& free) {
-        const place child = find(asked.id);
+void supervisor::on_message(context& self, const terminate_child& request) {
+    when_free(self, [this, request, recipient = self.caller()](context& outer) {
+        const place child = find(request.id);
         if (child == children_.end()) {
-            return free.reply(who, child_refused{asked.id, "no such child"});
+            return outer.reply(recipient, child_refused{request.id, "no such child"});
         }
-        stop(free, {asked.id}, [this, asked, who](context& then) {
-            const place gone = find(asked.id);
-            if (gone->spec.restart == restart_rule::temporary) children_.erase(gone);
-            then.reply(who, child_stopped{asked.id});
+        stop(outer, {request.id}, [this, request, recipient](context& current) {
+            const place slot = find(request.id);
+            if (slot->spec.restart == restart_rule::temporary) children_.erase(slot);
+            current.reply(recipient, child_stopped{request.id});
         });
     });
 }
 
-void supervisor::on_message(context& self, const delete_child& asked) {
-    when_free(self, [this, asked, who = self.caller()](context& then) {
-        const place child = find(asked.id);
+void supervisor::on_message(context& self, const delete_child& request) {
+    when_free(self, [this, request, recipient = self.caller()](context& current) {
+        const place child = find(request.id);
         if (child == children_.end()) {
-            return then.reply(who, child_refused{asked.id, "no such child"});
+            return current.reply(recipient, child_refused{request.id, "no such child"});
         }
-        if (child->actor.valid()) return then.reply(who, child_refused{asked.id, "it runs"});
+        if (child->actor.valid())
+            return current.reply(recipient, child_refused{request.id, "it runs"});
         children_.erase(child);
-        then.reply(who, child_stopped{asked.id});
+        current.reply(recipient, child_stopped{request.id});
     });
 }
 

@@ -13,12 +13,12 @@
 namespace partita {
 namespace {
 
-/// Names that an id does not hold, by the id's bits.
+/// Names that do not fit in a node_id, by id.
 class long_names {
    public:
     [[nodiscard]] static long_names& shared() {
-        static long_names& made = *new long_names;  // actors may say names until the very end
-        return made;
+        static long_names& instance = *new long_names;  // still needed during exit
+        return instance;
     }
     void add(std::uint64_t bits, std::string_view name) {
         const std::lock_guard guard(mutex_);
@@ -26,12 +26,12 @@ class long_names {
     }
     [[nodiscard]] std::string find(std::uint64_t bits) {
         const std::lock_guard guard(mutex_);
-        const auto found = names_.find(bits);
-        return found == names_.end() ? std::string() : found->second;
+        const auto it = names_.find(bits);
+        return it == names_.end() ? std::string() : it->second;
     }
 
    private:
-    static constexpr std::size_t names_max = 100'000;  // others say them: not without end
+    static constexpr std::size_t names_max = 100'000;  // peers supply the names
     std::mutex mutex_;
     std::map<std::uint64_t, std::string> names_;
 };
@@ -40,23 +40,23 @@ class long_names {
 
 void remember_name(std::string_view name) {
     const node_id id(name);
-    // The short form of an unknown one is a name to nobody else.
+    // Do not register the `#digest` placeholder of an unknown name.
     if (id.name() != name && !name.starts_with('#')) long_names::shared().add(id.bits(), name);
 }
 
 std::string node_id::name() const {
     if (bits_ & digest_bit) {
-        if (std::string known = long_names::shared().find(bits_); !known.empty()) return known;
+        if (std::string text = long_names::shared().find(bits_); !text.empty()) return text;
         char digits[16];
         const auto end = std::to_chars(digits, digits + sizeof digits, bits_ & ~digest_bit, 16).ptr;
         return "#" + std::string(digits, end);
     }
     const auto length = static_cast<std::size_t>(bits_ >> 56);
-    std::string letters(length, ' ');
-    for (std::size_t at = 0; at < length; ++at) {
-        letters[length - 1 - at] = static_cast<char>((bits_ >> (7 * at)) & 0x7f);
+    std::string text(length, ' ');
+    for (std::size_t index = 0; index < length; ++index) {
+        text[length - 1 - index] = static_cast<char>((bits_ >> (7 * index)) & 0x7f);
     }
-    return letters;
+    return text;
 }
 
 bool wire_reader::take(blob& target, std::size_t count) {
@@ -74,46 +74,47 @@ bool wire_reader::take(blob& target, std::size_t count) {
     return true;
 }
 
-void wire<blob>::print(std::string& to, const blob& value) {
-    to += '<';
-    detail::append_scalar(to, static_cast<std::uint64_t>(value.size()));
-    to += " bytes " + to_hex(digest_of(value.bytes())) + '>';
+void wire<blob>::print(std::string& out, const blob& value) {
+    out += '<';
+    detail::append_scalar(out, static_cast<std::uint64_t>(value.size()));
+    out += " bytes " + to_hex(digest_of(value.bytes())) + '>';
 }
 
-void wire<actor_id>::print(std::string& to, const actor_id& value) {
-    to += value.node.name();
-    to += value.is_named() ? "/@" : "/";
+void wire<actor_id>::print(std::string& out, const actor_id& value) {
+    out += value.node.name();
+    out += value.is_named() ? "/@" : "/";
     constexpr std::uint64_t ordinal_mask = (1ULL << 40) - 1;
-    detail::append_scalar(to, value.is_named() ? value.local & 0xffff : value.local & ordinal_mask);
+    detail::append_scalar(out,
+                          value.is_named() ? value.local & 0xffff : value.local & ordinal_mask);
 }
 
 namespace detail {
 namespace {
 
 template <typename Number>
-void append_number(std::string& to, Number value) {
+void append_number(std::string& out, Number value) {
     char digits[32];
     const auto end = std::to_chars(digits, digits + sizeof digits, value).ptr;
-    to.append(digits, end);
+    out.append(digits, end);
 }
 
 }  // namespace
 
-void append_scalar(std::string& to, std::int64_t value) { append_number(to, value); }
-void append_scalar(std::string& to, std::uint64_t value) { append_number(to, value); }
-void append_scalar(std::string& to, double value) { append_number(to, value); }
+void append_scalar(std::string& out, std::int64_t value) { append_number(out, value); }
+void append_scalar(std::string& out, std::uint64_t value) { append_number(out, value); }
+void append_scalar(std::string& out, double value) { append_number(out, value); }
 
-void append_quoted(std::string& to, std::string_view text) {
-    to += '"';
-    for (const char letter : text) {
-        if (is_control(letter)) {
-            to += hex_escape(letter);
+void append_quoted(std::string& out, std::string_view text) {
+    out += '"';
+    for (const char character : text) {
+        if (is_control(character)) {
+            out += hex_escape(character);
         } else {
-            if (letter == '"' || letter == '\\') to += '\\';
-            to += letter;
+            if (character == '"' || character == '\\') out += '\\';
+            out += character;
         }
     }
-    to += '"';
+    out += '"';
 }
 
 std::string undecodable(std::string_view name, std::size_t size) {
