@@ -15,9 +15,9 @@ namespace {
 struct broadcast_due {};
 PARTITA_MESSAGE(broadcast_due)
 
-/// What nodes say to each other about broadcasts, apart from the application's own.
+/// Carries the broadcast protocol's control messages.
 constexpr channel broadcast_channel{"broadcast"};
-/// Ms, about a year: what comes off the wire may be anything.
+/// In milliseconds, about a year. Clamps untrusted input.
 constexpr std::uint64_t age_max = 1ULL << 35;
 
 std::optional<time_point> earlier(std::optional<time_point> one, std::optional<time_point> other) {
@@ -58,17 +58,17 @@ bool broadcast_layer::is_neighbour(node_id other) const {
 }
 
 void broadcast_layer::refresh() {
-    // Not neighbours(): these are those that this node itself asked for.
-    std::vector<node_id> now = home_.overlay->members();
-    std::erase_if(now, [&](node_id each) { return !is_neighbour(each); });
+    // Not neighbours(), which lists only the peers that this node requested.
+    std::vector<node_id> current = home_.overlay->members();
+    std::erase_if(current, [&](node_id each) { return !is_neighbour(each); });
     for (const node_id each : std::vector(tree_.neighbours())) {
-        const bool wanted = std::binary_search(now.begin(), now.end(), each);
+        const bool is_wanted = std::binary_search(current.begin(), current.end(), each);
         const bool was_wanted = std::binary_search(wanted_.begin(), wanted_.end(), each);
-        // One that only has this node for a neighbour stays for as long as it is connected.
-        if (!wanted && (was_wanted || !is_neighbour(each))) tree_.lost(each);
+        // A one-sided neighbour stays as long as it is connected.
+        if (!is_wanted && (was_wanted || !is_neighbour(each))) tree_.lost(each);
     }
-    for (const node_id each : now) tree_.found(each);
-    wanted_ = std::move(now);
+    for (const node_id each : current) tree_.found(each);
+    wanted_ = std::move(current);
     send_answers();
 }
 
@@ -78,9 +78,9 @@ void broadcast_layer::start(const envelope& message, std::uint64_t topic) {
     tree_.start({home_.id, home_.next_correlation(), topic}, content_of(message, message.source),
                 home_.outside.clock->now());
     send_answers();
-    const auto here = subscribers_.find(topic);
-    if (here == subscribers_.end()) return;
-    for (const subscriber& each : std::vector(here->second)) {
+    const auto it = subscribers_.find(topic);
+    if (it == subscribers_.end()) return;
+    for (const subscriber& each : std::vector(it->second)) {
         envelope_ptr copy = home_.outside.envelopes->copy(message);
         copy->is_copy = false;
         home_.send(message.source, each.who, std::move(copy), {.channel = message.channel});
@@ -88,33 +88,33 @@ void broadcast_layer::start(const envelope& message, std::uint64_t topic) {
 }
 
 std::vector<actor_id> broadcast_layer::receive(const envelope& message) {
-    const tree_place& place = *message.delivery->tree;
-    const broadcast_id id{place.origin.node, place.number, place.topic};
-    const plumtree::push handed{id, place.round, content_of(message, place.origin),
-                                std::chrono::milliseconds(std::min(place.age, age_max))};
+    const tree_place& header = *message.delivery->tree;
+    const broadcast_id id{header.origin.node, header.number, header.topic};
+    const plumtree::push push{id, header.round, content_of(message, header.origin),
+                              std::chrono::milliseconds(std::min(header.age, age_max))};
     const time_point now = home_.outside.clock->now();
-    const bool is_new = tree_.take(message.link_from, handed, now);
+    const bool is_new = tree_.take(message.link_from, push, now);
     const event_id before = std::exchange(home_.current_event, message.cause);
     send_answers();
     home_.current_event = before;
     if (!is_new) home_.drop(message, "came by another way before");
-    if (!is_new || place.topic == 0) return std::vector(is_new ? 1 : 0, message.destination);
+    if (!is_new || header.topic == 0) return std::vector(is_new ? 1 : 0, message.destination);
     std::vector<actor_id> all;
-    const auto here = subscribers_.find(place.topic);
-    if (here == subscribers_.end()) return all;
-    // Neighbours tell of what there was in the last minute, also to who did not want it then.
-    for (const subscriber& each : here->second) {
-        if (each.since <= now - handed.age) all.push_back(each.who);
+    const auto it = subscribers_.find(header.topic);
+    if (it == subscribers_.end()) return all;
+    // Recovery can deliver messages that predate a subscription; skip those.
+    for (const subscriber& each : it->second) {
+        if (each.since <= now - push.age) all.push_back(each.who);
     }
     return all;
 }
 
-void broadcast_layer::subscribe(actor_id who, std::uint64_t topic, bool wanted) {
+void broadcast_layer::subscribe(actor_id actor, std::uint64_t topic, bool enable) {
     std::vector<subscriber>& all = subscribers_[topic];
-    const auto known = std::find_if(all.begin(), all.end(),
-                                    [who](const subscriber& each) { return each.who == who; });
-    if (wanted && known == all.end()) all.push_back({who, home_.outside.clock->now()});
-    if (!wanted && known != all.end()) all.erase(known);
+    const auto it = std::find_if(all.begin(), all.end(),
+                                 [actor](const subscriber& each) { return each.who == actor; });
+    if (enable && it == all.end()) all.push_back({actor, home_.outside.clock->now()});
+    if (!enable && it != all.end()) all.erase(it);
     if (all.empty()) {
         subscribers_.erase(topic);
         tree_.unsubscribe(topic);
@@ -124,34 +124,34 @@ void broadcast_layer::subscribe(actor_id who, std::uint64_t topic, bool wanted) 
     send_answers();
 }
 
-void broadcast_layer::send(node_id to, const plumtree::push& handed) {
-    const broadcast_content& content = *handed.content;
+void broadcast_layer::send(node_id peer, const plumtree::push& push) {
+    const broadcast_content& content = *push.content;
     envelope_ptr copy = home_.outside.envelopes->make();
     copy->source = {home_.id, content.target};
-    copy->destination = {to, content.target};
+    copy->destination = {peer, content.target};
     copy->type = content.type;
     copy->channel = content.channel;
     copy->partition_key = content.origin.local;
     copy->payload = content.payload;
     auto stamp = std::make_shared<delivery_stamp>();
-    stamp->tree = {content.origin, handed.id.number, handed.id.topic, handed.round,
-                   static_cast<std::uint64_t>(handed.age.count())};
+    stamp->tree = {content.origin, push.id.number, push.id.topic, push.round,
+                   static_cast<std::uint64_t>(push.age.count())};
     copy->delivery = std::move(stamp);
     depart(std::move(copy));
 }
 
-// ---- what nodes say to each other --------------------------------------------------------------
+// ---- control messages --------------------------------------------------------------------------
 
 template <described Word>
-void broadcast_layer::send(node_id to, const Word& word) {
-    envelope_ptr said = home_.encoded(word);
-    said->source = address_of(home_.id);
-    said->destination = address_of(to);
-    said->channel = broadcast_channel;
-    depart(std::move(said));
+void broadcast_layer::send(node_id peer, const Word& body) {
+    envelope_ptr message = home_.encoded(body);
+    message->source = address_of(home_.id);
+    message->destination = address_of(peer);
+    message->channel = broadcast_channel;
+    depart(std::move(message));
 }
 
-/// A neighbour that is one no longer need not get it.
+/// Drops the message if its destination is no longer reachable.
 void broadcast_layer::depart(envelope_ptr&& message) {
     if (home_.choose_link(*message)) return home_.put_on_link(std::move(message));
     message->cause = home_.current_event;
@@ -160,8 +160,8 @@ void broadcast_layer::depart(envelope_ptr&& message) {
 
 void broadcast_layer::send_answers() {
     for (const plumtree::answer& each : tree_.take_answers()) {
-        if (home_.stopping) return;  // crashed while it sent
-        std::visit([&](const auto& what) { send(each.to, what); }, each.what);
+        if (home_.stopping) return;  // crashed while sending
+        std::visit([&](const auto& body) { send(each.to, body); }, each.what);
     }
     plan_timer();
 }
@@ -173,9 +173,9 @@ bool broadcast_layer::is_own(const envelope& message) {
 
 template <described Word>
 bool broadcast_layer::heard(const envelope& message) {
-    Word said{};
-    if (*message.type != message_type_of<Word> || !decode(message.payload, said)) return false;
-    tree_.hear(message.source.node, said, home_.outside.clock->now());
+    Word body{};
+    if (*message.type != message_type_of<Word> || !decode(message.payload, body)) return false;
+    tree_.hear(message.source.node, body, home_.outside.clock->now());
     return true;
 }
 
@@ -199,73 +199,73 @@ void broadcast_layer::take(const envelope& message) {
     home_.current_event = before;
 }
 
-// ---- ways to nodes that are no neighbours ------------------------------------------------------
+// ---- routes to non-neighbours ------------------------------------------------------------------
 
-std::optional<node_id> broadcast_layer::way_to(node_id where) const {
-    const auto learned = ways_.way_to(where);
-    return learned && is_neighbour(*learned) ? learned : tree_.way_to(where);
+std::optional<node_id> broadcast_layer::way_to(node_id target) const {
+    const auto hop = ways_.way_to(target);
+    return hop && is_neighbour(*hop) ? hop : tree_.way_to(target);
 }
 
 std::vector<envelope_ptr> broadcast_layer::take_movable() {
     if (ways_.idle()) return {};
-    return ways_.take_if([this](node_id where) {
-        const auto hop = home_.overlay->next_hop(where);
-        return hop ? hop : way_to(where);
+    return ways_.take_if([this](node_id target) {
+        const auto hop = home_.overlay->next_hop(target);
+        return hop ? hop : way_to(target);
     });
 }
 
 void broadcast_layer::seek_way(envelope_ptr&& message) {
-    const node_id wanted = message->destination.node;
-    if (ways_.wait(std::move(message))) ask_for(wanted);
+    const node_id target = message->destination.node;
+    if (ways_.wait(std::move(message))) ask_for(target);
     plan_timer();
 }
 
-void broadcast_layer::ask_for(node_id wanted) {
-    const envelope_ptr question = home_.encoded(way_question{wanted});
+void broadcast_layer::ask_for(node_id target) {
+    const envelope_ptr question = home_.encoded(way_question{target});
     question->source = question->destination = address_of(home_.id);
     question->channel = broadcast_channel;
     start(*question, 0);
 }
 
-/// False: it is neither a question nor an answer.
+/// Returns false if the message is neither a way_question nor a way_answer.
 bool broadcast_layer::answer(const envelope& message) {
-    way_answer told;  // its coming tells the way
-    if (*message.type == message_type_of<way_answer> && decode(message.payload, told)) {
-        const node_id who = message.source.node;
-        if (!watched_.answered(who, told.life, home_.outside.clock->now())) lost_.push_back(who);
+    way_answer reply;  // its arrival establishes the route
+    if (*message.type == message_type_of<way_answer> && decode(message.payload, reply)) {
+        const node_id peer = message.source.node;
+        if (!watched_.answered(peer, reply.life, home_.outside.clock->now())) lost_.push_back(peer);
         return true;
     }
-    way_question asked;
-    if (*message.type != message_type_of<way_question> || !decode(message.payload, asked))
+    way_question question;
+    if (*message.type != message_type_of<way_question> || !decode(message.payload, question))
         return false;
-    if (asked.wanted == home_.id)
+    if (question.wanted == home_.id)
         send(origin_of(message).node, way_answer{home_.options.incarnation});
     return true;
 }
 
 // ---- nodes that are watched --------------------------------------------------------------------
 
-void broadcast_layer::watch(node_id who, bool at_once) {
-    watched_.watch(who, home_.outside.clock->now(), at_once);
+void broadcast_layer::watch(node_id peer, bool at_once) {
+    watched_.watch(peer, home_.outside.clock->now(), at_once);
     plan_timer();
 }
 
 void broadcast_layer::ask_watched(time_point now) {
-    for (const auto& [who, unanswered] : watched_.tick(now)) {
-        if (unanswered == far_watch::answers_max || !home_.concerns_somebody(who)) {
-            if (unanswered == far_watch::answers_max) lost_.push_back(who);
-            watched_.forget(who);
-        } else if (unanswered != 0 || !(home_.overlay->next_hop(who) || way_to(who))) {
-            ask_for(who);
+    for (const auto& [peer, unanswered] : watched_.tick(now)) {
+        if (unanswered == far_watch::answers_max || !home_.concerns_somebody(peer)) {
+            if (unanswered == far_watch::answers_max) lost_.push_back(peer);
+            watched_.forget(peer);
+        } else if (unanswered != 0 || !(home_.overlay->next_hop(peer) || way_to(peer))) {
+            ask_for(peer);
         } else {
-            send(who, way_question{who});
+            send(peer, way_question{peer});
         }
     }
 }
 
 // ---- time --------------------------------------------------------------------------------------
 
-/// One timer, for the first thing due; one that is early does no harm.
+/// Keeps one timer for the earliest deadline. Firing early is harmless.
 void broadcast_layer::plan_timer() {
     const auto due = earlier(earlier(tree_.next_due(), ways_.next_due()), watched_.next_due());
     if (timer_ != timer_id{} && due && timer_due_ <= *due) return;

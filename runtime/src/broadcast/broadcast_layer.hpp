@@ -15,60 +15,58 @@
 
 namespace partita::detail {
 
-/// Broadcast trees at work in a node: does what plumtree says, among the neighbours that the
-/// overlay has, and asks over the tree for ways to other nodes. Owned by its node (the first thread
-/// of it), which makes it when the first broadcast is made or heard.
+/// Runs plumtree over the overlay's neighbours, and uses the tree for route discovery. Created on
+/// the node's first thread when a broadcast is first sent or received.
 ///
-/// What is broadcast goes from node to node as the application's own message, from namesake to
-/// namesake, so that schedules name it and faults befall it like all others.
+/// Each hop is an application message between actors of the same name, so schedules and faults
+/// treat it like any other.
 class broadcast_layer {
    public:
     broadcast_layer(node_core&, const peer_table& connected);
 
-    /// From an actor of this node to its namesakes on all others, or to the subscribers of a topic.
+    /// Broadcasts to the actors of the same name on other nodes, or to a topic's subscribers.
     /// Requires: source, target (as destination), type, channel and payload are set.
     void start(const envelope&, std::uint64_t topic);
-    /// Takes what came by a tree, and hands it on. For whom it is here; nobody if it came before.
+    /// Forwards a tree message and returns its local recipients; none for a duplicate.
     [[nodiscard]] std::vector<actor_id> receive(const envelope&);
-    void subscribe(actor_id, std::uint64_t topic, bool wanted);
+    void subscribe(actor_id, std::uint64_t topic, bool enable);
     /// Takes a message to the node itself. Requires: is_own().
     void take(const envelope&);
     [[nodiscard]] static bool is_own(const envelope&);
     /// Connections or neighbours changed.
     void refresh();
 
-    /// The neighbour behind which that node is, as far as is known here.
+    /// The next hop towards a node, if known.
     [[nodiscard]] std::optional<node_id> way_to(node_id) const;
-    /// Lets a message wait until somebody tells where its destination is.
+    /// Queues a message until a route to its destination is found.
     void seek_way(envelope_ptr&&);
-    /// Others passed it on: its source is behind the last of them.
+    /// Learns the reverse route from a relayed message.
     void learn_from(const envelope& message) {
         ways_.learn(message.source.node, message.link_from);
     }
-    /// Those that waited for a way, and have one now.
+    /// Removes and returns the queued messages that now have a route.
     [[nodiscard]] std::vector<envelope_ptr> take_movable();
     [[nodiscard]] std::vector<envelope_ptr> take_waiting() {
         return ways_.take_if([this](node_id) { return home_.id; });
     }
 
-    /// Somebody here wants to know when that node is gone, and no connection would tell. `at_once`:
-    /// one ended just now.
+    /// Probes the liveness of an unconnected node. Set `at_once` if its connection just ended.
     void watch(node_id, bool at_once);
-    /// Those that are gone, since it was last asked for.
+    /// Returns the nodes found to be down since the last call.
     [[nodiscard]] std::vector<node_id> take_lost() { return std::exchange(lost_, {}); }
-    /// It was passed on in a circle.
+    /// Discards the route of a message that looped.
     void led_astray(const envelope& message) { ways_.forget(message.destination.node); }
 
    private:
     template <described Word>
     [[nodiscard]] bool heard(const envelope&);
     void send_answers();
-    void send(node_id to, const plumtree::push&);
+    void send(node_id peer, const plumtree::push&);
     template <described Word>
-    void send(node_id to, const Word&);
+    void send(node_id peer, const Word&);
     void depart(envelope_ptr&&);
     void ask_for(node_id);
-    [[nodiscard]] bool answer(const envelope& question);
+    [[nodiscard]] bool answer(const envelope& message);
     void ask_watched(time_point now);
     void plan_timer();
 
@@ -80,7 +78,7 @@ class broadcast_layer {
     way_finder ways_;
     far_watch watched_;
     std::vector<node_id> lost_;
-    std::vector<node_id> wanted_;  // neighbours, as the overlay had them last
+    std::vector<node_id> wanted_;  // the overlay's neighbours at the last refresh
     struct subscriber {
         actor_id who;
         time_point since;

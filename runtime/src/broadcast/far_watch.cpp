@@ -11,26 +11,26 @@ constexpr duration answer_within = std::chrono::seconds(1);
 
 }  // namespace
 
-void far_watch::watch(node_id who, time_point now, bool at_once) {
+void far_watch::watch(node_id peer, time_point now, bool at_once) {
     const time_point due = at_once ? now : later(now, ask_every);
-    const auto [known, fresh] = watched_.try_emplace(who, entry{due});
-    if (!fresh) known->second.due = std::min(known->second.due, due);
+    const auto [slot, fresh] = watched_.try_emplace(peer, entry{due});
+    if (!fresh) slot->second.due = std::min(slot->second.due, due);
 }
 
-bool far_watch::answered(node_id who, std::uint64_t life, time_point now) {
-    const auto known = watched_.find(who);
-    if (known == watched_.end()) return true;
-    entry& it = known->second;
-    const bool same = it.life == 0 || it.life == life;
-    it = {later(now, ask_every), 0, life};
+bool far_watch::answered(node_id peer, std::uint64_t incarnation, time_point now) {
+    const auto it = watched_.find(peer);
+    if (it == watched_.end()) return true;
+    entry& state = it->second;
+    const bool same = state.life == 0 || state.life == incarnation;
+    state = {later(now, ask_every), 0, incarnation};
     return same;
 }
 
 std::vector<far_watch::question> far_watch::tick(time_point now) {
     std::vector<question> due;
-    for (auto& [who, each] : watched_) {
+    for (auto& [peer, each] : watched_) {
         if (each.due > now) continue;
-        due.push_back({who, each.unanswered++});
+        due.push_back({peer, each.unanswered++});
         each.due = later(now, answer_within);
     }
     return due;
@@ -38,7 +38,7 @@ std::vector<far_watch::question> far_watch::tick(time_point now) {
 
 std::optional<time_point> far_watch::next_due() const {
     std::optional<time_point> first;
-    for (const auto& [who, each] : watched_) first = std::min(first.value_or(each.due), each.due);
+    for (const auto& [peer, each] : watched_) first = std::min(first.value_or(each.due), each.due);
     return first;
 }
 

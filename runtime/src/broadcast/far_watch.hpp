@@ -9,22 +9,21 @@
 
 namespace partita::detail {
 
-/// Which nodes somebody here watches without a connection that would tell of their end: they are
-/// asked now and then whether they are there.
+/// Schedules periodic liveness probes for watched nodes that have no direct connection.
 class far_watch {
    public:
-    /// To be asked soon, or at once: a connection with it ended, which may mean nothing.
+    /// Starts probing. Set `at_once` after a disconnect, which may or may not be a failure.
     void watch(node_id, time_point now, bool at_once);
-    void forget(node_id who) { watched_.erase(who); }
-    /// It answered. False: in another life than before.
-    [[nodiscard]] bool answered(node_id, std::uint64_t life, time_point now);
+    void forget(node_id peer) { watched_.erase(peer); }
+    /// Records a reply. Returns false if the node has restarted.
+    [[nodiscard]] bool answered(node_id, std::uint64_t incarnation, time_point now);
 
     struct question {
         node_id who;
-        int unanswered = 0;  ///< times before; when it is answers_max the node is lost
+        int unanswered = 0;  ///< earlier probes; the node is lost at answers_max
     };
     static constexpr int answers_max = 3;
-    /// What is to be asked now.
+    /// Returns the probes that are due.
     [[nodiscard]] std::vector<question> tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_due() const;
 

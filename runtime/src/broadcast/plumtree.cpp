@@ -5,8 +5,7 @@
 namespace partita {
 namespace {
 
-/// Far more than an application has topics in use at once; what a neighbour may claim beyond it is
-/// a mistake, or malice.
+/// Far above the number of topics in real use. Bounds the damage of a faulty or malicious peer.
 constexpr std::size_t trees_most = 100'000;
 
 }  // namespace
@@ -14,12 +13,12 @@ constexpr std::size_t trees_most = 100'000;
 // ---- neighbours --------------------------------------------------------------------------------
 
 void plumtree::found(node_id neighbour) {
-    const auto place = std::lower_bound(neighbours_.begin(), neighbours_.end(), neighbour);
-    if (place != neighbours_.end() && *place == neighbour) return;
-    neighbours_.insert(place, neighbour);
+    const auto it = std::lower_bound(neighbours_.begin(), neighbours_.end(), neighbour);
+    if (it != neighbours_.end() && *it == neighbour) return;
+    neighbours_.insert(it, neighbour);
     if (kept_.empty()) return;
     summary all;
-    for (const auto& [at, id] : kept_) all.kept.push_back(id);
+    for (const auto& [time, id] : kept_) all.kept.push_back(id);
     say(neighbour, std::move(all));
 }
 
@@ -27,20 +26,20 @@ void plumtree::lost(node_id neighbour) {
     std::erase(neighbours_, neighbour);
     for (auto& [id, tree] : trees_) std::erase(tree.lazy, neighbour);
     for (auto& [id, each] : missing_) {
-        std::erase_if(each.announced, [&](const announcement& by) { return by.by == neighbour; });
+        std::erase_if(each.announced,
+                      [&](const announcement& item) { return item.by == neighbour; });
     }
 }
 
 bool plumtree::is_eager(node_id neighbour, const tree_id& id) const {
-    const auto known = trees_.find(id);
-    if (known == trees_.end()) return true;
-    const std::vector<node_id>& lazy = known->second.lazy;
+    const auto it = trees_.find(id);
+    if (it == trees_.end()) return true;
+    const std::vector<node_id>& lazy = it->second.lazy;
     return std::find(lazy.begin(), lazy.end(), neighbour) == lazy.end();
 }
 
 void plumtree::make_eager(node_id neighbour, const tree_id& id) {
-    if (const auto known = trees_.find(id); known != trees_.end())
-        std::erase(known->second.lazy, neighbour);
+    if (const auto it = trees_.find(id); it != trees_.end()) std::erase(it->second.lazy, neighbour);
 }
 
 void plumtree::make_lazy(node_id neighbour, const tree_id& id) {
@@ -50,10 +49,10 @@ void plumtree::make_lazy(node_id neighbour, const tree_id& id) {
 }
 
 void plumtree::use(const tree_id& id, time_point now) {
-    if (const auto known = trees_.find(id); known != trees_.end()) known->second.used = now;
+    if (const auto it = trees_.find(id); it != trees_.end()) it->second.used = now;
 }
 
-/// A topic that is used again after so long floods once more. What is for all keeps its tree.
+/// An expired topic floods once when it is used again. Trees without a topic never expire.
 void plumtree::forget_unused_trees(time_point now) {
     std::erase_if(trees_, [&](const auto& each) {
         return each.first.topic != 0 && later(each.second.used, 10 * options_.kept_for) <= now;
@@ -67,28 +66,28 @@ void plumtree::part_from(node_id neighbour, const tree_id& tree) {
 
 // ---- topics ------------------------------------------------------------------------------------
 
-/// By this node, or by a neighbour that would get it from here.
-bool plumtree::is_needed(const tree_id& tree, node_id but_by) const {
+/// Whether this node subscribes, or has an eager neighbour other than `except`.
+bool plumtree::is_needed(const tree_id& tree, node_id except) const {
     if (tree.topic == 0 || subscribed_.contains(tree.topic)) return true;
     return std::any_of(neighbours_.begin(), neighbours_.end(),
-                       [&](node_id each) { return each != but_by && is_eager(each, tree); });
+                       [&](node_id each) { return each != except && is_eager(each, tree); });
 }
 
 void plumtree::subscribe(std::uint64_t topic) {
     subscribed_.insert(topic);
-    for (auto at = trees_.lower_bound({topic, {}}); at != trees_.end() && at->first.topic == topic;
-         ++at) {
-        come_back(at->first);
+    for (auto it = trees_.lower_bound({topic, {}}); it != trees_.end() && it->first.topic == topic;
+         ++it) {
+        come_back(it->first);
     }
 }
 
 void plumtree::come_back(const tree_id& tree) {
-    const auto known = trees_.find(tree);
-    if (known == trees_.end() || known->second.left == node_id{}) return;
-    const node_id before = std::exchange(known->second.left, node_id{});
-    const bool is_there = std::binary_search(neighbours_.begin(), neighbours_.end(), before);
+    const auto it = trees_.find(tree);
+    if (it == trees_.end() || it->second.left == node_id{}) return;
+    const node_id parent = std::exchange(it->second.left, node_id{});
+    const bool has_parent = std::binary_search(neighbours_.begin(), neighbours_.end(), parent);
     for (const node_id each : neighbours_) {
-        if (is_there && each != before) continue;
+        if (has_parent && each != parent) continue;
         make_eager(each, tree);
         say(each, graft{tree, {}});
     }
@@ -101,90 +100,89 @@ void plumtree::start(const broadcast_id& id, broadcast_content_ptr content, time
     use(tree_of(id), now);
 }
 
-bool plumtree::take(node_id from, const push& handed, time_point now) {
-    found(from);  // also one that has me for a neighbour, and I not it
-    if (const auto known = known_.find(handed.id); known != known_.end()) {
-        // What the network repeats says nothing of the tree.
-        if (known->second.from == from) return false;
-        part_from(from, tree_of(handed.id));
-        use(tree_of(handed.id), now);
+bool plumtree::take(node_id sender, const push& body, time_point now) {
+    found(sender);  // it may be a one-sided neighbour
+    if (const auto it = known_.find(body.id); it != known_.end()) {
+        // A network duplicate does not indicate a redundant link.
+        if (it->second.from == sender) return false;
+        part_from(sender, tree_of(body.id));
+        use(tree_of(body.id), now);
         return false;
     }
-    // Of a node that stood still: maybe it was here, and is known no longer.
-    if (handed.age >= 2 * options_.kept_for) return false;
-    const auto expired = expired_.find({handed.id.root, handed.id.number >> 32});
-    if (expired != expired_.end() && handed.id.number <= expired->second) return false;
-    const tree_id tree = tree_of(handed.id);
-    make_eager(from, tree);
-    const message fresh{from, handed.round, handed.content, now - handed.age};
-    shorten(handed.id, fresh);
-    if (const auto heard = missing_.find(handed.id); heard != missing_.end())
-        (void)forget_missing(heard);
-    keep(handed.id, fresh, now);
-    if (const auto known = trees_.find(tree); known != trees_.end()) known->second.left = {};
-    if (!is_needed(tree, from)) {
-        part_from(from, tree);
-        if (const auto known = trees_.find(tree); known != trees_.end()) known->second.left = from;
+    // Too old, as after a pause: it may have been delivered and forgotten.
+    if (body.age >= 2 * options_.kept_for) return false;
+    const auto expired = expired_.find({body.id.root, body.id.number >> 32});
+    if (expired != expired_.end() && body.id.number <= expired->second) return false;
+    const tree_id tree = tree_of(body.id);
+    make_eager(sender, tree);
+    const message entry{sender, body.round, body.content, now - body.age};
+    shorten(body.id, entry);
+    if (const auto it = missing_.find(body.id); it != missing_.end()) (void)forget_missing(it);
+    keep(body.id, entry, now);
+    if (const auto it = trees_.find(tree); it != trees_.end()) it->second.left = {};
+    if (!is_needed(tree, sender)) {
+        part_from(sender, tree);
+        if (const auto it = trees_.find(tree); it != trees_.end()) it->second.left = sender;
     }
     use(tree, now);
     return true;
 }
 
-void plumtree::keep(const broadcast_id& id, const message& fresh, time_point now) {
+void plumtree::keep(const broadcast_id& id, const message& entry, time_point now) {
     forget_old(now);
     if (kept_.empty()) compare_at_ = later(now, options_.compare_every);
-    known_.emplace(id, fresh);
-    if (fresh.content->lasts) {
-        kept_.emplace(fresh.born, id);
+    known_.emplace(id, entry);
+    if (entry.content->lasts) {
+        kept_.emplace(entry.born, id);
     } else {
         forgotten_.emplace(later(now, 2 * options_.kept_for), id);
     }
-    spread(id, fresh, now);
+    spread(id, entry, now);
 }
 
 namespace {
 
-std::chrono::milliseconds age_at(time_point now, time_point born) {
-    return std::chrono::floor<std::chrono::milliseconds>(std::max(now - born, duration{0}));
+std::chrono::milliseconds age_at(time_point now, time_point sent_at) {
+    return std::chrono::floor<std::chrono::milliseconds>(std::max(now - sent_at, duration{0}));
 }
 
 }  // namespace
 
-void plumtree::spread(const broadcast_id& id, const message& fresh, time_point now) {
+void plumtree::spread(const broadcast_id& id, const message& entry, time_point now) {
     for (const node_id each : neighbours_) {
-        if (each == fresh.from) continue;
+        if (each == entry.from) continue;
         if (is_eager(each, tree_of(id))) {
-            say(each, push{id, fresh.round + 1, fresh.content, age_at(now, fresh.born)});
+            say(each, push{id, entry.round + 1, entry.content, age_at(now, entry.born)});
         } else {
-            say(each, i_have{id, fresh.round + 1});
+            say(each, i_have{id, entry.round + 1});
         }
     }
 }
 
 /// Section 3.8 of the paper.
-void plumtree::shorten(const broadcast_id& id, const message& fresh) {
-    const auto heard = missing_.find(id);
-    const std::uint32_t by = options_.shorter_by;
-    if (by == 0 || fresh.round < by || heard == missing_.end()) return;
-    for (const announcement& each : heard->second.announced) {
-        if (each.by == fresh.from || each.round > fresh.round - by) continue;
+void plumtree::shorten(const broadcast_id& id, const message& entry) {
+    const auto it = missing_.find(id);
+    const std::uint32_t saving = options_.shorter_by;
+    if (saving == 0 || entry.round < saving || it == missing_.end()) return;
+    for (const announcement& each : it->second.announced) {
+        if (each.by == entry.from || each.round > entry.round - saving) continue;
         const tree_id tree = tree_of(id);
         make_eager(each.by, tree);
         say(each.by, graft{tree, {}});
-        return part_from(fresh.from, tree);
+        return part_from(entry.from, tree);
     }
 }
 
 void plumtree::forget_old(time_point now) {
     while (!kept_.empty() && (kept_.size() >= options_.kept_most ||
                               later(kept_.begin()->first, options_.kept_for) <= now)) {
-        const auto [born, id] = *kept_.begin();
+        const auto [sent_at, id] = *kept_.begin();
         known_.at(id).content.reset();
-        forgotten_.emplace(later(born, 5 * options_.kept_for), id);
+        forgotten_.emplace(later(sent_at, 5 * options_.kept_for), id);
         kept_.erase(kept_.begin());
     }
-    // Others may keep it for a while yet, and tell: also one that stood still for some minutes, to
-    // which what waited for it is new.
+    // Ids outlive their content, because peers may still announce it, especially one that was
+    // paused for minutes.
     while (!forgotten_.empty() && forgotten_.begin()->first <= now) {
         const broadcast_id& id = forgotten_.begin()->second;
         std::uint64_t& highest = expired_[{id.root, id.number >> 32}];
@@ -195,91 +193,92 @@ void plumtree::forget_old(time_point now) {
 }
 
 std::optional<node_id> plumtree::way_to(node_id root) const {
-    const auto behind = known_.upper_bound({root, UINT64_MAX, UINT64_MAX});
-    if (behind == known_.begin()) return std::nullopt;
-    const auto& [id, last] = *std::prev(behind);
-    const bool there =
+    const auto next = known_.upper_bound({root, UINT64_MAX, UINT64_MAX});
+    if (next == known_.begin()) return std::nullopt;
+    const auto& [id, last] = *std::prev(next);
+    const bool is_neighbour =
         id.root == root && std::binary_search(neighbours_.begin(), neighbours_.end(), last.from);
-    return there ? std::optional(last.from) : std::nullopt;
+    return is_neighbour ? std::optional(last.from) : std::nullopt;
 }
 
-// ---- what neighbours say -----------------------------------------------------------------------
+// ---- control messages --------------------------------------------------------------------------
 
-void plumtree::hear(node_id from, const i_have& said, time_point now) {
-    const auto tree = trees_.find(tree_of(said.id));
+void plumtree::hear(node_id sender, const i_have& body, time_point now) {
+    const auto tree = trees_.find(tree_of(body.id));
     const bool has_left = tree != trees_.end() && tree->second.left != node_id{};
-    if (has_left || known_.contains(said.id)) return;
-    const auto by = announced_by_.find(from);
-    const bool says_much = by != announced_by_.end() && by->second >= options_.kept_most;
-    if (says_much && !missing_.contains(said.id)) return;
-    const auto [place, first] = missing_.try_emplace(said.id);
-    missing& it = place->second;
+    if (has_left || known_.contains(body.id)) return;
+    const auto count = announced_by_.find(sender);
+    const bool over_limit = count != announced_by_.end() && count->second >= options_.kept_most;
+    if (over_limit && !missing_.contains(body.id)) return;
+    const auto [slot, first] = missing_.try_emplace(body.id);
+    missing& entry = slot->second;
     if (first) {
-        it.first = from;
-        ++announced_by_[from];
-        it.due = later(now, options_.graft_after);
-        it.until = later(now, options_.kept_for);
-        it.pause = options_.graft_again;
+        entry.first = sender;
+        ++announced_by_[sender];
+        entry.due = later(now, options_.graft_after);
+        entry.until = later(now, options_.kept_for);
+        entry.pause = options_.graft_again;
     }
-    const auto again = std::find_if(it.announced.begin(), it.announced.end(),
-                                    [&](const announcement& each) { return each.by == from; });
-    if (again == it.announced.end()) it.announced.push_back({from, said.round});
+    const auto duplicate =
+        std::find_if(entry.announced.begin(), entry.announced.end(),
+                     [&](const announcement& each) { return each.by == sender; });
+    if (duplicate == entry.announced.end()) entry.announced.push_back({sender, body.round});
 }
 
-void plumtree::hear(node_id from, const graft& said, time_point now) {
-    make_eager(from, said.tree);
-    come_back(said.tree);
-    if (!said.wanted) return;
-    const auto known = known_.find(*said.wanted);
-    if (known == known_.end() || !known->second.content) return;
-    const message& kept = known->second;
-    say(from, push{known->first, kept.round + 1, kept.content, age_at(now, kept.born)});
+void plumtree::hear(node_id sender, const graft& body, time_point now) {
+    make_eager(sender, body.tree);
+    come_back(body.tree);
+    if (!body.wanted) return;
+    const auto it = known_.find(*body.wanted);
+    if (it == known_.end() || !it->second.content) return;
+    const message& entry = it->second;
+    say(sender, push{it->first, entry.round + 1, entry.content, age_at(now, entry.born)});
 }
 
-void plumtree::hear(node_id from, const prune& said, time_point now) {
-    make_lazy(from, said.tree);
-    use(said.tree, now);
+void plumtree::hear(node_id sender, const prune& body, time_point now) {
+    make_lazy(sender, body.tree);
+    use(body.tree, now);
 }
 
-void plumtree::hear(node_id from, const summary& said, time_point now) {
-    for (const broadcast_id& each : said.kept) hear(from, i_have{each, UINT32_MAX}, now);
-    std::vector<broadcast_id> theirs = said.kept;
-    std::sort(theirs.begin(), theirs.end());
-    for (const auto& [at, id] : kept_) {
-        if (std::binary_search(theirs.begin(), theirs.end(), id)) continue;
-        say(from, i_have{id, known_.at(id).round + 1});
+void plumtree::hear(node_id sender, const summary& body, time_point now) {
+    for (const broadcast_id& each : body.kept) hear(sender, i_have{each, UINT32_MAX}, now);
+    std::vector<broadcast_id> remote = body.kept;
+    std::sort(remote.begin(), remote.end());
+    for (const auto& [time, id] : kept_) {
+        if (std::binary_search(remote.begin(), remote.end(), id)) continue;
+        say(sender, i_have{id, known_.at(id).round + 1});
     }
 }
 
 // ---- time --------------------------------------------------------------------------------------
 
-/// One after the other, and then all again, ever more slowly: question or answer may be lost.
-void plumtree::ask_for(const broadcast_id& id, missing& wanted, time_point now) {
-    const node_id asked = wanted.announced.front().by;
-    std::rotate(wanted.announced.begin(), wanted.announced.begin() + 1, wanted.announced.end());
-    wanted.due = later(now, wanted.pause);
-    if (++wanted.asked % wanted.announced.size() == 0)
-        wanted.pause = std::min(2 * wanted.pause, options_.compare_every / 2);
-    make_eager(asked, tree_of(id));
-    say(asked, graft{tree_of(id), id});
+/// Asks the announcers in turn, with back-off, because a request or reply may be lost.
+void plumtree::ask_for(const broadcast_id& id, missing& entry, time_point now) {
+    const node_id peer = entry.announced.front().by;
+    std::rotate(entry.announced.begin(), entry.announced.begin() + 1, entry.announced.end());
+    entry.due = later(now, entry.pause);
+    if (++entry.asked % entry.announced.size() == 0)
+        entry.pause = std::min(2 * entry.pause, options_.compare_every / 2);
+    make_eager(peer, tree_of(id));
+    say(peer, graft{tree_of(id), id});
 }
 
-plumtree::missing_map::iterator plumtree::forget_missing(missing_map::iterator which) {
-    const auto by = announced_by_.find(which->second.first);
-    if (--by->second == 0) announced_by_.erase(by);
-    return missing_.erase(which);
+plumtree::missing_map::iterator plumtree::forget_missing(missing_map::iterator slot) {
+    const auto count = announced_by_.find(slot->second.first);
+    if (--count->second == 0) announced_by_.erase(count);
+    return missing_.erase(slot);
 }
 
 void plumtree::tick(time_point now) {
-    for (auto at = missing_.begin(); at != missing_.end();) {
-        missing& each = at->second;
+    for (auto it = missing_.begin(); it != missing_.end();) {
+        missing& each = it->second;
         if (each.due > now) {
-            ++at;
+            ++it;
         } else if (each.announced.empty() || each.until <= now) {
-            at = forget_missing(at);  // a comparison will tell of it again
+            it = forget_missing(it);  // a later summary will announce it again
         } else {
-            ask_for(at->first, each, now);
-            ++at;
+            ask_for(it->first, each, now);
+            ++it;
         }
     }
     forget_old(now);
@@ -287,12 +286,12 @@ void plumtree::tick(time_point now) {
     compare_at_ = later(now, options_.compare_every);
     forget_unused_trees(now);
     if (neighbours_.empty()) return;
-    // In turn, so that each hears of a message while it is kept.
+    // Round-robin, so that each neighbour gets a summary while a message is retained.
     if (compared_ == node_id{}) compared_ = neighbours_[random_.below(neighbours_.size())];
     const auto next = std::upper_bound(neighbours_.begin(), neighbours_.end(), compared_);
     compared_ = next == neighbours_.end() ? neighbours_.front() : *next;
     summary all;
-    for (const auto& [at, id] : kept_) all.kept.push_back(id);
+    for (const auto& [time, id] : kept_) all.kept.push_back(id);
     say(compared_, std::move(all));
 }
 

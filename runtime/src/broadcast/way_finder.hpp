@@ -13,38 +13,37 @@
 
 namespace partita::detail {
 
-/// "Where are you?", broadcast to all, or "are you there?"; who it is answers whoever asked.
+/// A route request (broadcast) or liveness probe (unicast). `wanted` replies to the origin.
 struct way_question {
     node_id wanted;
 };
 PARTITA_MESSAGE(way_question, wanted)
 struct way_answer {
-    std::uint64_t life = 0;  ///< incarnation of who answers
+    std::uint64_t life = 0;  ///< the sender's incarnation
 };
 PARTITA_MESSAGE(way_answer, life)
 
-/// Finds the way to nodes that are no neighbours, when there is a message for one: as AODV does
-/// (Perkins, Royer, WMCSA 1999), by asking all over the broadcast tree. Whoever passes on a
-/// message, or gets it, learns the way back to where it came from. Messages wait meanwhile, and are
-/// dropped when nobody answers.
+/// On-demand route discovery over the broadcast tree, as in AODV (Perkins, Royer, WMCSA 1999). Each
+/// node that relays or receives a message learns the reverse route. Messages are queued during
+/// discovery and dropped if it fails.
 class way_finder {
    public:
     explicit way_finder(node_core& home) : home_(home) {}
 
-    /// The neighbour behind which that node was last.
+    /// The last known next hop towards a node.
     [[nodiscard]] std::optional<node_id> way_to(node_id) const;
-    void learn(node_id where, node_id neighbour);
-    /// It led in a circle.
-    void forget(node_id where) { ways_.erase(where); }
+    void learn(node_id target, node_id neighbour);
+    /// Discards a route that looped.
+    void forget(node_id target) { ways_.erase(target); }
 
-    /// True: it is the first that waits, and a question is to be asked.
+    /// Queues a message. Returns true if the caller must send a route request.
     [[nodiscard]] bool wait(envelope_ptr&&);
     [[nodiscard]] bool idle() const { return searches_.empty(); }
-    /// Those for which there is a neighbour now, as `next_hop` says; in order for each destination.
-    /// Not the one that sent them here by mistake, before something new was heard.
+    /// Removes and returns the messages that `next_hop` can route, in order per destination. A
+    /// misrouted message does not return to its previous hop until a new route is learned.
     [[nodiscard]] std::vector<envelope_ptr> take_if(
         const std::function<std::optional<node_id>(node_id)>& next_hop);
-    /// Gives up, and tells what is to be asked again.
+    /// Drops the messages of failed searches and returns the destinations to retry.
     [[nodiscard]] std::vector<node_id> tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_due() const;
 
