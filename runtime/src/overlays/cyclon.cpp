@@ -7,12 +7,12 @@
 namespace partita {
 namespace {
 
-constexpr std::uint32_t rounds_of_neighbours = 10;  // until one makes room for another
+constexpr std::uint32_t rounds_of_neighbours = 10;  // between neighbour replacements
 
 }  // namespace
 
 void cyclon::start() {
-    // Nodes do not shuffle in step.
+    // Stagger the shuffles of different nodes.
     const auto spread = static_cast<std::uint64_t>(options_.every.count());
     wake_after(duration(static_cast<std::int64_t>(random().below(spread))), 0);
 }
@@ -29,65 +29,66 @@ bool cyclon::knows(const peer_address& peer) const {
                        [&](const entry& each) { return each.peer == peer; });
 }
 
-std::vector<cyclon_words::entry> cyclon::some(std::size_t most) {
-    std::vector<entry> chosen;
-    // Fisher-Yates, as far as it is needed.
-    for (std::size_t at = 0; at < entries_.size() && at < most; ++at) {
-        std::swap(entries_[at], entries_[at + random().below(entries_.size() - at)]);
-        chosen.push_back(entries_[at]);
+std::vector<cyclon_words::entry> cyclon::some(std::size_t limit) {
+    std::vector<entry> sample;
+    // Partial Fisher-Yates shuffle.
+    for (std::size_t index = 0; index < entries_.size() && index < limit; ++index) {
+        std::swap(entries_[index], entries_[index + random().below(entries_.size() - index)]);
+        sample.push_back(entries_[index]);
     }
-    return chosen;
+    return sample;
 }
 
 // ---- joining -----------------------------------------------------------------------------------
 
 void cyclon::join(const peer_address& contact) { say(contact, cyclon_words::join{self()}); }
 
-/// As many walks as it is to have places in views.
-void cyclon::on(node_id from, const cyclon_words::join& said) {
+/// Starts one walk per view slot that the new node should occupy.
+void cyclon::on(node_id sender, const cyclon_words::join& message) {
     for (std::uint32_t number = 0; number < options_.view; ++number) {
-        on(from, cyclon_words::walk{said.who, options_.walk});
+        on(sender, cyclon_words::walk{message.who, options_.walk});
     }
 }
 
-/// Where there is a free place, the new node takes that, and this one is whom it knows for it.
-void cyclon::on(node_id, const cyclon_words::walk& said) {
-    if (said.steps != 0 && !entries_.empty()) {
+/// If the view has a free slot, the new node takes it and receives this node's entry.
+void cyclon::on(node_id, const cyclon_words::walk& message) {
+    if (message.steps != 0 && !entries_.empty()) {
         const peer_address next = entries_[random().below(entries_.size())].peer;
-        if (next != said.who)
-            return say(next, cyclon_words::walk{said.who, std::min(said.steps, options_.walk) - 1});
+        if (next != message.who)
+            return say(next,
+                       cyclon_words::walk{message.who, std::min(message.steps, options_.walk) - 1});
     }
-    if (knows(said.who)) return;
-    entry given{self(), 0};
+    if (knows(message.who)) return;
+    entry offer{self(), 0};
     if (entries_.size() < options_.view) {
-        entries_.push_back({said.who, 0});
+        entries_.push_back({message.who, 0});
     } else {
-        given = std::exchange(entries_[random().below(entries_.size())], {said.who, 0});
+        offer = std::exchange(entries_[random().below(entries_.size())], {message.who, 0});
     }
-    say(said.who, cyclon_words::welcome{given});
+    say(message.who, cyclon_words::welcome{offer});
     fill();
 }
 
-void cyclon::on(node_id, const cyclon_words::welcome& said) {
+void cyclon::on(node_id, const cyclon_words::welcome& message) {
     std::vector<entry> none;
-    take_in({said.known}, none);
+    take_in({message.known}, none);
 }
 
 // ---- shuffling ---------------------------------------------------------------------------------
 
 cyclon_words::entry cyclon::take_partner() {
-    const auto chosen =
+    const auto it =
         options_.basic
             ? entries_.begin() + static_cast<std::ptrdiff_t>(random().below(entries_.size()))
             : std::max_element(
                   entries_.begin(), entries_.end(),
                   [](const entry& one, const entry& other) { return one.age < other.age; });
-    const entry partner = *chosen;
-    entries_.erase(chosen);
+    const entry partner = *it;
+    entries_.erase(it);
     return partner;
 }
 
-/// Who does not answer is forgotten by that.
+/// The partner is removed first, so an unresponsive one is forgotten.
 void cyclon::wake(std::uint32_t) {
     wake_after(options_.every, 0);
     fill();
@@ -96,28 +97,30 @@ void cyclon::wake(std::uint32_t) {
     for (entry& each : entries_) ++each.age;
     const entry partner = take_partner();
     sent_ = some(options_.shuffle - 1);
-    cyclon_words::shuffle told{sent_};
-    told.nodes.push_back({self(), 0});
-    say(partner.peer, told);
+    cyclon_words::shuffle request{sent_};
+    request.nodes.push_back({self(), 0});
+    say(partner.peer, request);
 }
 
-void cyclon::on(node_id from, const cyclon_words::shuffle& said) {
-    std::vector<entry> given = some(options_.shuffle);
-    const auto asker = std::find_if(said.nodes.begin(), said.nodes.end(),
-                                    [&](const entry& each) { return each.peer.id == from; });
-    if (asker != said.nodes.end()) say(asker->peer, cyclon_words::shuffle_reply{given});
-    take_in(said.nodes, given);
+void cyclon::on(node_id sender, const cyclon_words::shuffle& message) {
+    std::vector<entry> sent = some(options_.shuffle);
+    const auto asker = std::find_if(message.nodes.begin(), message.nodes.end(),
+                                    [&](const entry& each) { return each.peer.id == sender; });
+    if (asker != message.nodes.end()) say(asker->peer, cyclon_words::shuffle_reply{sent});
+    take_in(message.nodes, sent);
 }
 
-void cyclon::on(node_id, const cyclon_words::shuffle_reply& said) { take_in(said.nodes, sent_); }
+void cyclon::on(node_id, const cyclon_words::shuffle_reply& message) {
+    take_in(message.nodes, sent_);
+}
 
-void cyclon::take_in(const std::vector<entry>& nodes, std::vector<entry>& given_away) {
+void cyclon::take_in(const std::vector<entry>& nodes, std::vector<entry>& sent) {
     for (const entry& each : nodes) {
         if (knows(each.peer)) continue;
-        while (entries_.size() >= options_.view && !given_away.empty()) {
-            const peer_address gone = given_away.back().peer;
-            given_away.pop_back();
-            std::erase_if(entries_, [&](const entry& other) { return other.peer == gone; });
+        while (entries_.size() >= options_.view && !sent.empty()) {
+            const peer_address peer = sent.back().peer;
+            sent.pop_back();
+            std::erase_if(entries_, [&](const entry& other) { return other.peer == peer; });
         }
         if (entries_.size() < options_.view) entries_.push_back(each);
     }
@@ -133,7 +136,7 @@ void cyclon::fill() {
     }
 }
 
-/// Neighbours that stay for ever may be islands, though everybody is known everywhere.
+/// Fixed neighbours could form islands even if the views are connected.
 void cyclon::renew() {
     if (view().size() < options_.connected || view().empty()) return;
     const peer_address oldest = view().front();
@@ -148,10 +151,10 @@ void cyclon::found(const peer_address& peer) {
     if (view().size() < options_.connected) connect(peer);
 }
 
-void cyclon::lost(const peer_address& gone) {
-    std::erase_if(entries_, [&](const entry& each) { return each.peer == gone; });
-    if (!connects_to(gone)) return;
-    release(gone);
+void cyclon::lost(const peer_address& peer) {
+    std::erase_if(entries_, [&](const entry& each) { return each.peer == peer; });
+    if (!connects_to(peer)) return;
+    release(peer);
     fill();
 }
 

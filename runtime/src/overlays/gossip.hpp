@@ -13,50 +13,49 @@
 
 namespace partita::detail {
 
-/// The role a node says it has; nothing for one we do not know.
+/// The node's advertised role, or nullopt if it is not recognised.
 [[nodiscard]] std::optional<overlay_role> role_of(const peer_spec&);
 [[nodiscard]] constexpr bool is_client(overlay_role role) {
     return role == overlay_role::client || role == overlay_role::guest;
 }
-/// Whether two nodes of these roles may be connected: two clients may not, and nodes without a role
-/// keep to themselves.
+/// Whether two roles may connect. Two clients may not, and nodes without a role connect only to
+/// each other.
 [[nodiscard]] bool may_connect(overlay_role, overlay_role);
 
-/// Puts it into a sorted list, or takes it out, if it is not so already.
-void set_listed(std::vector<node_id>& in, node_id, bool listed);
+/// Inserts the id into a sorted list, or removes it. Idempotent.
+void set_listed(std::vector<node_id>& ids, node_id, bool listed);
 
-/// Whether the first record counts, and not the second, of two about one node.
+/// Whether the first record supersedes the second, for the same node.
 [[nodiscard]] bool newer(const membership_record&, const membership_record&);
 
-/// The overlays whose membership is gossiped: full mesh, and client and server.
+/// Gossip membership for the full-mesh and client-server overlays.
 ///
-/// What is known is a map of last-writer-wins records, one a node ever heard of; two nodes that
-/// exchange theirs know the same. A peer is told what changed since it was last known to know as
-/// much (delta states: Almeida, Shoker, Baquero 2018), one question at a time, and again every
-/// exchange period until it has answered: any message may be lost, repeated or late.
+/// The state is a map with one last-writer-wins record per node ever seen. A peer receives the
+/// changes since it was last known to be in sync (delta states: Almeida, Shoker, Baquero 2018). One
+/// request per peer is outstanding and is repeated every exchange period until answered, so
+/// messages may be lost, duplicated or delayed.
 ///
-/// A node asks the first of its peers only, its *hub*, which asks all of its own. Once all of them
-/// know the same, the hub says so, and a node need ask but those that the hub could not speak for.
-/// So a change costs a few messages a node and not a few a connection, and a connection between two
-/// that know the same costs none. As what a node knows only grows, it does not matter how old
-/// such a word is. A hub that does not answer is done without after an exchange period.
+/// A node syncs only with its lowest-ranked peer, its *hub*, which syncs with all of its own peers.
+/// Once they agree, the hub announces that, and a node contacts only the peers that the hub could
+/// not vouch for. A change thus costs a few messages per node rather than per connection, and
+/// connecting two nodes that are in sync costs none. State only grows, so old announcements stay
+/// valid. An unresponsive hub is bypassed after one exchange period.
 ///
-/// Who left (or was removed) keeps but the record of that, tells it to all it is connected to until
-/// they disconnect, and takes in nothing before it is asked to join again.
+/// A node that left or was removed keeps only its own record, sends it to its peers until they
+/// disconnect, and accepts no members until it rejoins.
 ///
-/// What one member says of others is bounded, so that it can neither remove somebody for good nor
-/// busy all with members that do not exist. Nobody tops what a node says of itself, for that may
-/// have greater numbers; and of members that this node was never connected with, it believes in no
-/// more than some thousand at a time, and more as it meets them. (Where nodes have no addresses,
-/// in simulation, nobody is asked for in vain, and all are believed in.)
+/// Claims about other nodes are bounded, so that a member can neither remove a node permanently nor
+/// flood the cluster with fake members. A node's own record may use greater numbers than any claim
+/// about it. A node accepts about a thousand members that it has never been connected to, and more
+/// as it connects to them. (That limit is off in simulation, where nodes have no addresses to
+/// dial.)
 ///
-/// A client connects to every server it knows: a server that is down costs it nothing but that
-/// connection, and two clients are never more than two servers apart. Servers tell in their record
-/// which clients they are connected to.
+/// A client connects to every known server, so a server failure costs only that connection and two
+/// clients are at most two servers apart. A server's record lists its connected clients.
 ///
-/// A *guest* is a client that knows the servers only: what all clients know of each other grows
-/// with their square. Servers tell it of servers, without their clients, and of itself; what the
-/// two have in common has a digest of its own. It hands every message to a server.
+/// A *guest* is a client that knows only the servers, which avoids state quadratic in the number of
+/// clients. It receives the server records, without client lists, and its own record; this subset
+/// has a separate digest. A guest routes every message through a server.
 class gossip_overlay final : public overlay {
    public:
     gossip_overlay(peer_spec self, std::uint64_t incarnation, const overlay_options&);
@@ -71,7 +70,7 @@ class gossip_overlay final : public overlay {
     [[nodiscard]] bool knows_all() const override { return role_ != overlay_role::guest; }
 
    private:
-    /// Counts the changes of what this node knows.
+    /// A position in the local change log.
     using position = std::uint64_t;
     struct entry {
         membership_record record;
@@ -82,7 +81,7 @@ class gossip_overlay final : public overlay {
     };
     struct peer {
         overlay_role role = overlay_role::none;
-        position knows = 0;       // all that this node knew then
+        position knows = 0;       // in sync up to this position
         std::uint64_t asked = 0;  // digest in the news that it has not answered; 0: none
         position asked_at = 0;
     };
@@ -91,7 +90,7 @@ class gossip_overlay final : public overlay {
         std::uint64_t asked = 0;  // as in peer
         bool agrees = false;
     };
-    /// The least is the hub: servers before clients, which have no peers but servers.
+    /// The lowest rank is the hub. Servers precede clients, whose only peers are servers.
     using hub_rank = std::pair<bool, node_id>;
     [[nodiscard]] static hub_rank rank_of(overlay_role role, node_id id) {
         return {is_client(role), id};
@@ -104,28 +103,28 @@ class gossip_overlay final : public overlay {
     void on(const peer_lost&, overlay_actions&);
     void on(const peer_said&, overlay_actions&);
     void on(const overlay_timer&, overlay_actions&) {}  // it starts none
-    void on(const contact_known&, overlay_actions&) {}  // who is connected is a member
+    void on(const contact_known&, overlay_actions&) {}  // connected peers become members
     void on(const overlay_tick&, overlay_actions&);
 
-    // What is known.
+    // Membership state.
     [[nodiscard]] const membership_record& own() const { return own_->record; }
     [[nodiscard]] bool gone() const { return own().left; }
     [[nodiscard]] const membership_record* member(node_id) const;
-    void keep(membership_record, node_id told_by, overlay_actions&);
-    [[nodiscard]] bool believes(node_id from, const membership_record&) const;
+    void keep(membership_record, node_id source, overlay_actions&);
+    [[nodiscard]] bool believes(node_id source, const membership_record&) const;
     void meet(node_id);
     void be_gone(overlay_actions&);
-    void hear(node_id from, const membership_news&, overlay_actions&);
-    void hear_when_gone(node_id from, const membership_news&, overlay_actions&);
+    void hear(node_id source, const membership_news&, overlay_actions&);
+    void hear_when_gone(node_id source, const membership_news&, overlay_actions&);
     void hear_of_myself(const membership_record&, overlay_actions&);
-    void hear(node_id from, const membership_equal&);
+    void hear(node_id source, const membership_equal&);
     void attach(node_id client, bool connected, overlay_actions&);
 
-    // Who is told.
+    // Dissemination.
     [[nodiscard]] position now() const { return forgotten_ + changes_.size(); }
     [[nodiscard]] bool vouched_for_all() const { return vouched_.digest == digest_; }
     [[nodiscard]] bool vouched_for(node_id) const;
-    /// Whether this node asks others than its hub.
+    /// Whether this node syncs with peers other than its hub.
     [[nodiscard]] bool asks_all() const {
         return gone() || leads() || without_hub_ || vouched_for_all() ||
                role_ == overlay_role::guest;
@@ -133,9 +132,10 @@ class gossip_overlay final : public overlay {
     void knows(peer&, position);
     [[nodiscard]] bool leads() const { return hub_.second == self_.id; }
     void follow(const hub_rank&);
-    [[nodiscard]] std::vector<membership_record> lacking(node_id to, const peer&, bool asks) const;
-    void tell(node_id to, peer&, std::uint64_t answers, overlay_actions&);
-    void agree(node_id with, overlay_actions&);
+    [[nodiscard]] std::vector<membership_record> lacking(node_id target, const peer&,
+                                                         bool asks) const;
+    void tell(node_id target, peer&, std::uint64_t answers, overlay_actions&);
+    void agree(node_id target, overlay_actions&);
     void ask(peer_map::iterator, overlay_actions&);
     void ask_those_in_doubt(overlay_actions&);
     void vouch(overlay_actions&);
@@ -153,7 +153,7 @@ class gossip_overlay final : public overlay {
     void hear_guest(node_id, const membership_equal&);
     void tell_guests_in_doubt(overlay_actions&);
 
-    // Who is connected.
+    // Connections.
     [[nodiscard]] bool connected(node_id id) const {
         return peers_.contains(id) || guests_.contains(id);
     }
@@ -170,27 +170,27 @@ class gossip_overlay final : public overlay {
     const entry* own_ = nullptr;
     std::size_t met_ = 0;
     std::vector<node_id> members_;
-    std::vector<node_id> told_all_;  // of the members: no guests
-    std::uint64_t digest_ = 0;       // the sum of those of the records
-    std::vector<node_id> changes_;   // whose records changed, in order
-    position forgotten_ = 0;         // changes before these
+    std::vector<node_id> full_members_;  // members except guests
+    std::uint64_t digest_ = 0;           // sum of the record digests
+    std::vector<node_id> changes_;       // change log
+    position forgotten_ = 0;             // entries truncated from the log
 
-    peer_map peers_;            // connected
-    std::size_t agreeing_ = 0;  // of them, those that know as much
-    hub_rank hub_;              // of them and this node
-    membership_equal vouched_;  // what was last said of all
-    bool without_hub_ = false;  // it does not answer: all are asked
-    bool anybody_ = false;      // in this event: more than one peer may have to be asked
-    bool overdue_ = false;      // in this event: who has not answered by now is not waited for
-    node_id with_;              // whom this event is about
+    peer_map peers_;                             // connected
+    std::size_t agreeing_ = 0;                   // peers that are in sync
+    hub_rank hub_;                               // lowest rank among the peers and this node
+    membership_equal vouched_;                   // the hub's last announcement
+    bool without_hub_ = false;                   // the hub is unresponsive; sync with all peers
+    bool check_all_ = false;                     // per event: several peers may need a request
+    bool overdue_ = false;                       // per event: stop waiting for unresponsive peers
+    node_id event_peer_;                         // the peer of the current event
     boost::container::flat_set<node_id> asked_;  // kept connected at our request
-    std::set<node_id> contacts_;                 // of those, joined but not heard of yet
+    std::set<node_id> contacts_;                 // joined, but no reply yet
 
     boost::container::flat_map<node_id, guest> guests_;  // connected; not among the peers
     std::size_t guests_agreeing_ = 0;
-    std::vector<node_id> guests_in_doubt_;  // to be told at the end of this event
-    std::vector<node_id> servers_;          // that this server knows, those that left included
-    std::uint64_t servers_digest_ = 0;      // of what guests are told of them
+    std::vector<node_id> guests_in_doubt_;  // to sync at the end of this event
+    std::vector<node_id> servers_;          // known servers, including those that left
+    std::uint64_t servers_digest_ = 0;      // of their records as sent to guests
 };
 
 }  // namespace partita::detail

@@ -1,4 +1,4 @@
-// What a server has in common with its guests: all servers, and the guest itself.
+// Syncs the state that a server shares with a guest: the server records and the guest's record.
 
 #include <utility>
 
@@ -7,52 +7,52 @@
 namespace partita::detail {
 namespace {
 
-/// Without its clients, who come and go.
+/// Omits the client list, which changes often.
 membership_record as_told_to_guests(const membership_record& server) {
-    membership_record told;
-    told.node = server.node;
-    told.incarnation = server.incarnation;
-    told.joining = server.joining;
-    told.left = server.left;
-    return told;
+    membership_record record;
+    record.node = server.node;
+    record.incarnation = server.incarnation;
+    record.joining = server.joining;
+    record.left = server.left;
+    return record;
 }
 
-std::uint64_t digest_for_guests(const membership_record& known) {
-    if (role_of(known.node) != overlay_role::server) return 0;
-    payload encoded;
-    encode(encoded, as_told_to_guests(known));
-    return digest_of(encoded.bytes());
+std::uint64_t digest_for_guests(const membership_record& record) {
+    if (role_of(record.node) != overlay_role::server) return 0;
+    payload bytes;
+    encode(bytes, as_told_to_guests(record));
+    return digest_of(bytes.bytes());
 }
 
 }  // namespace
 
-/// The guest asks.
+/// The guest starts the exchange.
 void gossip_overlay::welcome(node_id id) {
     guests_[id] = {};
     meet(id);
 }
 
 bool gossip_overlay::forget_guest(node_id id) {
-    const auto found = guests_.find(id);
-    if (found == guests_.end()) return false;
-    set_agreeing(found->second, false);
-    guests_.erase(found);
+    const auto it = guests_.find(id);
+    if (it == guests_.end()) return false;
+    set_agreeing(it->second, false);
+    guests_.erase(it);
     return true;
 }
 
-void gossip_overlay::set_agreeing(guest& which, bool agrees) {
-    if (std::exchange(which.agrees, agrees) == agrees) return;
+void gossip_overlay::set_agreeing(guest& state, bool agrees) {
+    if (std::exchange(state.agrees, agrees) == agrees) return;
     agrees ? ++guests_agreeing_ : --guests_agreeing_;
 }
 
 void gossip_overlay::doubt(node_id id) {
-    const auto found = guests_.find(id);
-    if (found == guests_.end()) return;
-    set_agreeing(found->second, false);
+    const auto it = guests_.find(id);
+    if (it == guests_.end()) return;
+    set_agreeing(it->second, false);
     guests_in_doubt_.push_back(id);
 }
 
-/// Who has not answered by now is asked again.
+/// Retries the guests that have not answered.
 void gossip_overlay::doubt_silent_guests() {
     for (auto& [id, each] : guests_) {
         if (each.agrees) continue;
@@ -61,69 +61,69 @@ void gossip_overlay::doubt_silent_guests() {
     }
 }
 
-/// Of any record, before it changes.
+/// Called before any record changes.
 void gossip_overlay::note_change(node_id id, const membership_record& before,
                                  const membership_record& now) {
     if (role_ != overlay_role::server) return;
     doubt(id);
-    const std::uint64_t gone = digest_for_guests(before);
+    const std::uint64_t old = digest_for_guests(before);
     const std::uint64_t fresh = digest_for_guests(now);
-    if (gone == fresh) return;
+    if (old == fresh) return;
     set_listed(servers_, id, fresh != 0);
-    servers_digest_ += fresh - gone;
+    servers_digest_ += fresh - old;
     for (const auto& [each, state] : guests_) doubt(each);
 }
 
 std::uint64_t gossip_overlay::common_with(node_id id) const {
-    const auto known = records_.find(id);
-    return servers_digest_ + (known == records_.end() ? 0 : known->second.digest);
+    const auto it = records_.find(id);
+    return servers_digest_ + (it == records_.end() ? 0 : it->second.digest);
 }
 
-void gossip_overlay::tell_guest(node_id to, std::uint64_t answers, overlay_actions& out) {
-    membership_news news{{}, common_with(to), answers};
+void gossip_overlay::tell_guest(node_id target, std::uint64_t answers, overlay_actions& out) {
+    membership_news news{{}, common_with(target), answers};
     for (const node_id each : servers_)
         news.records.push_back(as_told_to_guests(records_.at(each).record));
-    const auto own = records_.find(to);
-    if (own != records_.end() && own->second.told_by != to)
+    const auto own = records_.find(target);
+    if (own != records_.end() && own->second.told_by != target)
         news.records.push_back(own->second.record);
-    guests_.at(to).asked = news.digest;
-    out.messages.push_back(overlay_message::of(to, checked(std::move(news))));
+    guests_.at(target).asked = news.digest;
+    out.messages.push_back(overlay_message::of(target, checked(std::move(news))));
 }
 
-void gossip_overlay::hear_guest(node_id from, const membership_news& told, bool learned,
+void gossip_overlay::hear_guest(node_id source, const membership_news& message, bool learned,
                                 overlay_actions& out) {
-    guest& other = guests_.at(from);
-    const std::uint64_t common = common_with(from);
-    const bool answered = told.answers != 0 && told.answers == other.asked;
-    if (told.digest == common) {
+    guest& other = guests_.at(source);
+    const std::uint64_t common = common_with(source);
+    const bool answered = message.answers != 0 && message.answers == other.asked;
+    if (message.digest == common) {
         set_agreeing(other, true);
         other.asked = 0;
         out.messages.push_back(
-            overlay_message::of(from, checked(membership_equal{common, false, {}})));
+            overlay_message::of(source, checked(membership_equal{common, false, {}})));
         return;
     }
-    // Where both have asked, one answers.
-    if (!answered && other.asked != 0 && self_.id < from) return;
-    // It was told all there is: more of that helps only if it was lost.
-    if (answered && told.answers == common && !learned) return;
-    tell_guest(from, told.digest, out);
+    // If both sides sent news at once, only one answers.
+    if (!answered && other.asked != 0 && self_.id < source) return;
+    // The guest has received the full state, so resending would not help.
+    if (answered && message.answers == common && !learned) return;
+    tell_guest(source, message.digest, out);
 }
 
-void gossip_overlay::hear_guest(node_id from, const membership_equal& told) {
-    guest& other = guests_.at(from);
-    if (told.digest == common_with(from)) {
+void gossip_overlay::hear_guest(node_id source, const membership_equal& message) {
+    guest& other = guests_.at(source);
+    if (message.digest == common_with(source)) {
         set_agreeing(other, true);
         other.asked = 0;
-    } else if (told.digest == other.asked) {
+    } else if (message.digest == other.asked) {
         other.asked = 0;
-        doubt(from);  // there is more by now
+        doubt(source);  // the state has changed since
     }
 }
 
 void gossip_overlay::tell_guests_in_doubt(overlay_actions& out) {
     for (const node_id each : std::exchange(guests_in_doubt_, {})) {
-        const auto found = guests_.find(each);
-        if (found != guests_.end() && !found->second.agrees && found->second.asked == 0)
+        const auto it = guests_.find(each);
+        if (it != guests_.end() && !it->second.agrees && it->second.asked == 0)
             tell_guest(each, 0, out);
     }
 }

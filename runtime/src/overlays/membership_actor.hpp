@@ -16,18 +16,16 @@ namespace partita::detail {
 
 class overlay_succession;
 
-/// Its timer while nodes change their overlay.
+/// The periodic timer during an overlay switch.
 struct overlay_review {};
 PARTITA_MESSAGE(overlay_review)
 
-/// Runs the protocol of its node's overlay: hands it what happens, does what it wants done, and
-/// tells who waits for a join. An actor like others, so that what the overlays say to each other is
-/// traced, and passes the hooks. Belongs to its node.
+/// Runs the node's overlay: passes events to it, executes its actions and answers pending joins. It
+/// is an ordinary actor, so overlay messages are traced and pass the hooks.
 ///
-/// A node that moves to another overlay (switch_overlay) runs both for a while, and each speaks
-/// with its own on other nodes. The new one hears of those connections only that it asked for, on
-/// this node or there: the others end with the old one, which ends when all peers that are
-/// connected have the new one.
+/// During switch_overlay both overlays run, each talking to its counterpart on other nodes. The new
+/// one sees only connections that it requested on either side. The other connections close with the
+/// old overlay, which ends once all connected peers have switched.
 class membership_actor final : public behaviour {
    public:
     membership_actor(node_core& home, node_peers& peers)
@@ -39,30 +37,30 @@ class membership_actor final : public behaviour {
    private:
     struct waiter {
         caller who;
-        peer_spec contact;  // its id is filled in once somebody answered at its address
+        peer_spec contact;  // the id is filled in when the address answers
         time_point deadline;
     };
-    /// An overlay at work.
+    /// A running overlay.
     struct generation {
-        std::uint64_t version = 0;  // of the change that brought it; 0: it was there at the start
+        std::uint64_t version = 0;  // of its overlay_change; 0: the initial overlay
         partita::overlay* runs = nullptr;
         timer_id tick{};
-        std::set<node_id> wanted{};   // whom it asks to be connected with; not kept of the first
-        std::set<node_id> refused{};  // it ended the connection, which another one still wants
+        std::set<node_id> wanted{};   // requested connections; incomplete for version 0
+        std::set<node_id> refused{};  // closed by this overlay, but needed by another
     };
 
-    /// A peer that said that it has the newest overlay.
+    /// A peer that has announced the newest overlay.
     struct mover {
         peer_spec spec;
         bool links = false;     // its overlay asks to be connected with this node
-        bool is_met = false;    // the overlay here was told that they are connected
-        bool is_asked = false;  // by that overlay, as one of another island
+        bool is_met = false;    // the local overlay has received peer_found
+        bool is_asked = false;  // already joined as a possible island
     };
 
     [[nodiscard]] handling on_request(context&, const envelope&);
     [[nodiscard]] handling on_timer(context&, const envelope&);
     void join(context&, const membership_join&);
-    void leave(context&, node_id who);
+    void leave(context&, node_id peer);
     void found(context&, const membership_peer_up&);
     void lost(context&, const peer_lost&);
     void name_waiting(const contact_known&);
@@ -71,11 +69,11 @@ class membership_actor final : public behaviour {
     [[nodiscard]] bool apply(context&, generation&, const overlay_event&);
     void act(context&, generation&, overlay_actions&);
     void say(context&, overlay_message&&, std::uint64_t version);
-    /// On the overlay's channel, by which fault plans leave it out.
+    /// Uses membership_channel, so that fault plans can exclude the timer.
     [[nodiscard]] timer_id start_timer(context&, duration, envelope_ptr);
     void answer_waiters(context&, const std::vector<node_id>& refused);
 
-    // From one overlay to the next: membership_change.cpp.
+    // Overlay switching: membership_change.cpp.
     [[nodiscard]] handling hear(context&, const envelope&);
     [[nodiscard]] bool adopt(context&, const overlay_change&);
     void change(context&, const overlay_wish&);
@@ -100,14 +98,14 @@ class membership_actor final : public behaviour {
     node_peers& peers_;
     std::vector<waiter> waiters_;
     std::vector<generation> running_;    // the newest last
-    overlay_succession* all_ = nullptr;  // what the node has while there are several
+    overlay_succession* all_ = nullptr;  // the node's overlay during a switch
 
-    overlay_change change_;           // the last one heard of
-    overlay_options next_;            // what it says
-    std::map<node_id, mover> there_;  // who has it, and did not go since it said so
-    time_point changed_;              // since then
+    overlay_change change_;              // the latest known change
+    overlay_options next_;               // parsed from change_
+    std::map<node_id, mover> switched_;  // peers that announced it and were not lost since
+    time_point changed_;                 // when it was adopted
     timer_id review_;
-    bool gone_ = false;  // this node left, and did not join again
+    bool has_left_ = false;  // this node left, and did not join again
 };
 
 }  // namespace partita::detail

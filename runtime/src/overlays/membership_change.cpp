@@ -1,4 +1,4 @@
-// How a node moves to another overlay while it runs.
+// Switching overlays on a running node.
 
 #include <algorithm>
 #include <chrono>
@@ -18,9 +18,9 @@ namespace detail {
 namespace {
 
 constexpr duration review_every = std::chrono::seconds(1);
-/// So long a node waits for peers to say that they have the new overlay, before it joins there.
+/// How long to wait for peers to announce the new overlay before starting it.
 constexpr duration begin_within = std::chrono::seconds(3);
-/// So long the old one goes on at least, for what is under way, and for the new one to form.
+/// Minimum overlap, so that messages in flight arrive and the new overlay can form.
 constexpr duration overlap = std::chrono::seconds(10);
 constexpr std::size_t contacts_few = 10;
 
@@ -28,88 +28,89 @@ std::string text_of(const overlay_options& options) {
     return row_of(options).has_roles ? std::string(row_of(options).name) : to_text(options);
 }
 
-/// Of a version; the rest counts the changes.
+/// The low bits of a version are a digest; the high bits count changes.
 constexpr int digest_bits = 24;
 
-/// Later changes have greater ones, and two at once different ones.
-std::uint64_t version_after(std::uint64_t last, const overlay_wish& wish, node_id by) {
-    const std::uint64_t digest = mix_bits(name_hash(wish.overlay) ^ mix_bits(by.bits()));
+/// Later changes get greater versions, and concurrent changes different ones.
+std::uint64_t version_after(std::uint64_t last, const overlay_wish& wish, node_id origin) {
+    const std::uint64_t digest = mix_bits(name_hash(wish.overlay) ^ mix_bits(origin.bits()));
     return ((last >> digest_bits) + 1) << digest_bits | digest >> (64 - digest_bits);
 }
 
-/// False for one so far ahead that whoever says it would leave no greater ones for others.
+/// Rejects a version so far ahead that it could exhaust the version space.
 bool may_follow(std::uint64_t version, std::uint64_t last) {
-    constexpr std::uint64_t missed_most = 10'000;
-    return version >> digest_bits <= (last >> digest_bits) + missed_most;
+    constexpr std::uint64_t missed_max = 10'000;
+    return version >> digest_bits <= (last >> digest_bits) + missed_max;
 }
 
 }  // namespace
 
 membership_actor::generation* membership_actor::generation_of(std::uint64_t version) {
-    const auto found = std::find_if(running_.begin(), running_.end(), [&](const generation& each) {
-        return each.version == version;
-    });
-    return found == running_.end() ? nullptr : &*found;
+    const auto it = std::find_if(running_.begin(), running_.end(),
+                                 [&](const generation& each) { return each.version == version; });
+    return it == running_.end() ? nullptr : &*it;
 }
 
-// ---- who has heard of it -----------------------------------------------------------------------
+// ---- announcing a switch -----------------------------------------------------------------------
 
 void membership_actor::change(context& self, const overlay_wish& wish) {
-    overlay_change made;
-    made.version = version_after(change_.version, wish, home_.id);
-    made.overlay = wish.overlay;
-    made.given = wish.servers;
+    overlay_change update;
+    update.version = version_after(change_.version, wish, home_.id);
+    update.overlay = wish.overlay;
+    update.given = wish.servers;
     const auto options = overlay_for_all(wish.overlay, home_.overlay_changes().known);
     if (!options) return;
-    if (row_of(*options).has_roles && made.given.empty()) made.given = {home_.overlay->self()};
+    if (row_of(*options).has_roles && update.given.empty()) update.given = {home_.overlay->self()};
     if (row_of(*options).takes_all) {
         for (const node_id each : home_.overlay->members())
-            made.given.push_back(contact_named(each.name()));
+            update.given.push_back(contact_named(each.name()));
     }
-    (void)adopt(self, made);
+    (void)adopt(self, update);
 }
 
-/// False: this node knows no such overlay.
-bool membership_actor::adopt(context& self, const overlay_change& told) {
-    const auto read = overlay_for_all(told.overlay, home_.overlay_changes().known);
-    if (!read) return false;
-    next_ = *read;
-    change_ = told;
-    home_.overlay_changes().last = told.overlay;
+/// Returns false if the overlay is unknown.
+bool membership_actor::adopt(context& self, const overlay_change& update) {
+    const auto options = overlay_for_all(update.overlay, home_.overlay_changes().known);
+    if (!options) return false;
+    next_ = *options;
+    change_ = update;
+    home_.overlay_changes().last = update.overlay;
     changed_ = home_.outside.clock->now();
-    there_.clear();
+    switched_.clear();
     peers_.set_changing(true);
-    for (const auto& [id, life] : peers_.connected().lives()) tell(self, id, false);
+    for (const auto& [id, incarnation] : peers_.connected().lives()) tell(self, id, false);
     plan_review(self);
     return true;
 }
 
 handling membership_actor::hear(context& self, const envelope& message) {
     (void)registered_type<overlay_change>::done;
-    overlay_change told;
-    if (message.link_from != message.source.node || !decode(message.payload, told))
+    overlay_change update;
+    if (message.link_from != message.source.node || !decode(message.payload, update))
         return handling::undecodable;
-    const std::uint64_t check = told.check;
-    told = checked(std::move(told));
-    if (told.check != check || told.from.id != message.source.node ||
-        !may_follow(told.version, change_.version))
+    const std::uint64_t check = update.check;
+    update = checked(std::move(update));
+    if (update.check != check || update.from.id != message.source.node ||
+        !may_follow(update.version, change_.version))
         return handling::undecodable;
-    if (told.version > change_.version && !adopt(self, told)) return handling::undecodable;
-    const bool lacks_news = told.version < change_.version || told.asks || (gone_ && !told.leaves);
+    if (update.version > change_.version && !adopt(self, update)) return handling::undecodable;
+    const bool lacks_news =
+        update.version < change_.version || update.asks || (has_left_ && !update.leaves);
     if (lacks_news) tell(self, message.source.node, false);
-    if (told.version != change_.version || change_.version == 0) return handling::handled;
-    if (told.leaves) return forget(self, {told.from.id, told.life}), handling::handled;
-    mover& known = there_[told.from.id];
-    known.spec = told.from;
-    known.links = told.links;
-    meet(self, told.from.id);
-    if (was_asked_in_vain(told.from.id)) (void)apply(self, running_.back(), join_asked{told.from});
+    if (update.version != change_.version || change_.version == 0) return handling::handled;
+    if (update.leaves) return forget(self, {update.from.id, update.life}), handling::handled;
+    mover& peer = switched_[update.from.id];
+    peer.spec = update.from;
+    peer.links = update.links;
+    meet(self, update.from.id);
+    if (was_asked_in_vain(update.from.id))
+        (void)apply(self, running_.back(), join_asked{update.from});
     return handling::handled;
 }
 
-/// Two groups may have moved that nothing connected, until now an older overlay does.
+/// Two groups may have switched while partitioned, and now be connected only by an old overlay.
 bool membership_actor::may_be_an_island(node_id other) const {
-    if (!has_begun() || gone_) return false;
+    if (!has_begun() || has_left_) return false;
     const overlay& newest = *running_.back().runs;
     const membership_strategy* const strategy = newest.strategy();
     if (strategy != nullptr) return partita::may_be_an_island(*strategy, other);
@@ -117,15 +118,15 @@ bool membership_actor::may_be_an_island(node_id other) const {
     return newest.knows_all() && std::find(members.begin(), members.end(), other) == members.end();
 }
 
-/// By an older overlay, which that node has no more.
+/// Whether this node tried to join `other` through an overlay that `other` has retired.
 bool membership_actor::was_asked_in_vain(node_id other) const {
     return may_be_an_island(other) && running_.back().runs->members().size() == 1 &&
            !peers_.connected().contains(other);
 }
 
-/// False: there is none.
+/// Returns false if there is no candidate.
 bool membership_actor::join_one_of_another_island(context& self) {
-    for (auto& [id, each] : there_) {
+    for (auto& [id, each] : switched_) {
         if (each.is_asked || !may_be_an_island(id)) continue;
         each.is_asked = true;
         (void)apply(self, running_.back(), join_asked{each.spec});
@@ -134,32 +135,32 @@ bool membership_actor::join_one_of_another_island(context& self) {
     return false;
 }
 
-/// Overlays that it has no more, or never had, would wait for it.
-void membership_actor::forget(context& self, const leave_asked& gone) {
-    there_.erase(gone.who);
-    for (generation& each : running_) (void)apply(self, each, gone);
+/// Removes the node from all overlays; those that it does not run would otherwise wait for it.
+void membership_actor::forget(context& self, const leave_asked& request) {
+    switched_.erase(request.who);
+    for (generation& each : running_) (void)apply(self, each, request);
 }
 
-void membership_actor::tell(context& self, node_id to, bool asks) {
-    overlay_change said = change_;
-    said.leaves = gone_;
-    said.life = home_.life;
-    said.from = home_.overlay->self();
-    said.links = has_begun() && running_.back().wanted.contains(to);
-    said.asks = asks && !gone_;
-    overlay_message letter = overlay_message::of(to, checked(std::move(said)));
-    letter.is_letter = true;  // no overlay may know a way there yet
-    say(self, std::move(letter), 0);
+void membership_actor::tell(context& self, node_id peer, bool asks) {
+    overlay_change update = change_;
+    update.leaves = has_left_;
+    update.life = home_.life;
+    update.from = home_.overlay->self();
+    update.links = has_begun() && running_.back().wanted.contains(peer);
+    update.asks = asks && !has_left_;
+    overlay_message datagram = overlay_message::of(peer, checked(std::move(update)));
+    datagram.is_letter = true;  // there may be no route yet
+    say(self, std::move(datagram), 0);
 }
 
-/// Tells the newest overlay that this peer is connected, once it is, and one of the two wants that.
+/// Reports a connected peer to the newest overlay, if either side has requested the link.
 void membership_actor::meet(context& self, node_id peer) {
-    const auto known = there_.find(peer);
-    const auto life = peers_.connected().life_of(peer);
-    if (known == there_.end() || known->second.is_met || !life || !has_begun()) return;
-    if (!known->second.links && !running_.back().wanted.contains(peer)) return;
-    known->second.is_met = true;
-    (void)apply(self, running_.back(), peer_found{in_its_role(known->second.spec), *life});
+    const auto it = switched_.find(peer);
+    const auto incarnation = peers_.connected().life_of(peer);
+    if (it == switched_.end() || it->second.is_met || !incarnation || !has_begun()) return;
+    if (!it->second.links && !running_.back().wanted.contains(peer)) return;
+    it->second.is_met = true;
+    (void)apply(self, running_.back(), peer_found{in_its_role(it->second.spec), *incarnation});
 }
 
 peer_spec membership_actor::in_its_role(peer_spec node) const {
@@ -173,84 +174,84 @@ peer_spec membership_actor::in_its_role(peer_spec node) const {
     return node;
 }
 
-// ---- from one to the next ----------------------------------------------------------------------
+// ---- switching ---------------------------------------------------------------------------------
 
 void membership_actor::plan_review(context& self) {
     if (review_ != timer_id{}) return;
     review_ = start_timer(self, review_every, home_.encoded(overlay_review{}));
 }
 
-/// Tells again whom it may not have reached, and looks whether it is time for the next step.
+/// Repeats unconfirmed announcements and advances the switch when a step is due.
 void membership_actor::review(context& self) {
-    if (gone_) return;  // once it joins again, the first to connect has it look again
+    if (has_left_) return;  // resumed by the first connection after a rejoin
     const time_point now = home_.outside.clock->now();
     const auto connected = peers_.connected().lives();
-    bool all_there = true;
-    for (const auto& [id, life] : connected) {
-        if (there_.contains(id)) continue;
-        all_there = false;
+    bool all_switched = true;
+    for (const auto& [id, incarnation] : connected) {
+        if (switched_.contains(id)) continue;
+        all_switched = false;
         tell(self, id, true);
     }
-    if (all_there || now - changed_ >= begin_within) begin(self);
+    if (all_switched || now - changed_ >= begin_within) begin(self);
     const bool is_time = has_begun() && now - changed_ >= overlap;
     const bool has_formed = is_time && running_.back().runs->members().size() > 1;
-    // Whom it was told to join at first may be down by now.
-    if (is_time && !has_formed && !there_.empty())
-        (void)apply(self, running_.back(), join_asked{there_.begin()->second.spec});
+    // The initial contacts may be down by now.
+    if (is_time && !has_formed && !switched_.empty())
+        (void)apply(self, running_.back(), join_asked{switched_.begin()->second.spec});
     const bool still_joins =
         all_ != nullptr && now - changed_ >= begin_within && join_one_of_another_island(self);
-    if (all_ != nullptr && all_there && has_formed && !still_joins) end_others(self);
-    // Alone it has nobody to wait for: the next one to connect is told at once.
-    if (!connected.empty() && (!all_there || all_ != nullptr)) plan_review(self);
+    if (all_ != nullptr && all_switched && has_formed && !still_joins) end_others(self);
+    // An isolated node needs no timer: the next peer is notified when it connects.
+    if (!connected.empty() && (!all_switched || all_ != nullptr)) plan_review(self);
 }
 
-/// First those that have the new overlay, too. All of them may leave before it has formed: of a few
-/// some are from those that the last overlay could ask.
+/// Prefers peers that have switched. They may all leave before the overlay forms, so a short list
+/// also gets contacts of the previous overlay.
 void membership_actor::add_contacts(bool few) {
     std::vector<peer_spec>& contacts = next_.contacts;
-    for (const auto& [id, peer] : there_) contacts.push_back(peer.spec);
+    for (const auto& [id, peer] : switched_) contacts.push_back(peer.spec);
     if (!few) return;
     if (contacts.size() > contacts_few) contacts.resize(contacts_few);
     std::vector<peer_spec> others = running_.back().runs->contacts();
     if (others.empty()) return;
     const auto first = static_cast<std::ptrdiff_t>(mix_bits(home_.id.bits()) % others.size());
-    std::rotate(others.begin(), others.begin() + first, others.end());  // each asks others
+    std::rotate(others.begin(), others.begin() + first, others.end());  // spread the load
     for (peer_spec& each : others) {
-        const auto is_it = [&](const peer_spec& one) {
+        const auto matches = [&](const peer_spec& one) {
             return one.id == each.id && (each.id != node_id{} || one.address == each.address);
         };
         if (contacts.size() >= 2 * contacts_few) return;
-        if (std::none_of(contacts.begin(), contacts.end(), is_it))
+        if (std::none_of(contacts.begin(), contacts.end(), matches))
             contacts.push_back(std::move(each));
     }
 }
 
 void membership_actor::begin(context& self) {
-    if (has_begun() || gone_) return;
+    if (has_begun() || has_left_) return;
     const overlay_row& row = row_of(next_);
     next_.contacts = change_.given;
     if (!row.has_roles && !row.takes_all) add_contacts(row.settings != nullptr);
-    const peer_spec me = in_its_role(home_.overlay->self());
-    next_.role = me.role == "server" ? overlay_role::server : overlay_role::client;
-    std::unique_ptr<overlay> made = make_overlay(next_, me, home_.options.incarnation);
+    const peer_spec spec = in_its_role(home_.overlay->self());
+    next_.role = spec.role == "server" ? overlay_role::server : overlay_role::client;
+    std::unique_ptr<overlay> next = make_overlay(next_, spec, home_.options.incarnation);
     if (all_ == nullptr) {
-        auto whole =
+        auto succession =
             std::make_unique<overlay_succession>(std::move(home_.overlay), peers_.connected());
-        all_ = whole.get();
-        home_.overlay = std::move(whole);
+        all_ = succession.get();
+        home_.overlay = std::move(succession);
     }
-    running_.push_back({.version = change_.version, .runs = made.get()});
-    all_->add(std::move(made));
+    running_.push_back({.version = change_.version, .runs = next.get()});
+    all_->add(std::move(next));
     start(self, running_.back());
-    for (const auto& [id, life] : peers_.connected().lives()) meet(self, id);
+    for (const auto& [id, incarnation] : peers_.connected().lives()) meet(self, id);
 }
 
-/// All that is connected has the newest, which is what remains.
+/// Retires the old overlays once all connected peers run the newest.
 void membership_actor::end_others(context& self) {
     const std::vector<node_id> members = home_.overlay->members();
     std::vector<peer_spec> absent;
     std::set<node_id> held;
-    for (const auto& [id, life] : peers_.connected().lives()) held.insert(id);
+    for (const auto& [id, incarnation] : peers_.connected().lives()) held.insert(id);
     for (generation& each : running_) {
         if (&each == &running_.back()) break;
         if (each.tick != timer_id{}) home_.outside.clock->cancel_timer(each.tick);
@@ -267,7 +268,7 @@ void membership_actor::end_others(context& self) {
     peers_.set_changing(false);
     generation& newest = running_.back();
     overlay_actions rest;
-    if (newest.tick != timer_id{}) rest.tick = duration{0};  // it goes on
+    if (newest.tick != timer_id{}) rest.tick = duration{0};  // keep the pending tick
     for (const node_id each : held) {
         if (each == home_.id || newest.wanted.contains(each)) continue;
         peers_.part(each);
@@ -280,7 +281,7 @@ void membership_actor::end_others(context& self) {
     for (const node_id each : rest.disconnect) {
         if (home_.concerns_somebody(each)) home_.watch(each);
     }
-    // They may know nobody else, and cannot hear of the new overlay but from who looks for them.
+    // Absent members may have no other contact, so they learn of the switch only if dialled.
     for (peer_spec& each : absent) {
         if (!peers_.connected().contains(each.id))
             (void)apply(self, newest, join_asked{std::move(each), true});
@@ -296,77 +297,76 @@ bool membership_actor::others_want(const generation& one, node_id peer) const {
     });
 }
 
-/// Takes from what one overlay wants done what would end a connection that another one wants. The
-/// peers that the newest asks for, and that are connected already.
-std::vector<node_id> membership_actor::reconcile(generation& of, overlay_actions& wanted) {
+/// Removes actions that would close a connection needed by another overlay. Returns the already
+/// connected peers that the newest overlay now requests.
+std::vector<node_id> membership_actor::reconcile(generation& instance, overlay_actions& actions) {
     std::vector<node_id> met;
-    for (const peer_spec& each : wanted.connect) {
+    for (const peer_spec& each : actions.connect) {
         if (each.id == node_id{}) continue;
-        of.refused.erase(each.id);
-        const bool fresh = of.wanted.insert(each.id).second;
+        instance.refused.erase(each.id);
+        const bool fresh = instance.wanted.insert(each.id).second;
         const bool connected = peers_.connected().contains(each.id);
-        if (fresh && connected && of.version == change_.version) met.push_back(each.id);
+        if (fresh && connected && instance.version == change_.version) met.push_back(each.id);
     }
-    std::erase_if(wanted.disconnect, [&](node_id each) {
-        of.wanted.erase(each);
-        // Who ends a connection is not told that it is gone; the next one is to be met again.
-        if (const auto known = there_.find(each); known != there_.end())
-            known->second.is_met = false;
-        if (!others_want(of, each)) return false;
-        of.refused.insert(each);
+    std::erase_if(actions.disconnect, [&](node_id each) {
+        instance.wanted.erase(each);
+        // A local disconnect produces no peer_lost, so reset the flag for the next connection.
+        if (const auto it = switched_.find(each); it != switched_.end()) it->second.is_met = false;
+        if (!others_want(instance, each)) return false;
+        instance.refused.insert(each);
         return true;
     });
-    std::erase_if(wanted.release, [&](node_id each) {
-        of.wanted.erase(each);
-        return others_want(of, each);
+    std::erase_if(actions.release, [&](node_id each) {
+        instance.wanted.erase(each);
+        return others_want(instance, each);
     });
-    if (all_ != nullptr) all_->refresh(wanted);
+    if (all_ != nullptr) all_->refresh(actions);
     return met;
 }
 
 }  // namespace detail
 
-// ---- who asks for it ---------------------------------------------------------------------------
+// ---- public interface --------------------------------------------------------------------------
 
 tl::expected<overlay_options, std::string> overlay_for_all(std::string_view text,
-                                                           std::span<const overlay_row> own) {
+                                                           std::span<const overlay_row> custom) {
     std::vector<std::string> names;
-    for (const overlay_row& each : own) names.emplace_back(each.name);
+    for (const overlay_row& each : custom) names.emplace_back(each.name);
     for (const overlay_kind each : all_overlays()) {
         names.emplace_back(row_of(each).name);
         if (row_of(each).has_roles && row_of(each).name == text)
             return overlay_options{.kind = each};
     }
     const std::string_view name = text.substr(0, text.find(':'));
-    auto read = parse_overlay(text, own);
-    if (read && !row_of(*read).has_roles) return read;
+    auto options = parse_overlay(text, custom);
+    if (options && !row_of(*options).has_roles) return options;
     if (std::find(names.begin(), names.end(), name) == names.end()) {
         return tl::unexpected("overlay \"" + std::string(text) + "\": expected one of " +
                               joined(names));
     }
-    if (!read) return read;
+    if (!options) return options;
     return tl::unexpected("overlay \"" + std::string(text) + "\": expected \"" + std::string(name) +
                           "\" and who serves");
 }
 
-tl::expected<void, std::string> switch_overlay(node& on, std::string_view overlay,
+tl::expected<void, std::string> switch_overlay(node& instance, std::string_view overlay,
                                                const std::vector<peer_spec>& servers) {
-    auto& home = static_cast<detail::live_node&>(on);
+    auto& home = static_cast<detail::live_node&>(instance);
     if (!home.overlay->dynamic())
         return tl::unexpected("node " + home.id.name() + " has no overlay that could change");
-    const auto read = overlay_for_all(overlay, home.overlay_changes().known);
-    if (!read) return tl::unexpected(read.error());
-    if (!servers.empty() && !row_of(*read).has_roles) {
+    const auto options = overlay_for_all(overlay, home.overlay_changes().known);
+    if (!options) return tl::unexpected(options.error());
+    if (!servers.empty() && !row_of(*options).has_roles) {
         return tl::unexpected("overlay \"" + std::string(overlay) +
                               "\" has no servers: expected client-server");
     }
-    if (row_of(*read).takes_all && !home.overlay->knows_all()) {
+    if (row_of(*options).takes_all && !home.overlay->knows_all()) {
         return tl::unexpected("overlay \"" + std::string(overlay) +
                               "\" has to be told of all nodes, and here each knows some: expected "
                               "to go by full-mesh");
     }
     const actor_id manager = actor_id::named(home.id, membership_name);
-    home.send_plain(manager, manager, overlay_wish{detail::text_of(*read), servers});
+    home.send_plain(manager, manager, overlay_wish{detail::text_of(*options), servers});
     return {};
 }
 
@@ -375,14 +375,15 @@ tl::expected<void, std::string> switch_overlay(context& self, std::string_view o
     return switch_overlay(detail::context_access::node_of(self), overlay, servers);
 }
 
-overlay_state overlay_state_of(const node& of) {
-    const auto& home = static_cast<const detail::live_node&>(of);
+overlay_state overlay_state_of(const node& instance) {
+    const auto& home = static_cast<const detail::live_node&>(instance);
     return {home.moves ? home.moves->last : std::string(), home.peers.is_changing()};
 }
 
-void know_overlays(node& on, std::span<const overlay_row> own) {
-    if (own.empty()) return;
-    static_cast<detail::live_node&>(on).overlay_changes().known.assign(own.begin(), own.end());
+void know_overlays(node& instance, std::span<const overlay_row> custom) {
+    if (custom.empty()) return;
+    static_cast<detail::live_node&>(instance).overlay_changes().known.assign(custom.begin(),
+                                                                             custom.end());
 }
 
 }  // namespace partita

@@ -27,34 +27,34 @@ std::optional<node_id> preset_overlay::next_hop(node_id destination) const {
 overlay_actions preset_overlay::handle(const overlay_event& event) {
     overlay_actions out;
     const member_list before = members_;
-    if (const auto* asked = std::get_if<join_asked>(&event)) {
-        if (asked->contact.id != node_id{}) join(asked->contact.id);
-        if (members_ != before) out.joined.push_back(asked->contact.id);
-        out.connect.push_back(asked->contact);
-    } else if (const auto* gone = std::get_if<leave_asked>(&event)) {
-        leave(gone->who);
-        if (members_ != before) out.left.push_back(gone->who);
-        out.disconnect.push_back(gone->who);
+    if (const auto* request = std::get_if<join_asked>(&event)) {
+        if (request->contact.id != node_id{}) join(request->contact.id);
+        if (members_ != before) out.joined.push_back(request->contact.id);
+        out.connect.push_back(request->contact);
+    } else if (const auto* removal = std::get_if<leave_asked>(&event)) {
+        leave(removal->who);
+        if (members_ != before) out.left.push_back(removal->who);
+        out.disconnect.push_back(removal->who);
     }
     return out;
 }
 
 void preset_overlay::join(node_id node) {
-    std::vector<node_id> changed = *members_;
-    const auto place = std::lower_bound(changed.begin(), changed.end(), node);
-    if (place != changed.end() && *place == node) return;
-    changed.insert(place, node);
-    members_ = std::make_shared<const std::vector<node_id>>(std::move(changed));
+    std::vector<node_id> copy = *members_;
+    const auto it = std::lower_bound(copy.begin(), copy.end(), node);
+    if (it != copy.end() && *it == node) return;
+    copy.insert(it, node);
+    members_ = std::make_shared<const std::vector<node_id>>(std::move(copy));
 }
 
 void preset_overlay::leave(node_id node) {
-    std::vector<node_id> changed = *members_;
-    if (std::erase(changed, node) == 0) return;
+    std::vector<node_id> copy = *members_;
+    if (std::erase(copy, node) == 0) return;
     last_ = {};
-    members_ = std::make_shared<const std::vector<node_id>>(std::move(changed));
+    members_ = std::make_shared<const std::vector<node_id>>(std::move(copy));
 }
 
-// ---- choosing one ------------------------------------------------------------------------------
+// ---- selection ---------------------------------------------------------------------------------
 
 namespace {
 
@@ -91,8 +91,8 @@ std::vector<std::string> overlay_names() {
 }
 
 overlay_role client_among(std::size_t nodes) {
-    constexpr std::size_t few = 500;
-    return nodes > few ? overlay_role::guest : overlay_role::client;
+    constexpr std::size_t threshold = 500;
+    return nodes > threshold ? overlay_role::guest : overlay_role::client;
 }
 
 std::string_view role_text(const overlay_options& options) {
@@ -118,9 +118,9 @@ std::string to_text(const overlay_options& options) {
 }
 
 tl::expected<overlay_options, std::string> parse_overlay(std::string_view text,
-                                                         std::span<const overlay_row> own) {
+                                                         std::span<const overlay_row> custom) {
     std::vector<overlay_options> all;
-    for (const overlay_row& each : own) all.push_back({.own = each});
+    for (const overlay_row& each : custom) all.push_back({.own = each});
     for (const overlay_kind kind : all_overlays()) {
         const std::vector<overlay_role> roles =
             row_of(kind).has_roles
@@ -144,13 +144,13 @@ tl::expected<overlay_options, std::string> parse_overlay(std::string_view text,
                           joined_names(all, [](const auto& each) { return to_text(each); }));
 }
 
-std::unique_ptr<overlay> make_overlay(const overlay_options& asked, peer_spec self,
+std::unique_ptr<overlay> make_overlay(const overlay_options& config, peer_spec self,
                                       std::uint64_t incarnation) {
-    const overlay_role role = role_in(asked);
-    self.role = role_text(asked);
-    // Its contacts may be many, of each of many nodes.
-    if (role == asked.role) return row_of(asked).make(std::move(self), incarnation, asked);
-    overlay_options options = asked;
+    const overlay_role role = role_in(config);
+    self.role = role_text(config);
+    // Avoid copying the options: each of many nodes may have many contacts.
+    if (role == config.role) return row_of(config).make(std::move(self), incarnation, config);
+    overlay_options options = config;
     options.role = role;
     return row_of(options).make(std::move(self), incarnation, options);
 }

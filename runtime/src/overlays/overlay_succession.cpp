@@ -8,32 +8,32 @@ namespace {
 
 std::vector<node_id> joined_lists(const std::vector<std::unique_ptr<overlay>>& all,
                                   std::vector<node_id> (*list_of)(const overlay&)) {
-    std::vector<node_id> whole;
+    std::vector<node_id> result;
     for (const auto& each : all) {
         const std::vector<node_id> part = list_of(*each);
-        whole.insert(whole.end(), part.begin(), part.end());
+        result.insert(result.end(), part.begin(), part.end());
     }
-    std::sort(whole.begin(), whole.end());
-    whole.erase(std::unique(whole.begin(), whole.end()), whole.end());
-    return whole;
+    std::sort(result.begin(), result.end());
+    result.erase(std::unique(result.begin(), result.end()), result.end());
+    return result;
 }
 
 }  // namespace
 
 void tell_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
-                     overlay_actions& told) {
-    told.joined.clear();
-    told.left.clear();
+                     overlay_actions& out) {
+    out.joined.clear();
+    out.left.clear();
     std::set_difference(now.begin(), now.end(), before.begin(), before.end(),
-                        std::back_inserter(told.joined));
+                        std::back_inserter(out.joined));
     std::set_difference(before.begin(), before.end(), now.begin(), now.end(),
-                        std::back_inserter(told.left));
+                        std::back_inserter(out.left));
 }
 
-void overlay_succession::refresh(overlay_actions& told) {
+void overlay_succession::refresh(overlay_actions& out) {
     std::vector<node_id> now =
         joined_lists(all_, [](const overlay& each) { return each.members(); });
-    tell_difference(members_, now, told);
+    tell_difference(members_, now, out);
     members_ = std::move(now);
 }
 
@@ -43,13 +43,13 @@ std::vector<node_id> overlay_succession::neighbours() const {
 
 std::optional<node_id> overlay_succession::next_hop(node_id destination) const {
     if (connected_.contains(destination)) return destination;
-    std::optional<node_id> any;
+    std::optional<node_id> fallback;
     for (auto each = all_.rbegin(); each != all_.rend(); ++each) {
         const auto hop = (*each)->next_hop(destination);
         if (hop && connected_.contains(*hop)) return hop;
-        if (!any) any = hop;
+        if (!fallback) fallback = hop;
     }
-    return any;
+    return fallback;
 }
 
 bool overlay_succession::knows_all() const {
@@ -58,9 +58,9 @@ bool overlay_succession::knows_all() const {
 }
 
 std::size_t overlay_succession::relays_most() const {
-    std::size_t most = 0;
-    for (const auto& each : all_) most = std::max(most, each->relays_most());
-    return most;
+    std::size_t limit = 0;
+    for (const auto& each : all_) limit = std::max(limit, each->relays_most());
+    return limit;
 }
 
 bool overlay_succession::writes_letters() const {

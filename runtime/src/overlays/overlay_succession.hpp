@@ -9,9 +9,8 @@
 
 namespace partita::detail {
 
-/// Two overlays or more while a node moves from one to the next: all that any of them has. Who is
-/// connected is reached directly, whatever overlay that connection is for. Each runs its protocol
-/// by itself; see membership_actor.
+/// The union of the overlays that run during a switch. A connected peer is reached directly,
+/// regardless of which overlay requested it. membership_actor runs each protocol separately.
 class overlay_succession final : public overlay {
    public:
     overlay_succession(std::unique_ptr<overlay> first, const peer_table& connected)
@@ -19,10 +18,10 @@ class overlay_succession final : public overlay {
         all_.push_back(std::move(first));
     }
     void add(std::unique_ptr<overlay> next) { all_.push_back(std::move(next)); }
-    /// The last one, alone.
+    /// Releases the newest overlay.
     [[nodiscard]] std::unique_ptr<overlay> take_last() { return std::move(all_.back()); }
-    /// Members of one of them changed: what that is in all.
-    void refresh(overlay_actions& told);
+    /// Recomputes the combined members and stores the difference in `out`.
+    void refresh(overlay_actions& out);
 
     [[nodiscard]] const std::vector<node_id>& members() const override { return members_; }
     [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override;
@@ -43,8 +42,8 @@ class overlay_succession final : public overlay {
     std::vector<node_id> members_;
 };
 
-/// Adds what is new among the members, and takes away what is gone, from before to now.
+/// Sets `out.joined` and `out.left` to the difference between two sorted lists.
 void tell_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
-                     overlay_actions& told);
+                     overlay_actions& out);
 
 }  // namespace partita::detail

@@ -8,8 +8,8 @@
 namespace partita {
 namespace {
 
-/// All members stand in a ring, in order of node_id, and each is connected to the next one that is
-/// up: a message goes round until it is there. Who connects belongs, until it is made to leave.
+/// Members form a ring in node_id order. Each connects to its next live successor, and messages
+/// travel around the ring. A node that connects is a member until it is removed.
 class ring final : public overlay {
    public:
     ring(peer_spec self, const overlay_options& options)
@@ -22,7 +22,7 @@ class ring final : public overlay {
     [[nodiscard]] std::vector<node_id> neighbours() const override {
         return {asked_.begin(), asked_.end()};
     }
-    /// The farthest connected one that is not behind the destination.
+    /// The farthest connected node that is not past the destination.
     [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override {
         if (!specs_.contains(destination)) return std::nullopt;
         std::optional<node_id> best;
@@ -45,55 +45,55 @@ class ring final : public overlay {
    private:
     void on(const overlay_started&, overlay_actions& out) {
         for (const peer_spec& each : options_.contacts) {
-            if (each.id == node_id{}) out.connect.push_back(each);  // it says who it is
+            if (each.id == node_id{}) out.connect.push_back(each);  // the handshake reveals its id
         }
     }
-    void on(const contact_known&, overlay_actions&) {}  // it says who it is
-    void on(const join_asked& asked, overlay_actions& out) {
-        left_.erase(asked.contact.id);
+    void on(const contact_known&, overlay_actions&) {}  // peer_found reports the id
+    void on(const join_asked& request, overlay_actions& out) {
+        left_.erase(request.contact.id);
         left_.erase(self_.id);
-        if (asked.contact.id == node_id{}) return out.connect.push_back(asked.contact);
-        if (add(asked.contact)) out.joined.push_back(asked.contact.id);
+        if (request.contact.id == node_id{}) return out.connect.push_back(request.contact);
+        if (add(request.contact)) out.joined.push_back(request.contact.id);
     }
-    void on(const leave_asked& asked, overlay_actions& out) {
-        if (!left_.insert(asked.who).second) return;
-        if (asked.who == self_.id) {
+    void on(const leave_asked& request, overlay_actions& out) {
+        if (!left_.insert(request.who).second) return;
+        if (request.who == self_.id) {
             for (const node_id each : std::vector(members_)) forget(each, out);
         } else {
-            forget(asked.who, out);
+            forget(request.who, out);
         }
     }
-    void forget(node_id who, overlay_actions& out) {
-        if (who == self_.id || specs_.erase(who) == 0) return;
-        std::erase(members_, who);
-        for (auto* const each : {&connected_, &asked_, &missing_}) each->erase(who);
-        out.left.push_back(who);
-        out.disconnect.push_back(who);
+    void forget(node_id id, overlay_actions& out) {
+        if (id == self_.id || specs_.erase(id) == 0) return;
+        std::erase(members_, id);
+        for (auto* const each : {&connected_, &asked_, &missing_}) each->erase(id);
+        out.left.push_back(id);
+        out.disconnect.push_back(id);
     }
-    void on(const peer_found& found, overlay_actions& out) {
-        // Who was made to leave dials again.
-        if (left_.contains(found.peer.id) || left_.contains(self_.id))
-            return out.disconnect.push_back(found.peer.id);
-        connected_.insert(found.peer.id);
-        missing_.erase(found.peer.id);
-        if (add(found.peer)) out.joined.push_back(found.peer.id);
+    void on(const peer_found& event, overlay_actions& out) {
+        // A removed node keeps redialling.
+        if (left_.contains(event.peer.id) || left_.contains(self_.id))
+            return out.disconnect.push_back(event.peer.id);
+        connected_.insert(event.peer.id);
+        missing_.erase(event.peer.id);
+        if (add(event.peer)) out.joined.push_back(event.peer.id);
     }
-    void on(const peer_lost& lost, overlay_actions&) {
-        connected_.erase(lost.peer);
-        missing_.insert(lost.peer);
+    void on(const peer_lost& event, overlay_actions&) {
+        connected_.erase(event.peer);
+        missing_.insert(event.peer);
     }
-    void on(const peer_said&, overlay_actions& out) { out.understood = false; }  // a ring is silent
+    void on(const peer_said&, overlay_actions& out) { out.understood = false; }  // no protocol
     void on(const overlay_timer&, overlay_actions&) {}
     void on(const overlay_tick&, overlay_actions&) {
         missing_.insert(asked_.begin(), asked_.end());
     }
 
-    /// Asks for the next one, and for those behind it while it is missing. Connections stay asked
-    /// for: that is how one that was down is seen again.
+    /// Connects to successors up to the first that is not missing. Requests stay active, so that a
+    /// recovered node is found again.
     void keep_connected(overlay_actions& out) {
-        const std::size_t here = place_of(self_.id);
+        const std::size_t index = place_of(self_.id);
         for (std::size_t step = 1; step < members_.size(); ++step) {
-            const node_id next = members_[(here + step) % members_.size()];
+            const node_id next = members_[(index + step) % members_.size()];
             if (asked_.insert(next).second) out.connect.push_back(specs_.at(next));
             if (connected_.contains(next)) return;
             if (missing_.contains(next)) continue;
@@ -111,7 +111,7 @@ class ring final : public overlay {
         return static_cast<std::size_t>(std::lower_bound(members_.begin(), members_.end(), id) -
                                         members_.begin());
     }
-    /// How far round it is from here. Requires: it is another member.
+    /// The distance along the ring. Requires: `id` is another member.
     [[nodiscard]] std::size_t steps_to(node_id id) const {
         return (place_of(id) + members_.size() - place_of(self_.id)) % members_.size();
     }
@@ -122,8 +122,8 @@ class ring final : public overlay {
     std::vector<node_id> members_;  // the same, in order
     std::set<node_id> connected_;
     std::set<node_id> asked_;
-    std::set<node_id> missing_;  // of those asked for
-    std::set<node_id> left_;     // maybe this one
+    std::set<node_id> missing_;  // requested, but unreachable
+    std::set<node_id> left_;     // may include this node
 };
 
 }  // namespace

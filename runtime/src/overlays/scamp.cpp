@@ -9,10 +9,10 @@ namespace {
 
 enum timer : std::uint32_t { beat_timer, lease_timer, survey_timer };
 
-/// After so many steps a walk may be anywhere.
+/// Enough steps for a walk to reach a random node.
 constexpr std::uint32_t contact_steps = 10;
 
-/// More copies of a subscription than any view has entries are a mistake, or a bad member's.
+/// Larger than any view. Bounds the damage of a faulty or malicious member.
 constexpr std::uint32_t copies_most = 1'000;
 
 constexpr duration survey_time = std::chrono::seconds(1);
@@ -35,20 +35,20 @@ void scamp::keep(const peer_address& peer, std::uint32_t level) {
 }
 
 void scamp::drop(const peer_address& peer, std::uint32_t level) {
-    const peer_address gone = peer;
-    const auto is_it = [&](const held& each) { return each.peer == gone; };
-    std::erase_if(at(level).out, is_it);
+    const peer_address former = peer;
+    const auto matches = [&](const held& each) { return each.peer == former; };
+    std::erase_if(at(level).out, matches);
     const auto& other = at(1 - level).out;
-    if (std::none_of(other.begin(), other.end(), is_it)) release(gone);
+    if (std::none_of(other.begin(), other.end(), matches)) release(former);
 }
 
-const peer_address* scamp::any_but(const peer_address& one, const views& where) {
-    std::size_t left = where.out.size();
-    for (const held& each : where.out) left -= each.peer == one ? 1 : 0;
+const peer_address* scamp::any_but(const peer_address& except, const views& lists) {
+    std::size_t left = lists.out.size();
+    for (const held& each : lists.out) left -= each.peer == except ? 1 : 0;
     if (left == 0) return nullptr;
-    std::size_t chosen = random().below(left);
-    for (const held& each : where.out) {
-        if (!(each.peer == one) && chosen-- == 0) return &each.peer;
+    std::size_t index = random().below(left);
+    for (const held& each : lists.out) {
+        if (!(each.peer == except) && index-- == 0) return &each.peer;
     }
     return nullptr;
 }
@@ -59,114 +59,116 @@ void scamp::subscribe(const peer_address& contact, std::uint32_t level) {
     say(contact, scamp_words::subscribe{self(), level, options_.indirect ? contact_steps : 0, 0});
 }
 
-void scamp::on(node_id from, const scamp_words::subscribe& said) {
-    views& here = at(said.level);
-    const peer_address* next = any_but(said.who, here);
-    // Between clusters only some nodes know the way.
-    const bool knows_no_way = said.level == 1 && here.out.empty() && from == said.who.id;
-    if (knows_no_way) next = any_but(said.who, at(0));
-    if (next != nullptr && (said.steps != 0 || knows_no_way)) {
-        return say(*next, scamp_words::subscribe{said.who, said.level,
-                                                 std::clamp(said.steps, 1U, contact_steps) - 1,
-                                                 said.copies});
+void scamp::on(node_id sender, const scamp_words::subscribe& message) {
+    views& lists = at(message.level);
+    const peer_address* next = any_but(message.who, lists);
+    // Only some nodes have an inter-cluster view.
+    const bool knows_no_way = message.level == 1 && lists.out.empty() && sender == message.who.id;
+    if (knows_no_way) next = any_but(message.who, at(0));
+    if (next != nullptr && (message.steps != 0 || knows_no_way)) {
+        return say(*next, scamp_words::subscribe{message.who, message.level,
+                                                 std::clamp(message.steps, 1U, contact_steps) - 1,
+                                                 message.copies});
     }
-    if (said.who.id == self().id) return;
-    if (said.copies == 0) say(said.who, scamp_words::accepted{self(), said.level});
+    if (message.who.id == self().id) return;
+    if (message.copies == 0) say(message.who, scamp_words::accepted{self(), message.level});
     if (next == nullptr) {
-        if (!connects_to(said.who)) keep(said.who, said.level);
+        if (!connects_to(message.who)) keep(message.who, message.level);
         return;
     }
-    const scamp_words::forwarded news{said.who, said.level, options_.walk};
-    std::size_t copies = std::min(said.copies, copies_most);
+    const scamp_words::forwarded copy{message.who, message.level, options_.walk};
+    std::size_t copies = std::min(message.copies, copies_most);
     if (copies == 0) {
-        for (const held& each : here.out) {
-            if (!(each.peer == said.who)) say(each.peer, news);
+        for (const held& each : lists.out) {
+            if (!(each.peer == message.who)) say(each.peer, copy);
         }
         copies = options_.copies;
     }
-    for (; copies != 0; --copies) say(*any_but(said.who, here), news);
+    for (; copies != 0; --copies) say(*any_but(message.who, lists), copy);
 }
 
-void scamp::on(node_id, const scamp_words::accepted& said) {
+void scamp::on(node_id, const scamp_words::accepted& message) {
     heard_ = now();
-    const auto& out = at(said.level).out;
-    const bool known = std::any_of(out.begin(), out.end(),
-                                   [&](const held& each) { return each.peer == said.who; });
-    if (!known) keep(said.who, said.level);
+    const auto& out = at(message.level).out;
+    const bool is_known = std::any_of(out.begin(), out.end(),
+                                      [&](const held& each) { return each.peer == message.who; });
+    if (!is_known) keep(message.who, message.level);
 }
 
-bool scamp::keeps(const views& where) { return random().below(where.out.size() + 1) == 0; }
+bool scamp::keeps(const views& lists) { return random().below(lists.out.size() + 1) == 0; }
 
-void scamp::on(node_id, const scamp_words::forwarded& said) {
-    views& here = at(said.level);
-    const auto known = std::find_if(here.out.begin(), here.out.end(),
-                                    [&](const held& each) { return each.peer == said.who; });
-    if (known != here.out.end() && options_.lease != duration{0} &&
-        now() - known->since > options_.lease / 2) {
-        known->since = now();  // renewed in its place
-        return say(said.who, scamp_words::kept{said.level});
+void scamp::on(node_id, const scamp_words::forwarded& message) {
+    views& lists = at(message.level);
+    const auto it = std::find_if(lists.out.begin(), lists.out.end(),
+                                 [&](const held& each) { return each.peer == message.who; });
+    if (it != lists.out.end() && options_.lease != duration{0} &&
+        now() - it->since > options_.lease / 2) {
+        it->since = now();  // renew the lease
+        return say(message.who, scamp_words::kept{message.level});
     }
-    const bool is_new = said.who.id != self().id && known == here.out.end();
-    if (is_new && (said.steps == 0 || keeps(here))) return keep(said.who, said.level);
-    const peer_address* const next = any_but(said.who, here);
-    if (next != nullptr && said.steps != 0)
-        say(*next,
-            scamp_words::forwarded{said.who, said.level, std::min(said.steps, options_.walk) - 1});
+    const bool is_new = message.who.id != self().id && it == lists.out.end();
+    if (is_new && (message.steps == 0 || keeps(lists))) return keep(message.who, message.level);
+    const peer_address* const next = any_but(message.who, lists);
+    if (next != nullptr && message.steps != 0)
+        say(*next, scamp_words::forwarded{message.who, message.level,
+                                          std::min(message.steps, options_.walk) - 1});
 }
 
-void scamp::on(node_id from, const scamp_words::kept& said) {
+void scamp::on(node_id sender, const scamp_words::kept& message) {
     heard_ = now();
-    auto& in = at(said.level).in;
-    if (std::find(in.begin(), in.end(), from) == in.end()) in.push_back(from);
+    auto& holders = at(message.level).in;
+    if (std::find(holders.begin(), holders.end(), sender) == holders.end())
+        holders.push_back(sender);
 }
 
 void scamp::renew() {
     wake_after(options_.lease, lease_timer);
     for (const std::uint32_t number : {0U, 1U}) {
-        views& here = at(number);
-        if (here.out.empty()) continue;
-        const auto copies = std::max<std::size_t>(here.in.size(), options_.copies + 1);
-        const peer_address& contact = here.out[random().below(here.out.size())].peer;
+        views& lists = at(number);
+        if (lists.out.empty()) continue;
+        const auto copies = std::max<std::size_t>(lists.in.size(), options_.copies + 1);
+        const peer_address& contact = lists.out[random().below(lists.out.size())].peer;
         say(contact, scamp_words::subscribe{self(), number, options_.indirect ? contact_steps : 0,
                                             static_cast<std::uint32_t>(copies)});
-        here.in.clear();
+        lists.in.clear();
     }
 }
 
-// ---- leaving, and being left -------------------------------------------------------------------
+// ---- departures and failures -------------------------------------------------------------------
 
 void scamp::leave() {
     for (const std::uint32_t number : {0U, 1U}) {
-        views& here = at(number);
+        views& lists = at(number);
         const std::size_t replaced =
-            here.in.size() - std::min<std::size_t>(here.in.size(), options_.copies + 1);
-        for (std::size_t at = 0; at < here.in.size(); ++at) {
-            scamp_words::replace told{{}, number};
-            if (at < replaced && !here.out.empty()) told.by = here.out[at % here.out.size()].peer;
-            say({here.in[at], {}}, told);
+            lists.in.size() - std::min<std::size_t>(lists.in.size(), options_.copies + 1);
+        for (std::size_t index = 0; index < lists.in.size(); ++index) {
+            scamp_words::replace message{{}, number};
+            if (index < replaced && !lists.out.empty())
+                message.by = lists.out[index % lists.out.size()].peer;
+            say({lists.in[index], {}}, message);
         }
-        here = {};
+        lists = {};
     }
 }
 
-void scamp::on(node_id from, const scamp_words::replace& said) {
-    auto& out = at(said.level).out;
-    std::erase(at(said.level).in, from);
+void scamp::on(node_id sender, const scamp_words::replace& message) {
+    auto& out = at(message.level).out;
+    std::erase(at(message.level).in, sender);
     const auto has = [&](node_id id) {
         return std::any_of(out.begin(), out.end(),
                            [&](const held& each) { return each.peer.id == id; });
     };
-    if (!has(from)) return;
-    drop({from, {}}, said.level);
-    if (said.by && !has(said.by->id)) keep(*said.by, said.level);
+    if (!has(sender)) return;
+    drop({sender, {}}, message.level);
+    if (message.by && !has(message.by->id)) keep(*message.by, message.level);
 }
 
-void scamp::lost(const peer_address& gone) {
+void scamp::lost(const peer_address& peer) {
     for (views& each : levels_) {
-        std::erase(each.in, gone.id);
-        std::erase_if(each.out, [&](const held& other) { return other.peer == gone; });
+        std::erase(each.in, peer.id);
+        std::erase_if(each.out, [&](const held& other) { return other.peer == peer; });
     }
-    if (connects_to(gone)) release(gone);
+    if (connects_to(peer)) release(peer);
 }
 
 void scamp::regained(const peer_address& peer) {
@@ -175,9 +177,9 @@ void scamp::regained(const peer_address& peer) {
 
 void scamp::on(node_id, const scamp_words::heartbeat&) { heard_ = now(); }
 
-void scamp::wake(std::uint32_t which) {
-    if (which == lease_timer) return renew();
-    if (which == survey_timer) return settle_down();
+void scamp::wake(std::uint32_t id) {
+    if (id == lease_timer) return renew();
+    if (id == survey_timer) return settle_down();
     wake_after(options_.beat, beat_timer);
     for (const std::uint32_t number : {0U, 1U}) {
         if (options_.lease == duration{0}) break;
@@ -201,18 +203,19 @@ void scamp::join(const peer_address& contact) {
     say(contact, scamp_words::survey{self(), options_.walk});
 }
 
-/// Whoever has a view of the others answers.
-void scamp::on(node_id, const scamp_words::survey& said) {
-    const peer_address* const next = any_but(said.who, at(0));
-    if (at(1).out.empty() && next != nullptr && said.steps != 0)
-        return say(*next, scamp_words::survey{said.who, std::min(said.steps, options_.walk) - 1});
-    scamp_words::clusters known{{self()}};
-    for (const held& each : at(1).out) known.nodes.push_back(each.peer);
-    say(said.who, known);
+/// Answered by the first node that has an inter-cluster view.
+void scamp::on(node_id, const scamp_words::survey& message) {
+    const peer_address* const next = any_but(message.who, at(0));
+    if (at(1).out.empty() && next != nullptr && message.steps != 0)
+        return say(*next,
+                   scamp_words::survey{message.who, std::min(message.steps, options_.walk) - 1});
+    scamp_words::clusters reply{{self()}};
+    for (const held& each : at(1).out) reply.nodes.push_back(each.peer);
+    say(message.who, reply);
 }
 
-void scamp::on(node_id, const scamp_words::clusters& said) {
-    for (const peer_address& each : said.nodes) {
+void scamp::on(node_id, const scamp_words::clusters& message) {
+    for (const peer_address& each : message.nodes) {
         if (each.id != self().id) measure(each);
     }
 }
@@ -234,16 +237,16 @@ void scamp::settle_down() {
 namespace {
 
 scamp_options second_version() {
-    scamp_options made;
-    made.indirect = true;
-    made.lease = std::chrono::seconds(1000);
-    return made;
+    scamp_options result;
+    result.indirect = true;
+    result.lease = std::chrono::seconds(1000);
+    return result;
 }
 
 scamp_options in_clusters() {
-    scamp_options made = second_version();
-    made.near = std::chrono::milliseconds(10);
-    return made;
+    scamp_options result = second_version();
+    result.near = std::chrono::milliseconds(10);
+    return result;
 }
 
 }  // namespace

@@ -16,11 +16,11 @@ std::optional<node_id> static_overlay::next_hop(node_id destination) const {
 }
 
 std::vector<node_id> static_overlay::neighbours() const {
-    std::vector<node_id> wanted;
+    std::vector<node_id> result;
     for (const auto& [id, each] : links_) {
-        if (each.ours != join_number{}) wanted.push_back(id);
+        if (each.ours != join_number{}) result.push_back(id);
     }
-    return wanted;
+    return result;
 }
 
 overlay_actions static_overlay::handle(const overlay_event& event) {
@@ -38,93 +38,93 @@ void static_overlay::on(const overlay_started&, overlay_actions& out) {
     for (const peer_spec& contact : options_.contacts) on(join_asked{contact}, out);
 }
 
-void static_overlay::on(const join_asked& asked, overlay_actions& out) {
-    const node_id id = asked.contact.id;
+void static_overlay::on(const join_asked& request, overlay_actions& out) {
+    const node_id id = request.contact.id;
     if (id == self_.id) return;
-    if (id == node_id{} && asked.contact.address == self_.address) return;
-    gone_ = false;
+    if (id == node_id{} && request.contact.address == self_.address) return;
+    has_left_ = false;
     ++last_join_.second;
     if (id == node_id{}) {
-        addresses_[asked.contact.address] = last_join_;
+        addresses_[request.contact.address] = last_join_;
     } else {
         contacts_[id] = last_join_;
     }
-    out.connect.push_back(asked.contact);
-    if (connected_.contains(id)) on(peer_found{asked.contact, 0}, out);
+    out.connect.push_back(request.contact);
+    if (connected_.contains(id)) on(peer_found{request.contact, 0}, out);
 }
 
-void static_overlay::on(const leave_asked& asked, overlay_actions& out) {
-    if (asked.who != self_.id) return end_link(asked.who, out);
-    gone_ = true;
+void static_overlay::on(const leave_asked& request, overlay_actions& out) {
+    if (request.who != self_.id) return end_link(request.who, out);
+    has_left_ = true;
     addresses_.clear();
     while (!contacts_.empty()) end_link(contacts_.begin()->first, out);
     while (!links_.empty()) end_link(links_.begin()->first, out);
 }
 
-void static_overlay::on(const peer_found& found, overlay_actions& out) {
-    const node_id id = found.peer.id;
+void static_overlay::on(const peer_found& event, overlay_actions& out) {
+    const node_id id = event.peer.id;
     if (id == node_id{} || id == self_.id) return;
     connected_.insert(id);
-    (void)name_contact({found.peer.address, id});
+    (void)name_contact({event.peer.address, id});
     if (const auto contact = contacts_.find(id); contact != contacts_.end()) {
         links_[id].ours = contact->second;
         contacts_.erase(contact);
     }
-    // Also to one that was linked before: it may have forgotten in a crash.
-    const auto known = links_.find(id);
-    if (known == links_.end() || known->second.ours == join_number{}) return;
-    const auto [incarnation, joining] = known->second.ours;
+    // Repeat the request for an existing link: the peer may have lost it in a crash.
+    const auto it = links_.find(id);
+    if (it == links_.end() || it->second.ours == join_number{}) return;
+    const auto [incarnation, joining] = it->second.ours;
     out.messages.push_back(overlay_message::of(id, link_request{incarnation, joining}));
 }
 
-void static_overlay::on(const contact_known& known, overlay_actions& out) {
-    if (known.id != self_.id && name_contact(known) && connected_.contains(known.id))
-        on(peer_found{{known.id, {}, known.address, {}}, 0}, out);
+void static_overlay::on(const contact_known& contact, overlay_actions& out) {
+    if (contact.id != self_.id && name_contact(contact) && connected_.contains(contact.id))
+        on(peer_found{{contact.id, {}, contact.address, {}}, 0}, out);
 }
 
-bool static_overlay::name_contact(const contact_known& known) {
-    const auto dialled = addresses_.find(known.address);
-    if (dialled == addresses_.end()) return false;
-    contacts_[known.id] = dialled->second;
-    addresses_.erase(dialled);
+bool static_overlay::name_contact(const contact_known& contact) {
+    const auto it = addresses_.find(contact.address);
+    if (it == addresses_.end()) return false;
+    contacts_[contact.id] = it->second;
+    addresses_.erase(it);
     return true;
 }
 
-void static_overlay::on(const peer_lost& lost, overlay_actions&) { connected_.erase(lost.peer); }
+void static_overlay::on(const peer_lost& event, overlay_actions&) { connected_.erase(event.peer); }
 
-void static_overlay::on(const peer_said& said, overlay_actions& out) {
+void static_overlay::on(const peer_said& event, overlay_actions& out) {
     (void)registered_type<link_request>::done;
     (void)registered_type<link_end>::done;
-    if (said.type->hash == message_type_of<link_request>.hash) {
+    if (event.type->hash == message_type_of<link_request>.hash) {
         link_request request;
-        out.understood = decode(*said.content, request);
+        out.understood = decode(*event.content, request);
         if (!out.understood) return;
-        const join_number theirs{request.incarnation, request.joining};
-        if (!gone_ && theirs > ended_[said.from]) {
-            links_[said.from].theirs = theirs;
+        const join_number remote{request.incarnation, request.joining};
+        if (!has_left_ && remote > ended_[event.from]) {
+            links_[event.from].theirs = remote;
         } else {
             out.messages.push_back(
-                overlay_message::of(said.from, link_end{theirs.first, theirs.second}));
+                overlay_message::of(event.from, link_end{remote.first, remote.second}));
         }
         return;
     }
     link_end end;
     out.understood =
-        said.type->hash == message_type_of<link_end>.hash && decode(*said.content, end);
-    const auto known = links_.find(said.from);
-    if (!out.understood || known == links_.end()) return;
-    if (known->second.ours <= join_number{end.incarnation, end.joining}) {
-        forget_link(said.from, out);
+        event.type->hash == message_type_of<link_end>.hash && decode(*event.content, end);
+    const auto it = links_.find(event.from);
+    if (!out.understood || it == links_.end()) return;
+    if (it->second.ours <= join_number{end.incarnation, end.joining}) {
+        forget_link(event.from, out);
     }
 }
 
 void static_overlay::end_link(node_id peer, overlay_actions& out) {
-    const auto known = links_.find(peer);
-    const join_number theirs = known == links_.end() ? join_number{} : known->second.theirs;
-    if (known == links_.end() && !contacts_.contains(peer)) return;
-    ended_[peer] = std::max(ended_[peer], theirs);
+    const auto it = links_.find(peer);
+    const join_number remote = it == links_.end() ? join_number{} : it->second.theirs;
+    if (it == links_.end() && !contacts_.contains(peer)) return;
+    ended_[peer] = std::max(ended_[peer], remote);
     if (connected_.contains(peer)) {
-        out.messages.push_back(overlay_message::of(peer, link_end{theirs.first, theirs.second}));
+        out.messages.push_back(overlay_message::of(peer, link_end{remote.first, remote.second}));
     }
     forget_link(peer, out);
 }

@@ -10,11 +10,10 @@
 
 namespace partita::detail {
 
-/// Links are made by joining, by either side, and by nothing else; members are the nodes linked
-/// with this one. Nobody hears of third nodes. A link ends when either side leaves it: link_request
-/// and link_end bear the number of a join, so that neither an old request nor an old end, repeated
-/// or found again after a reconnect, undoes what was asked later. Who left itself takes no link
-/// until it joins again.
+/// Links are created only by a join from either side, and end when either side leaves. Members are
+/// the directly linked nodes; there is no gossip. link_request and link_end carry a join number, so
+/// that a stale or duplicate message cannot undo a later one. A node that has left accepts no links
+/// until it rejoins.
 class static_overlay final : public overlay {
    public:
     static_overlay(peer_spec self, std::uint64_t incarnation, const overlay_options&);
@@ -28,11 +27,11 @@ class static_overlay final : public overlay {
     [[nodiscard]] peer_spec self() const override { return self_; }
 
    private:
-    /// Life and ordinal of a join; all 0: none.
+    /// Incarnation and ordinal of a join; all 0: none.
     using join_number = std::pair<std::uint64_t, std::uint64_t>;
     struct link {
-        join_number ours;    // the join of ours that it rests on
-        join_number theirs;  // and the one of theirs
+        join_number ours;    // this node's join
+        join_number theirs;  // the peer's join
     };
 
     void on(const overlay_started&, overlay_actions&);
@@ -45,7 +44,7 @@ class static_overlay final : public overlay {
     void on(const overlay_timer&, overlay_actions&) {}  // it starts none
     void on(const overlay_tick&, overlay_actions&) {}
 
-    /// False: nobody was joined by that address alone.
+    /// Returns false if no join by this address is pending.
     bool name_contact(const contact_known&);
     void end_link(node_id peer, overlay_actions&);
     void forget_link(node_id peer, overlay_actions&);
@@ -54,12 +53,12 @@ class static_overlay final : public overlay {
     overlay_options options_;
     join_number last_join_;
     std::map<node_id, link> links_;
-    std::map<node_id, join_number> ended_;          // requests of others that count no longer
+    std::map<node_id, join_number> ended_;          // peers' requests up to here are stale
     std::map<node_id, join_number> contacts_;       // joins under way
     std::map<std::string, join_number> addresses_;  // of contacts whose name is not known yet
     std::set<node_id> connected_;
     std::vector<node_id> members_;
-    bool gone_ = false;
+    bool has_left_ = false;
 };
 
 }  // namespace partita::detail

@@ -10,22 +10,22 @@
 
 namespace partita {
 
-/// Nodes that start or move at once, each through another, may find together in groups that know
-/// nothing of each other. Who knows few, and not that one, had better join it as well.
+/// Nodes that start or switch concurrently through different contacts may form disjoint groups.
+/// Returns true if the strategy knows few nodes and not `other`, which it should then join.
 [[nodiscard]] bool may_be_an_island(const membership_strategy&, node_id other);
 
-/// What a strategy answers, as an overlay.
+/// Adapts a membership_strategy to the overlay interface.
 class strategy_overlay final : public overlay {
    public:
     strategy_overlay(std::unique_ptr<membership_strategy>, const peer_spec& self,
-                     std::uint64_t incarnation, std::vector<peer_spec> contacts, duration again);
+                     std::uint64_t incarnation, std::vector<peer_spec> contacts, duration interval);
 
     [[nodiscard]] const std::vector<node_id>& members() const override { return members_; }
     [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override;
     [[nodiscard]] std::vector<node_id> neighbours() const override;
     [[nodiscard]] overlay_actions handle(const overlay_event&) override;
     [[nodiscard]] bool knows_all() const override { return false; }
-    /// Twice the depth of a tree of some ten thousand nodes, and room.
+    /// Twice the depth of a tree of about ten thousand nodes, plus a margin.
     [[nodiscard]] std::size_t relays_most() const override { return 64; }
     [[nodiscard]] peer_spec self() const override { return self_; }
     [[nodiscard]] bool writes_letters() const override { return true; }
@@ -48,15 +48,15 @@ class strategy_overlay final : public overlay {
 
     void join(const peer_spec& contact, overlay_actions&);
     [[nodiscard]] duration until_next_contact() const;
-    /// Keeps the connection for a while, for the strategy to make up its mind.
+    /// Keeps the connection open for a while, so that the strategy can claim it.
     void meet(const peer_address&, overlay_actions&);
     [[nodiscard]] bool holds(const peer_address&) const;
-    /// Whether it ended the connection as soon as there was one: it left, and wants none.
+    /// Whether the peer closed the connection immediately, which means that it has left.
     [[nodiscard]] bool refuses(const peer_address&) const;
     void refresh_members(overlay_actions&);
 
-    /// A neighbour that was lost. Its connection stays asked for: once it is there again, behind a
-    /// partition maybe with others that are all connected among themselves, it is joined.
+    /// A lost neighbour. It is redialled and then rejoined, because it may lead to the other side
+    /// of a partition.
     struct missed {
         peer_address peer;
         time_point since;
@@ -65,17 +65,17 @@ class strategy_overlay final : public overlay {
     std::unique_ptr<membership_strategy> strategy_;
     peer_spec self_;
     std::vector<peer_spec> contacts_;
-    duration again_;
-    std::set<std::string> nameless_;  // addresses of contacts that did not say yet who they are
+    duration interval_;
+    std::set<std::string> nameless_;  // addresses of contacts with unknown ids
     std::set<node_id> connected_;
     std::vector<missed> missed_;  // the last few
-    std::vector<missed> met_;     // whom meet() keeps, since when
+    std::vector<missed> met_;     // connections held by meet()
     std::vector<node_id> members_;
     std::size_t next_contact_ = 0;
-    std::size_t asked_alone_ = 0;  // contacts, one after the other
-    std::size_t joined_ = 0;       // contacts, or found not to be worth it
-    bool gone_ = false;
-    std::vector<std::uint32_t> slept_through_;  // timers that were over while it was gone
+    std::size_t asked_alone_ = 0;  // consecutive contacts tried while isolated
+    std::size_t joined_ = 0;       // contacts joined or skipped
+    bool has_left_ = false;
+    std::vector<std::uint32_t> slept_through_;  // timers that expired after leaving
 };
 
 }  // namespace partita

@@ -1,5 +1,5 @@
-// X-BOT, by which HyParView's neighbours become near ones (Leitao, Marques, Pereira, Rodrigues,
-// SRDS 2009): four nodes exchange two links for two others, and each has as many as before.
+// X-BOT (Leitao, Marques, Pereira, Rodrigues, SRDS 2009) gives HyParView nearer neighbours: four
+// nodes swap two links for two others, and each keeps its degree.
 
 #include <algorithm>
 
@@ -8,12 +8,12 @@
 namespace partita {
 
 std::optional<duration> hyparview::distance_to(const peer_address& peer) const {
-    const auto known = std::find_if(distances_.begin(), distances_.end(),
-                                    [&](const auto& each) { return each.first == peer.id; });
-    return known == distances_.end() ? std::nullopt : std::optional(known->second);
+    const auto it = std::find_if(distances_.begin(), distances_.end(),
+                                 [&](const auto& each) { return each.first == peer.id; });
+    return it == distances_.end() ? std::nullopt : std::optional(it->second);
 }
 
-/// The farthest ones stay: they are what keeps paths short.
+/// The farthest neighbours are exempt, because they keep paths short.
 const peer_address* hyparview::worst() const {
     std::vector<std::pair<duration, const peer_address*>> far;
     for (const peer_address& each : view()) {
@@ -21,10 +21,10 @@ const peer_address* hyparview::worst() const {
         if (distance && each.id != bridge_) far.emplace_back(*distance, &each);
     }
     if (far.size() <= options_.unbiased) return nullptr;
-    const auto place = far.begin() + static_cast<std::ptrdiff_t>(options_.unbiased);
-    std::nth_element(far.begin(), place, far.end(),
+    const auto it = far.begin() + static_cast<std::ptrdiff_t>(options_.unbiased);
+    std::nth_element(far.begin(), it, far.end(),
                      [](const auto& one, const auto& other) { return one.first > other.first; });
-    return place->second;
+    return it->second;
 }
 
 void hyparview::look_for_nearer() {
@@ -50,58 +50,59 @@ void hyparview::measured(const peer_address& peer, duration distance) {
     std::erase_if(distances_, [&](const auto& each) { return each.first == peer.id; });
     distances_.emplace_back(peer.id, distance);
     if (!considered_ || !(considered_->old == peer)) return;
-    hyparview_words::exchange asked = *std::exchange(considered_, std::nullopt);
-    const auto now = distance_to(asked.fresh);
+    hyparview_words::exchange proposal = *std::exchange(considered_, std::nullopt);
+    const auto now = distance_to(proposal.fresh);
     using step = hyparview_words::exchange::step;
-    const bool is_nearer = now && distance < *now && connects_to(asked.fresh);
-    asked.at = is_nearer ? step::to_old : step::from_other;
-    say(is_nearer ? asked.old : asked.fresh, asked);
+    const bool is_nearer = now && distance < *now && connects_to(proposal.fresh);
+    proposal.at = is_nearer ? step::to_old : step::from_other;
+    say(is_nearer ? proposal.old : proposal.fresh, proposal);
 }
 
-void hyparview::on(node_id, const hyparview_words::exchange& said) {
+void hyparview::on(node_id, const hyparview_words::exchange& message) {
     using step = hyparview_words::exchange::step;
-    hyparview_words::exchange next = said;
-    next.at = static_cast<step>(static_cast<int>(said.at) + 1);
-    switch (said.at) {
+    hyparview_words::exchange next = message;
+    next.at = static_cast<step>(static_cast<int>(message.at) + 1);
+    switch (message.at) {
         case step::to_fresh: {
-            const peer_address* const given = worst();
-            next.agreed = !connects_to(said.one) && has_room_for(said.one);
-            if (connects_to(said.one) || next.agreed || given == nullptr || *given == said.old) {
+            const peer_address* const victim = worst();
+            next.agreed = !connects_to(message.one) && has_room_for(message.one);
+            if (connects_to(message.one) || next.agreed || victim == nullptr ||
+                *victim == message.old) {
                 next.at = step::from_fresh;
-                if (next.agreed) expected_.push_back(said.one.id);
-                return say(said.one, next);
+                if (next.agreed) expected_.push_back(message.one.id);
+                return say(message.one, next);
             }
-            next.other = *given;
+            next.other = *victim;
             return say(next.other, next);
         }
         case step::to_other:
-            if (connects_to(said.old) || said.fresh.id == bridge_) break;
-            considered_ = said;
-            return measure(said.old);
+            if (connects_to(message.old) || message.fresh.id == bridge_) break;
+            considered_ = message;
+            return measure(message.old);
         case step::to_old:
-            next.agreed =
-                connects_to(said.one) && !connects_to(said.other) && said.one.id != bridge_;
+            next.agreed = connects_to(message.one) && !connects_to(message.other) &&
+                          message.one.id != bridge_;
             if (next.agreed) {
-                part_with(said.one);
-                expected_.push_back(said.other.id);
+                part_with(message.one);
+                expected_.push_back(message.other.id);
             }
-            return say(said.other, next);
+            return say(message.other, next);
         case step::from_old:
-            if (said.agreed) {
-                if (connects_to(said.fresh)) part_with(said.fresh);
-                add(said.old);
+            if (message.agreed) {
+                if (connects_to(message.fresh)) part_with(message.fresh);
+                add(message.old);
             }
-            return say(said.fresh, next);
+            return say(message.fresh, next);
         case step::from_other:
-            if (said.agreed) expected_.push_back(said.one.id);
-            return say(said.one, next);
+            if (message.agreed) expected_.push_back(message.one.id);
+            return say(message.one, next);
         case step::from_fresh:
-            if (!said.agreed) return void(std::erase(expected_, said.fresh.id));
-            if (connects_to(said.old)) part_with(said.old);
-            return add(said.fresh);
+            if (!message.agreed) return void(std::erase(expected_, message.fresh.id));
+            if (connects_to(message.old)) part_with(message.old);
+            return add(message.fresh);
     }
     next.at = step::from_other;
-    say(said.fresh, next);
+    say(message.fresh, next);
 }
 
 }  // namespace partita
