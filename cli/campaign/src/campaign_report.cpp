@@ -39,7 +39,7 @@ struct search_sums {
     std::uint64_t failing = 0;
     std::uint64_t inconclusive = 0;
     std::string bound;
-    std::vector<const campaign_unit*> open;  ///< those that are not complete
+    std::vector<const campaign_unit*> open;  ///< incomplete units
 };
 
 search_sums sums_of(const campaign_results& all, std::uint64_t first, std::uint64_t end) {
@@ -55,20 +55,21 @@ search_sums sums_of(const campaign_results& all, std::uint64_t first, std::uint6
     return sums;
 }
 
-/// The lines behind the first a little to the right; without a line end.
+/// Indents all lines but the first and strips trailing newlines.
 std::string indented_lines(std::string text) {
     while (text.ends_with('\n')) text.pop_back();
-    for (std::size_t at = text.find('\n'); at != text.npos; at = text.find('\n', at + 1))
-        text.insert(at + 1, "        ");
+    for (std::size_t offset = text.find('\n'); offset != text.npos;
+         offset = text.find('\n', offset + 1))
+        text.insert(offset + 1, "        ");
     return text;
 }
 
-/// What `tell` makes of each search and its sums.
-template <typename Tell>
-void for_each_search(const campaign_results& all, const Tell& tell) {
+/// Calls `visit` with each search and its sums.
+template <typename Visitor>
+void for_each_search(const campaign_results& all, const Visitor& visit) {
     std::uint64_t first = 0;
     for (const campaign_search& each : all.searches) {
-        tell(each, sums_of(all, first, first + each.units));
+        visit(each, sums_of(all, first, first + each.units));
         first += each.units;
     }
 }
@@ -76,26 +77,27 @@ void for_each_search(const campaign_results& all, const Tell& tell) {
 std::string shards_in_words(const campaign_results& all) {
     const auto missing = missing_shards(all);
     if (missing.empty()) return "all shards are in\n";
-    const auto told = std::span(missing).first(std::min(missing.size(), shown_max));
+    const auto listed = std::span(missing).first(std::min(missing.size(), shown_max));
     return std::to_string(all.shards.size()) + " of " + counted(all.shards[0].count, "shard") +
            ", missing " +
-           joined_names(told, [](const campaign_shard& each) { return to_text(each); }) +
-           (told.size() < missing.size() ? " and more" : "") + "\n";
+           joined_names(listed, [](const campaign_shard& each) { return to_text(each); }) +
+           (listed.size() < missing.size() ? " and more" : "") + "\n";
 }
 
-/// The first of the files that has it.
-const std::string& file_with(const campaign_report& of, const std::string& id) {
-    const auto place = std::find_if(of.files.begin(), of.files.end(), [&](const auto& file) {
-        const auto& found = file.results.found;
-        return std::any_of(found.begin(), found.end(),
-                           [&](const counterexample& each) { return each.id == id; });
-    });
-    return place == of.files.end() ? of.files.front().name : place->name;
+/// Returns the first file that contains `id`.
+const std::string& file_with(const campaign_report& report, const std::string& id) {
+    const auto place =
+        std::find_if(report.files.begin(), report.files.end(), [&](const auto& file) {
+            const auto& found = file.results.found;
+            return std::any_of(found.begin(), found.end(),
+                               [&](const counterexample& each) { return each.id == id; });
+        });
+    return place == report.files.end() ? report.files.front().name : place->name;
 }
 
 std::string shortest_id(const std::string& file, const std::string& id) {
-    const auto in = corpus::open(file, corpus::access::read);
-    return in ? short_id(*in, id) : id;
+    const auto store = corpus::open(file, corpus::access::read);
+    return store ? short_id(*store, id) : id;
 }
 
 }  // namespace
@@ -116,14 +118,14 @@ std::vector<const counterexample*> campaign_report::news() const {
     return found;
 }
 
-int exit_code_of(const campaign_report& of) {
-    const campaign_results& all = of.all;
+int exit_code_of(const campaign_report& report) {
+    const campaign_results& all = report.all;
     const auto any = [&](unit_end end) {
         return std::any_of(all.units.begin(), all.units.end(),
                            [&](const campaign_unit& each) { return each.end == end; });
     };
     if (any(unit_end::nondeterministic)) return exit_code::nondeterministic;
-    const auto found = of.news();
+    const auto found = report.news();
     const bool violated = std::any_of(found.begin(), found.end(), [](const auto* each) {
         return each->verdict == verdict::violated;
     });
@@ -133,25 +135,25 @@ int exit_code_of(const campaign_report& of) {
 }
 
 campaign_report read_report(const std::vector<std::string>& files) {
-    campaign_report made;
+    campaign_report report;
     for (const std::string& file : files)
-        made.files.push_back({file, need(read_campaign_results(file))});
-    made.all = need(merged(made.files));
-    return made;
+        report.files.push_back({file, need(read_campaign_results(file))});
+    report.all = need(merged(report.files));
+    return report;
 }
 
-std::set<std::string> known_signatures(const std::string& from) {
+std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
     std::vector<counterexample> all;
-    if (std::filesystem::is_directory(from)) {
-        for (const auto& file : schedule_files_in(from)) {
+    if (std::filesystem::is_directory(corpus_or_directory)) {
+        for (const auto& file : schedule_files_in(corpus_or_directory)) {
             if (auto read = read_schedule(file); read.finding) all.push_back(*read.finding);
         }
     } else {
-        all = need(need(corpus::open(from, corpus::access::read)).list());
+        all = need(need(corpus::open(corpus_or_directory, corpus::access::read)).list());
     }
     std::set<std::string> signatures;
     for (const counterexample& each : all) {
-        // Made anew: the one stored may be of a version that made them in another way.
+        // Recompute it: the stored signature may come from another version.
         if (each.status != counterexample_status::fixed)
             signatures.insert(signature_of(each.schedule, each.violation));
     }
@@ -172,25 +174,25 @@ std::string progress_in_words(const campaign_results& all) {
     return text;
 }
 
-std::string news_in_words(const session& in, const campaign_report& of) {
-    const auto found = of.news();
-    const std::string what = of.known.empty() ? "" : "new ";
-    if (found.empty()) return "nothing " + what + "found\n";
-    std::string text = "found " + grouped(found.size()) + " " + what +
+std::string news_in_words(const session& store, const campaign_report& report) {
+    const auto found = report.news();
+    const std::string qualifier = report.known.empty() ? "" : "new ";
+    if (found.empty()) return "nothing " + qualifier + "found\n";
+    std::string text = "found " + grouped(found.size()) + " " + qualifier +
                        (found.size() == 1 ? "signature:\n" : "signatures:\n");
     for (const counterexample* each : std::span(found).first(std::min(found.size(), shown_max))) {
-        text += "  " + shortest_id(file_with(of, each->id), each->id) + "  " +
+        text += "  " + shortest_id(file_with(report, each->id), each->id) + "  " +
                 each->schedule.application.name + "  " + each->violation.property + ": " +
                 each->violation.kind + ": " + each->violation.explanation + "\n";
     }
     if (found.size() > shown_max) text += "  and " + grouped(found.size() - shown_max) + " more\n";
-    const std::string& file = file_with(of, found.front()->id);
-    return text + replay_line(in, shortest_id(file, found.front()->id), file);
+    const std::string& file = file_with(report, found.front()->id);
+    return text + replay_line(store, shortest_id(file, found.front()->id), file);
 }
 
-std::string json_of(const campaign_report& of) {
+std::string json_of(const campaign_report& report) {
     std::vector<std::string> searches;
-    for_each_search(of.all, [&](const campaign_search& search, const search_sums& sums) {
+    for_each_search(report.all, [&](const campaign_search& search, const search_sums& sums) {
         std::vector<std::string> open;
         for (const campaign_unit* each : sums.open) {
             open.push_back(json_object{}
@@ -210,11 +212,11 @@ std::string json_of(const campaign_report& of) {
                                .done());
     });
     std::vector<std::string> missing;
-    for (const campaign_shard& each : missing_shards(of.all)) missing.push_back(to_text(each));
+    for (const campaign_shard& each : missing_shards(report.all)) missing.push_back(to_text(each));
     std::vector<std::string> found;
-    for (const counterexample* each : of.news()) found.push_back(to_json(*each));
+    for (const counterexample* each : report.news()) found.push_back(to_json(*each));
     return json_object{}
-               .text("campaign", of.all.campaign)
+               .text("campaign", report.all.campaign)
                .raw("missing", json_texts(missing))
                .raw("searches", json_array(searches))
                .raw("found", json_array(found))

@@ -13,14 +13,14 @@ constexpr const char* count_of_ours = "PARTITA_SHARDS";
 
 struct engine {
     const char* name;
-    const char* number;       ///< the variable with the number of the process
-    const char* count;        ///< the one that says how many there are; null: none does
-    std::uint64_t first = 0;  ///< the least number
+    const char* number;       ///< variable that holds the process index
+    const char* count;        ///< variable that holds the count; null if none
+    std::uint64_t first = 0;  ///< lowest index
 };
 
 constexpr engine slurm{"Slurm array", "SLURM_ARRAY_TASK_ID", "SLURM_ARRAY_TASK_COUNT"};
 
-/// Innermost first: an engine's variables are inherited by all that runs inside it.
+/// Innermost first, because nested engines inherit the variables of outer ones.
 constexpr std::array engines{
     engine{"Open MPI", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_SIZE"},
     engine{"MPICH", "PMI_RANK", "PMI_SIZE"},

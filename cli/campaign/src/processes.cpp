@@ -23,13 +23,13 @@ namespace {
         ::_exit(exit_code::holds);
     } catch (const interrupted&) {
         ::_exit(exit_code::inconclusive);
-    } catch (const std::exception& wrong) {
-        complain(wrong.what());
+    } catch (const std::exception& error) {
+        complain(error.what());
         ::_exit(exit_code::bad_input);
     }
 }
 
-/// The processes that run now.
+/// The running child processes.
 class process_group {
    public:
     process_group() = default;
@@ -49,15 +49,15 @@ class process_group {
         running_.insert(process);
     }
 
-    /// Whether the next that ends has done its work. Ends early, and says yes, when a signal comes.
+    /// Waits for a child and returns whether it succeeded. Returns true early on a signal.
     bool wait_for_one() {
         int status = 0;
-        const pid_t ended = ::waitpid(-1, &status, 0);
-        if (ended < 0) {
-            if (errno == ECHILD) running_.clear();  // somebody else collects them
+        const pid_t child = ::waitpid(-1, &status, 0);
+        if (child < 0) {
+            if (errno == ECHILD) running_.clear();  // reaped elsewhere
             return true;
         }
-        running_.erase(ended);
+        running_.erase(child);
         return WIFEXITED(status) && WEXITSTATUS(status) == exit_code::holds;
     }
 
@@ -69,7 +69,7 @@ class process_group {
 
 std::uint64_t run_in_processes(std::uint64_t count, std::uint64_t jobs,
                                const std::function<void(std::uint64_t)>& body) {
-    finish_output();  // or each process would print what waits to be printed
+    finish_output();  // otherwise each child would print the buffered output
     process_group processes;
     std::uint64_t failed = 0;
     for (std::uint64_t next = 0; next < count || processes.size() != 0;) {

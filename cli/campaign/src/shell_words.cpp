@@ -10,10 +10,10 @@ class word_reader {
     word_reader(std::string_view text, std::string_view source) : text_(text), source_(source) {}
 
     result<std::vector<word_line>> read() {
-        while (at_ < text_.size()) {
-            if (const char* const wrong = take()) {
+        while (offset_ < text_.size()) {
+            if (const char* const message = take()) {
                 return fail(error_code::bad_input,
-                            std::string(source_) + ":" + std::to_string(line_) + ": " + wrong);
+                            std::string(source_) + ":" + std::to_string(line_) + ": " + message);
             }
         }
         end_line();
@@ -21,10 +21,10 @@ class word_reader {
     }
 
    private:
-    /// Takes a letter, an escape or a whole quotation. Returns what is wrong with it, or nothing.
+    /// Consumes a character, an escape or a quoted string. Returns an error message or null.
     const char* take() {
-        const char letter = text_[at_++];
-        switch (letter) {
+        const char character = text_[offset_++];
+        switch (character) {
             case '\n':
                 end_line();
                 ++line_;
@@ -36,11 +36,11 @@ class word_reader {
                 return nullptr;
             case '#':
                 if (word_) break;
-                at_ = std::min(text_.find('\n', at_), text_.size());
+                offset_ = std::min(text_.find('\n', offset_), text_.size());
                 return nullptr;
             case '\'':
             case '"':
-                return take_quoted(letter);
+                return take_quoted(character);
             case '\\':
                 return take_escaped();
             case '\0':
@@ -48,40 +48,40 @@ class word_reader {
             default:
                 break;
         }
-        add(letter);
+        add(character);
         return nullptr;
     }
 
     const char* take_quoted(char quote) {
         if (!word_) word_.emplace();  // '' is a word, too
-        while (at_ < text_.size() && text_[at_] != '\n' && text_[at_] != '\0') {
-            const char letter = text_[at_++];
-            if (letter == quote) return nullptr;
-            const bool escapes = quote == '"' && letter == '\\' && at_ < text_.size() &&
-                                 (text_[at_] == '"' || text_[at_] == '\\');
-            add(escapes ? text_[at_++] : letter);
+        while (offset_ < text_.size() && text_[offset_] != '\n' && text_[offset_] != '\0') {
+            const char character = text_[offset_++];
+            if (character == quote) return nullptr;
+            const bool escapes = quote == '"' && character == '\\' && offset_ < text_.size() &&
+                                 (text_[offset_] == '"' || text_[offset_] == '\\');
+            add(escapes ? text_[offset_++] : character);
         }
         return quote == '"' ? "expected a closing \" on this line"
                             : "expected a closing ' on this line";
     }
 
     const char* take_escaped() {
-        if (at_ < text_.size() && text_[at_] == '\r') ++at_;
-        if (at_ == text_.size()) return "expected a letter behind the backslash";
-        if (text_[at_] == '\0') return "expected text, found a byte 0";
-        const char letter = text_[at_++];
-        if (letter != '\n') {
-            add(letter);
+        if (offset_ < text_.size() && text_[offset_] == '\r') ++offset_;
+        if (offset_ == text_.size()) return "expected a letter behind the backslash";
+        if (text_[offset_] == '\0') return "expected text, found a byte 0";
+        const char character = text_[offset_++];
+        if (character != '\n') {
+            add(character);
             return nullptr;
         }
         ++line_;
         return nullptr;
     }
 
-    void add(char letter) {
+    void add(char character) {
         if (!word_) word_.emplace();
-        *word_ += letter;
-        if (begun_ == 0) begun_ = line_;
+        *word_ += character;
+        if (first_line_ == 0) first_line_ = line_;
     }
     void end_word() {
         if (word_) words_.push_back(std::move(*word_));
@@ -89,16 +89,17 @@ class word_reader {
     }
     void end_line() {
         end_word();
-        if (!words_.empty()) lines_.push_back({begun_ == 0 ? line_ : begun_, std::move(words_)});
+        if (!words_.empty())
+            lines_.push_back({first_line_ == 0 ? line_ : first_line_, std::move(words_)});
         words_.clear();
-        begun_ = 0;
+        first_line_ = 0;
     }
 
     std::string_view text_;
     std::string_view source_;
-    std::size_t at_ = 0;
+    std::size_t offset_ = 0;
     std::size_t line_ = 1;
-    std::size_t begun_ = 0;  ///< the line on which the first word stands; 0: none yet
+    std::size_t first_line_ = 0;  ///< line of the first word; 0 if none yet
     std::optional<std::string> word_;
     std::vector<std::string> words_;
     std::vector<word_line> lines_;

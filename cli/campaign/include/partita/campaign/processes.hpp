@@ -5,9 +5,9 @@
 
 namespace partita::cli {
 
-/// Calls `body` with 0 to `count` - 1, each in a process of its own (a fork), `jobs` at a time. A
-/// process that throws complains and ends; returns how many did not come to their end. Throws
-/// interrupted once a signal came, when all have ended. Requires: an interruptions lives.
+/// Calls `body` with 0 to `count` - 1, each in a forked process, `jobs` at a time. If `body`
+/// throws, its process prints the error and exits. Returns the number of failed processes. After a
+/// signal, waits for all and throws interrupted. Requires: an interruptions object exists.
 [[nodiscard]] std::uint64_t run_in_processes(std::uint64_t count, std::uint64_t jobs,
                                              const std::function<void(std::uint64_t)>& body);
 

@@ -9,12 +9,12 @@
 
 namespace partita::cli {
 
-/// What a shard of a campaign comes to: a function of the two, whatever runs it and however often.
-/// Throws interrupted when a signal came (see interruptions): then nothing of it counts.
+/// Runs one shard. The results depend only on the campaign and the shard. After a signal (see
+/// interruptions), discards them and throws interrupted.
 [[nodiscard]] campaign_results run_shard(const session&, const campaign&, const campaign_shard&,
                                          const isolation_options&);
 
-/// Version, compiler and digest of the file of this program.
+/// Returns the version, compiler and digest of this executable.
 [[nodiscard]] std::string program_identity();
 
 }  // namespace partita::cli

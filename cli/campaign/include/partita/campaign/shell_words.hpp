@@ -9,18 +9,17 @@
 
 namespace partita::cli {
 
-/// The words of a line, and where it stands.
+/// The words of a line and its line number.
 struct word_line {
     std::size_t number = 0;  ///< from 1
     std::vector<std::string> words;
     bool operator==(const word_line&) const = default;
 };
 
-/// Reads lines as a shell would that expands nothing: blanks part words, quotes and backslashes
-/// keep them together, `#` at the beginning of a word begins a comment, and a backslash at the end
-/// of a line goes on with the next. Lines without words are left out. What shell_line() writes of
-/// words without line ends reads as the same words. Errors name the line: `nightly.campaign:3:
-/// ...`.
+/// Splits lines like a shell without expansion. Whitespace separates words unless quoted or
+/// escaped, `#` at the start of a word begins a comment, and a trailing backslash continues the
+/// line. Lines without words are skipped. Inverts shell_line() for words without line breaks.
+/// Errors name the line: `nightly.campaign:3: ...`.
 [[nodiscard]] result<std::vector<word_line>> shell_words(std::string_view text,
                                                          std::string_view source);
 
