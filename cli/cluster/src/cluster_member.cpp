@@ -11,7 +11,7 @@
 namespace partita::cli {
 namespace {
 
-/// One thread of a process takes the signal, and only then do the others stop.
+/// SIGSTOP is asynchronous: the other threads stop only after one receives it.
 void await_stop(pid_t process) {
     for (int waited = 0; waited < 2'000; ++waited) {
         siginfo_t found{};
@@ -24,7 +24,7 @@ void await_stop(pid_t process) {
 
 }  // namespace
 
-void cluster_member::begin(time_point at) {
+void cluster_member::begin(time_point time) {
     address.clear();
     started = stalled_ = false;
     peers.clear();
@@ -33,17 +33,17 @@ void cluster_member::begin(time_point at) {
     undone = 0;
     frames_.clear();
     log_ = std::make_unique<shared_log>();
-    lives_.push_back(std::make_unique<trace>());
-    node_life life = make_(incarnation(), at, *log_);
-    life.lives = lives_;
-    life.ordinals = ordinals;
-    output_file_ = life.output_file;
-    process_ =
-        std::make_unique<worker>([&life](pipe_end& pipe, heartbeat&) { live_as_node(life, pipe); });
+    traces_.push_back(std::make_unique<trace>());
+    node_life config = make_(incarnation(), time, *log_);
+    config.lives = traces_;
+    config.ordinals = ordinals;
+    output_file_ = config.output_file;
+    process_ = std::make_unique<worker>(
+        [&config](pipe_end& pipe, heartbeat&) { live_as_node(config, pipe); });
 }
 
 void cluster_member::tell(const payload& frame) const {
-    // One that is gone is noticed by read().
+    // read() detects a dead process.
     if (process_) (void)process_->pipe().write_all(frame.bytes());
 }
 
@@ -85,15 +85,15 @@ void cluster_member::forget_process() {
     undone = 0;
 }
 
-const traced_event& cluster_member::take_event(frame_reader& from) {
-    cli::take_event(from, *lives_.back());
-    return lives_.back()->events().back();
+const traced_event& cluster_member::take_event(frame_reader& reader) {
+    cli::take_event(reader, *traces_.back());
+    return traces_.back()->events().back();
 }
 
 std::string cluster_member::last_printed() const {
     constexpr std::size_t bytes_max = 600;
-    std::ifstream in(output_file_, std::ios::binary);
-    std::string text{std::istreambuf_iterator<char>(in), {}};
+    std::ifstream input(output_file_, std::ios::binary);
+    std::string text{std::istreambuf_iterator<char>(input), {}};
     while (!text.empty() && text.back() == '\n') text.pop_back();
     if (text.size() > bytes_max) text.erase(0, text.size() - bytes_max);
     std::replace(text.begin(), text.end(), '\n', ' ');

@@ -8,7 +8,7 @@
 namespace partita::cli {
 namespace {
 
-/// What names a message between nodes in all processes.
+/// Identifies a message across all processes.
 using identity =
     std::tuple<node_id, node_id, std::uint64_t /*channel*/, std::uint64_t /*type*/, std::uint64_t>;
 
@@ -22,20 +22,20 @@ bool ends_message(event_kind kind) {
     return kind == event_kind::deliver || kind == event_kind::drop;
 }
 
-/// An event with its place in what was taken down.
+/// An event and the trace it came from.
 struct entry {
     time_point at;
     std::size_t stream = 0;
     const trace* of = nullptr;
     const traced_event* event = nullptr;
-    std::string_view reason{};  ///< of a loss that nobody took down
+    std::string_view reason{};  ///< of a loss that no process recorded
 };
 
 class merger {
    public:
-    merger(const trace& own, const std::vector<const trace*>& lives, time_point end) {
+    merger(const trace& own, const std::vector<const trace*>& traces, time_point end) {
         add(own, time_point::max());
-        for (const trace* each : lives) add(*each, end);
+        for (const trace* each : traces) add(*each, end);
         for (const entry& each : entries_) take_down(each);
         put_behind_their_sends();
         add_losses(own);
@@ -58,20 +58,19 @@ class merger {
     }
 
     void take_down(const entry& each) {
-        const auto which = identity_of(*each.event);
-        if (!which) return;
-        if (each.event->kind == event_kind::send) sends_.emplace(*which, each);
-        if (ends_message(each.event->kind)) ended_[*which] = true;
+        const auto key = identity_of(*each.event);
+        if (!key) return;
+        if (each.event->kind == event_kind::send) sends_.emplace(*key, each);
+        if (ends_message(each.event->kind)) ended_[*key] = true;
     }
 
-    /// The clock is the same for all processes; this is for those of several processors that
-    /// differ by a few nanoseconds.
+    /// All processes share a clock, but CPUs may differ by a few nanoseconds.
     void put_behind_their_sends() {
         std::vector<time_point> latest(streams_);
         for (entry& each : entries_) {
-            const auto which = identity_of(*each.event);
-            if (which && ends_message(each.event->kind)) {
-                const auto sent = sends_.find(*which);
+            const auto key = identity_of(*each.event);
+            if (key && ends_message(each.event->kind)) {
+                const auto sent = sends_.find(*key);
                 if (sent != sends_.end()) {
                     each.at = std::max(each.at, sent->second.at + duration{1});
                 }
@@ -81,19 +80,19 @@ class merger {
     }
 
     void add_losses(const trace& own) {
-        for (const auto& [which, sent] : sends_) {
-            if (ended_.contains(which)) continue;
-            const auto lost = lost_at(own, std::get<1>(which), sent.at);
+        for (const auto& [key, sent] : sends_) {
+            if (ended_.contains(key)) continue;
+            const auto lost = lost_at(own, std::get<1>(key), sent.at);
             if (lost) entries_.push_back({*lost, streams_, sent.of, sent.event, "node down"});
         }
     }
 
-    /// When a message for that node was lost with the node, if it was.
-    [[nodiscard]] static std::optional<time_point> lost_at(const trace& own, node_id to,
+    /// Returns when a message was lost because its destination was down, if it was.
+    [[nodiscard]] static std::optional<time_point> lost_at(const trace& own, node_id receiver,
                                                            time_point sent) {
         bool down = false;
         for (const traced_event& each : own.events()) {
-            if (each.node != to) continue;
+            if (each.node != receiver) continue;
             if (each.at >= sent && down) return sent;
             if (each.kind == event_kind::crash && each.at >= sent) return each.at;
             if (each.kind == event_kind::crash) down = true;
@@ -102,32 +101,33 @@ class merger {
         return down ? std::optional(sent) : std::nullopt;
     }
 
-    void append(const entry& each, trace& to) {
-        const traced_event& from = *each.event;
+    void append(const entry& each, trace& out) {
+        const traced_event& original = *each.event;
         envelope message;
-        message.source = from.source;
-        message.destination = from.destination;
-        message.type = from.type;
-        message.channel = from.channel;
-        message.ordinal = from.ordinal;
-        message.payload.assign(each.of->payload(from));
-        trace_event made{from.kind, each.at, from.node, from.actor, nullptr, {}, {}};
-        made.text = each.of->text(from);
+        message.source = original.source;
+        message.destination = original.destination;
+        message.type = original.type;
+        message.channel = original.channel;
+        message.ordinal = original.ordinal;
+        message.payload.assign(each.of->payload(original));
+        trace_event event{original.kind, each.at, original.node, original.actor, nullptr, {}, {}};
+        event.text = each.of->text(original);
         if (!each.reason.empty()) {
-            made = {event_kind::drop, each.at, from.destination.node, from.destination, nullptr, {},
-                    each.reason};
+            event = {event_kind::drop,     each.at, original.destination.node,
+                     original.destination, nullptr, {},
+                     each.reason};
         }
-        if (from.type != nullptr || from.source.valid()) made.message = &message;
-        made.cause = cause_of(each, made.kind);
-        const event_id id = to.append(made);
-        numbers_[{each.stream, from.id.value}] = id;
-        if (made.kind != event_kind::send) return;
-        if (const auto which = identity_of(from)) sent_as_[*which] = id;
+        if (original.type != nullptr || original.source.valid()) event.message = &message;
+        event.cause = cause_of(each, event.kind);
+        const event_id id = out.append(event);
+        numbers_[{each.stream, original.id.value}] = id;
+        if (event.kind != event_kind::send) return;
+        if (const auto key = identity_of(original)) sent_as_[*key] = id;
     }
 
     [[nodiscard]] event_id cause_of(const entry& each, event_kind kind) const {
-        if (const auto which = identity_of(*each.event); which && ends_message(kind)) {
-            const auto sent = sent_as_.find(*which);
+        if (const auto key = identity_of(*each.event); key && ends_message(kind)) {
+            const auto sent = sent_as_.find(*key);
             if (sent != sent_as_.end()) return sent->second;
         }
         const auto local = numbers_.find({each.stream, each.event->cause.value});
@@ -144,8 +144,8 @@ class merger {
 
 }  // namespace
 
-trace merge(const trace& own, const std::vector<const trace*>& lives, time_point end) {
-    return merger(own, lives, end).whole();
+trace merge(const trace& own, const std::vector<const trace*>& traces, time_point end) {
+    return merger(own, traces, end).whole();
 }
 
 }  // namespace partita::cli

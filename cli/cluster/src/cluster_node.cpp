@@ -26,12 +26,12 @@
 namespace partita::cli {
 namespace {
 
-/// Reports to the program from any thread: whole frames, in order.
+/// Sends whole frames to the parent, in order. Thread-safe.
 class reporter final : public observer {
    public:
     reporter(shared_log& log, const pipe_end& pipe) : log_(log), pipe_(pipe), events_(log, pipe) {}
 
-    /// At once, so that whatever ends this process, what happened before is known.
+    /// Flushes immediately so that no event is lost if this process dies.
     event_id record(const trace_event& event) override {
         const std::lock_guard guard(mutex_);
         const event_id id = events_.record(event);
@@ -52,7 +52,7 @@ class reporter final : public observer {
     event_sender events_;
 };
 
-/// The program records faults itself.
+/// The parent records faults itself.
 class without_faults final : public observer {
    public:
     explicit without_faults(observer& next) : next_(next) {}
@@ -64,21 +64,21 @@ class without_faults final : public observer {
     observer& next_;
 };
 
-/// A node, its nemesis, and what the program wants of them.
+/// Runs a node and its nemesis and executes the parent's orders.
 class cluster_node final : private node_control_port {
    public:
-    cluster_node(const node_life& life, pipe_end& pipe)
-        : life_(life),
+    cluster_node(const node_life& config, pipe_end& pipe)
+        : config_(config),
           pipe_(pipe),
-          out_(life.log, pipe),
-          choices_(life.decisions),
-          nemesis_(environment(), life.of.rewrites, life.actions) {
-        nemesis_.ask(choices_, asked_sites::of(life.decisions, life.actions));
-        nemesis_.ordinals() = life.ordinals;
-        for (const auto& each : life.lives) {
+          out_(config.log, pipe),
+          choices_(config.decisions),
+          nemesis_(environment(), config.of.rewrites, config.actions) {
+        nemesis_.ask(choices_, asked_sites::of(config.decisions, config.actions));
+        nemesis_.ordinals() = config.ordinals;
+        for (const auto& each : config.lives) {
             for (const traced_event& event : each->events()) {
                 if (event.kind == event_kind::disk) ++syncs_;
-                if (event.kind != event_kind::send || event.source.node != life.id) continue;
+                if (event.kind != event_kind::send || event.source.node != config.id) continue;
                 numbered(event.destination.node, event.channel, *event.type) = event.ordinal;
             }
         }
@@ -86,11 +86,11 @@ class cluster_node final : private node_control_port {
 
     void live() {
         socket_node_options options;
-        options.name = life_.id.name();
-        options.incarnation = life_.incarnation;
-        options.seed = life_.settings.number("seed");
-        options.storage_directory = life_.storage_directory;
-        options.channels = life_.of.channels;
+        options.name = config_.id.name();
+        options.incarnation = config_.incarnation;
+        options.seed = config_.settings.number("seed");
+        options.storage_directory = config_.storage_directory;
+        options.channels = config_.of.channels;
         options.events = &out_;
         options.clock = [this] { return clock(); };
         options.next_ordinal = [this](const envelope& message) {
@@ -99,74 +99,75 @@ class cluster_node final : private node_control_port {
         options.before_sync = [this] { reach_sync(); };
         options.passes = [this](node_id from, node_id to) { return !nemesis_.is_cut(from, to); };
         options.log = [](const std::string&) {};
-        // Nodes come back within milliseconds, and are expected to be found at once.
+        // Nodes restart within milliseconds and must reconnect promptly.
         options.timing.reconnect_least = std::chrono::milliseconds(10);
         options.timing.reconnect_most = std::chrono::milliseconds(100);
-        // Everybody is introduced once all have started, however long that takes.
+        // Peers are introduced only after all have started, which may take long.
         options.timing.unknown_max = std::chrono::hours(24);
-        options.overlay_with = overlay_of(life_.of, life_.settings);
+        options.overlay_with = overlay_of(config_.of, config_.settings);
         if (!options.overlay_with) {
             options.overlay_with = [this](const peer_spec& self, std::uint64_t) {
-                return std::make_unique<preset_overlay>(self.id, life_.nodes);
+                return std::make_unique<preset_overlay>(self.id, config_.nodes);
             };
         }
-        auto opened = socket_node::open(options, [this](node& fresh) { attach(fresh); });
+        auto opened = socket_node::open(options, [this](node& local) { attach(local); });
         if (!opened) {
             return out_.send(node_report::failed, opened.error());
         }
-        here_ = opened->get();
-        out_.send(node_report::open, here_.load()->self().address);
+        socket_node_ = opened->get();
+        out_.send(node_report::open, socket_node_.load()->self().address);
         obey();
         if (crashed_) ::_exit(EXIT_SUCCESS);  // its thread does not end
-        let_go();                             // it may still wait for it
-        here_ = nullptr;
+        let_go();                             // the node's thread may still be waiting
+        socket_node_ = nullptr;
     }
 
    private:
-    /// The time since all nodes began, as in simulation: until this one may go on, it is the time
-    /// at which its life began.
+    /// Time since all nodes started, as in simulation. Until `go`, it is the start time of this
+    /// incarnation.
     [[nodiscard]] time_point clock() {
         const time_point epoch = epoch_;
         if (epoch == time_point{}) return last_time_;
         return last_time_ =
                    std::max(later(last_time_, duration{1}), time_point(steady_now() - epoch));
     }
-    /// How many messages of that kind there were so far, in all lives: labels count them all.
-    [[nodiscard]] std::uint64_t& numbered(node_id to, const channel& on, const message_type& type) {
-        return ordinals_[{to, on.hash, type.hash}];
+    /// The counter for such messages. Like labels, it spans all incarnations.
+    [[nodiscard]] std::uint64_t& numbered(node_id peer, const channel& lane,
+                                          const message_type& type) {
+        return ordinals_[{peer, lane.hash, type.hash}];
     }
-    /// When what is being handled happened.
+    /// The time of the current event.
     [[nodiscard]] time_point now() const { return node_->real_clock().now(); }
 
-    void attach(node& fresh) {
-        node_ = &fresh;
-        nemesis_.attach(fresh);
-        fresh.hooks().install_post(
+    void attach(node& local) {
+        node_ = &local;
+        nemesis_.attach(local);
+        local.hooks().install_post(
             "nemesis", [this](direction, const envelope&, const envelope*) { tell_sites_met(); });
-        (void)fresh.on_up([this](node_id peer) { tell_peer(peer, true); });
-        (void)fresh.on_down([this](node_id peer, std::string_view) { tell_peer(peer, false); });
+        (void)local.on_up([this](node_id peer) { tell_peer(peer, true); });
+        (void)local.on_down([this](node_id peer, std::string_view) { tell_peer(peer, false); });
     }
 
     void tell_peer(node_id peer, bool up) { out_.send(node_report::peer, peer, up); }
 
-    /// The program does what concerns the whole node, or others.
+    /// The parent injects faults that affect the whole node or other nodes.
     void tell_sites_met() {
-        if (choices_.met_count() == told_count_) return;
-        told_count_ = choices_.met_count();
-        told_.resize(choices_.met().size());
-        for (std::uint32_t at = 0; at < told_.size(); ++at) {
-            if (!choices_.met()[at] || told_[at]) continue;
-            told_[at] = true;
-            out_.send(node_report::met, at);
+        if (choices_.met_count() == reported_count_) return;
+        reported_count_ = choices_.met_count();
+        reported_.resize(choices_.met().size());
+        for (std::uint32_t index = 0; index < reported_.size(); ++index) {
+            if (!choices_.met()[index] || reported_[index]) continue;
+            reported_[index] = true;
+            out_.send(node_report::met, index);
         }
     }
 
     /// Before storage().sync() writes: numbered over all incarnations, as in simulation.
     void reach_sync() {
-        disk_operation asked{disk_verb::sync, {}, ++syncs_};
-        asked.of_storage = true;
-        out_.record({event_kind::disk, now(), life_.id, {}, nullptr, {}, label_of(asked)});
-        nemesis_.at_disk(life_.id, asked);
+        disk_operation request{disk_verb::sync, {}, ++syncs_};
+        request.of_storage = true;
+        out_.record({event_kind::disk, now(), config_.id, {}, nullptr, {}, label_of(request)});
+        nemesis_.at_disk(config_.id, request);
         tell_sites_met();
     }
 
@@ -174,46 +175,46 @@ class cluster_node final : private node_control_port {
         frame_buffer orders;
         for (;;) {
             while (const auto frame = orders.next()) {
-                frame_reader from(*frame);
-                if (!take(from)) return;
+                frame_reader reader(*frame);
+                if (!take(reader)) return;
             }
             if (!pipe_.read_more(orders.incoming())) return;
         }
     }
 
-    [[nodiscard]] bool take(frame_reader& from) {
-        switch (from.take<node_order>()) {
+    [[nodiscard]] bool take(frame_reader& reader) {
+        switch (reader.take<node_order>()) {
             case node_order::start:
                 start();
                 return true;
             case node_order::go:
-                epoch_ = from.take<time_point>();
-                go(from.take<std::vector<node_address>>());
+                epoch_ = reader.take<time_point>();
+                go(reader.take<std::vector<node_address>>());
                 let_go();
                 return true;
             case node_order::connect:
-                connect(from.take<node_address>());
+                connect(reader.take<node_address>());
                 return true;
             case node_order::command:
-                run_command(from);
+                run_command(reader);
                 return true;
             case node_order::fault:
-                inject(from);
+                inject(reader);
                 return true;
             case node_order::settle:
-                here_.load()->post([this](node&) {
+                socket_node_.load()->post([this](node&) {
                     nemesis_.settle();
                     tell_done({});
                 });
                 return true;
             case node_order::release:
-                here_.load()->post([this](node&) { release(); });
+                socket_node_.load()->post([this](node&) { release(); });
                 return true;
             case node_order::ask:
                 tell_pending();
                 return true;
             case node_order::stop:
-                here_.load()->post([this](node&) { nemesis_.crash(life_.id); });
+                socket_node_.load()->post([this](node&) { nemesis_.crash(config_.id); });
                 return true;
             case node_order::end:
                 return false;
@@ -223,9 +224,9 @@ class cluster_node final : private node_control_port {
 
     void release() {
         if (!nemesis_.waits().empty()) {
-            out_.record({event_kind::arrive, now(), life_.id, {}, nullptr, {}, "released"});
+            out_.record({event_kind::arrive, now(), config_.id, {}, nullptr, {}, "released"});
             out_.send(node_report::released);
-            nemesis_.release_oldest(life_.id);
+            nemesis_.release_oldest(config_.id);
         }
         tell_done({});
     }
@@ -235,35 +236,35 @@ class cluster_node final : private node_control_port {
         peer.name = other.name;
         peer.address = other.address;
         peer.id = node_id(peer.name);
-        has_overlay() ? here_.load()->introduce(peer) : here_.load()->connect(peer);
+        has_overlay() ? socket_node_.load()->introduce(peer) : socket_node_.load()->connect(peer);
     }
-    [[nodiscard]] bool has_overlay() const { return life_.settings.value("overlay") != "none"; }
+    [[nodiscard]] bool has_overlay() const { return config_.settings.value("overlay") != "none"; }
 
-    /// An overlay begins once it can reach those that it was told of.
+    /// Joins the overlay once the peers' addresses are known.
     void go(const std::vector<node_address>& others) {
         for (const node_address& each : others) connect(each);
         if (!has_overlay() || others.empty()) return;
-        here_.load()->post([first = others.front().name](node& fresh) {
-            if (fresh.id() != node_id(first)) fresh.join(contact_named(first));
+        socket_node_.load()->post([first = others.front().name](node& local) {
+            if (local.id() != node_id(first)) local.join(contact_named(first));
         });
     }
 
     void start() {
-        here_.load()->post([this](node& fresh) {
-            std::string trouble;
+        socket_node_.load()->post([this](node& local) {
+            std::string message;
             try {
-                if (life_.of.start) life_.of.start(fresh, life_.settings);
+                if (config_.of.start) config_.of.start(local, config_.settings);
             } catch (const std::exception& error) {
-                trouble = error.what();
+                message = error.what();
             }
-            if (!trouble.empty()) {
-                const std::string text = "exception: " + trouble;
-                out_.record({event_kind::failure, now(), life_.id, {}, nullptr, {}, text});
+            if (!message.empty()) {
+                const std::string text = "exception: " + message;
+                out_.record({event_kind::failure, now(), config_.id, {}, nullptr, {}, text});
             }
             out_.send(node_report::started);
-            // What it says now must not reach a node that has no actors yet.
+            // Its messages must not reach a node that has no actors yet.
             std::unique_lock guard(mutex_);
-            gone_.wait(guard, [this] { return may_go_; });
+            go_signal_.wait(guard, [this] { return may_go_; });
         });
     }
 
@@ -272,23 +273,24 @@ class cluster_node final : private node_control_port {
             const std::lock_guard guard(mutex_);
             may_go_ = true;
         }
-        gone_.notify_all();
+        go_signal_.notify_all();
     }
 
-    void run_command(frame_reader& from) {
-        const auto number = from.take<std::uint64_t>();
-        const auto it = from.take<command>();
-        const command_definition* const definition = life_.of.find_command(it.name);
-        here_.load()->post([this, number, it, definition](node& where) {
-            where.spawn_fiber("command " + std::to_string(number), [this, number, it, definition](
-                                                                       fiber_context& self) {
-                try {
-                    tell_response(number, definition->run(self, it, life_.settings));
-                } catch (const bad_argument& error) {
-                    tell_response(number, response::fail(error.what()));
-                }
-            });
-            nemesis_.after_command(life_.id, number);
+    void run_command(frame_reader& reader) {
+        const auto number = reader.take<std::uint64_t>();
+        const auto request = reader.take<command>();
+        const command_definition* const definition = config_.of.find_command(request.name);
+        socket_node_.load()->post([this, number, request, definition](node& local) {
+            local.spawn_fiber("command " + std::to_string(number),
+                              [this, number, request, definition](fiber_context& self) {
+                                  try {
+                                      tell_response(
+                                          number, definition->run(self, request, config_.settings));
+                                  } catch (const bad_argument& error) {
+                                      tell_response(number, response::fail(error.what()));
+                                  }
+                              });
+            nemesis_.after_command(config_.id, number);
             tell_done({});
         });
     }
@@ -297,10 +299,10 @@ class cluster_node final : private node_control_port {
         out_.send(node_report::response, number, now(), answer);
     }
 
-    void inject(frame_reader& from) {
-        const auto words = from.take<fault_step>();
-        here_.load()->post([this, words](node&) {
-            const auto read = parse_fault(life_.of, words);
+    void inject(frame_reader& reader) {
+        const auto words = reader.take<fault_step>();
+        socket_node_.load()->post([this, words](node&) {
+            const auto read = parse_fault(config_.of, words);
             const auto done = read ? nemesis_.inject(*read) : tl::unexpected(read.error());
             tell_done(done ? std::string() : done.error().message);
         });
@@ -309,39 +311,39 @@ class cluster_node final : private node_control_port {
     void tell_done(const std::string& error) { out_.send(node_report::done, error); }
 
     void tell_pending() {
-        const auto left = here_.load()->pending();
-        const auto counted = here_.load()->count();
+        const auto left = socket_node_.load()->pending();
+        const auto counts = socket_node_.load()->count();
         out_.send(node_report::pending,
-                  node_pending{left.timers, left.messages, counted.messages_sent,
-                               counted.messages_received, counted.messages_shed});
+                  node_pending{left.timers, left.messages, counts.messages_sent,
+                               counts.messages_received, counts.messages_shed});
     }
 
-    // ---- what the nemesis needs ----
+    // ---- nemesis environment ----
 
     [[nodiscard]] nemesis_environment environment() {
-        nemesis_environment outside;
-        outside.control = this;
-        outside.events = &events_;
-        outside.settles_by_quiet = true;
-        outside.now = [this] { return now(); };
-        outside.after = [](duration, const std::function<void()>&) {};  // the program does
-        outside.seed = mix_bits(life_.settings.number("seed") ^ mix_bits(name_hash("nemesis")));
-        outside.find = [this](node_id id) { return id == life_.id ? node_ : nullptr; };
-        outside.injected = [this](const read_fault&) { tell_sites_met(); };
-        outside.custom = [this](const read_fault& known) -> result<void> {
-            const custom_fault& own = *life_.of.find_custom_fault(known.name);
-            return own.strike(*node_, known.arguments.words, known.ends);
+        nemesis_environment hooks;
+        hooks.control = this;
+        hooks.events = &events_;
+        hooks.settles_by_quiet = true;
+        hooks.now = [this] { return now(); };
+        hooks.after = [](duration, const std::function<void()>&) {};  // the parent's job
+        hooks.seed = mix_bits(config_.settings.number("seed") ^ mix_bits(name_hash("nemesis")));
+        hooks.find = [this](node_id id) { return id == config_.id ? node_ : nullptr; };
+        hooks.injected = [this](const read_fault&) { tell_sites_met(); };
+        hooks.custom = [this](const read_fault& fault) -> result<void> {
+            const custom_fault& own = *config_.of.find_custom_fault(fault.name);
+            return own.strike(*node_, fault.arguments.words, fault.ends);
         };
-        return outside;
+        return hooks;
     }
-    /// The node stops here, in the middle of a handler as well: what it sent before leaves, and its
-    /// thread does not return. The program kills the process.
+    /// Stops the node, even inside a handler: flushes sent messages and never returns. The parent
+    /// kills the process.
     void crash(node_id id) override {
-        if (id != life_.id) return;
+        if (id != config_.id) return;
         crashed_ = true;
-        // Whoever runs a node has it as that.
+        // Every node that runs is a running_node.
         static_cast<running_node*>(node_)->crash();
-        if (socket_node* const here = here_) here->flush();
+        if (socket_node* const here = socket_node_) here->flush();
         out_.send(node_report::stopped, now(), nemesis_.ordinals());
         tell_sites_met();
         for (;;) ::pause();
@@ -349,10 +351,10 @@ class cluster_node final : private node_control_port {
     void restart(node_id) override {}
     void pause(node_id) override { tell_sites_met(); }
     void resume(node_id) override {}
-    [[nodiscard]] std::vector<node_id> nodes() const override { return life_.nodes; }
+    [[nodiscard]] std::vector<node_id> nodes() const override { return config_.nodes; }
     [[nodiscard]] bool is_up(node_id) const override { return true; }
 
-    const node_life& life_;
+    const node_life& config_;
     pipe_end& pipe_;
     reporter out_;
     without_faults events_{out_};
@@ -360,15 +362,15 @@ class cluster_node final : private node_control_port {
     nemesis nemesis_;
     node* node_ = nullptr;
     std::atomic<bool> crashed_ = false;
-    std::atomic<socket_node*> here_{nullptr};
-    std::atomic<time_point> epoch_{time_point{}};  // of the steady clock; not yet: 0
-    time_point last_time_ = life_.begun;           // of the node's thread
+    std::atomic<socket_node*> socket_node_{nullptr};
+    std::atomic<time_point> epoch_{time_point{}};  // on the steady clock; 0 until `go`
+    time_point last_time_ = config_.begun;         // used by the node's thread
     std::map<std::tuple<node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
     std::uint64_t syncs_ = 0;  // in all incarnations
-    std::vector<bool> told_;
-    std::uint32_t told_count_ = 0;
+    std::vector<bool> reported_;
+    std::uint32_t reported_count_ = 0;
     std::mutex mutex_;
-    std::condition_variable gone_;
+    std::condition_variable go_signal_;
     bool may_go_ = false;
 };
 
@@ -378,16 +380,16 @@ void print_into(const std::string& file) {
     ::dup2(output, STDOUT_FILENO);
     ::dup2(output, STDERR_FILENO);
     ::close(output);
-    // Whoever watches must see what was printed last, however it ends.
+    // Buffer by line so that the last output survives a crash.
     std::setvbuf(stdout, nullptr, _IOLBF, BUFSIZ);
 }
 
 }  // namespace
 
-void live_as_node(const node_life& life, pipe_end& pipe) {
-    ::prctl(PR_SET_NAME, ("partita " + life.id.name()).c_str());
-    print_into(life.output_file);
-    cluster_node(life, pipe).live();
+void live_as_node(const node_life& config, pipe_end& pipe) {
+    ::prctl(PR_SET_NAME, ("partita " + config.id.name()).c_str());
+    print_into(config.output_file);
+    cluster_node(config, pipe).live();
 }
 
 }  // namespace partita::cli

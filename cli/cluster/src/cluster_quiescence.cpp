@@ -1,4 +1,4 @@
-// Whether something is left to happen on the nodes of a cluster.
+// Quiescence detection for a cluster.
 
 #include <algorithm>
 
@@ -8,14 +8,14 @@
 namespace partita::cli {
 namespace {
 
-/// How many looks must be equal when all that was sent has arrived, and when some of it was lost
-/// with a node, so that it is unknown what may still come.
+/// Number of unchanged polls required if all sent messages are accounted for, and if some were lost
+/// in a crash, so that others may still be in flight.
 constexpr std::size_t looks_balanced = 1;
 constexpr std::size_t looks_unbalanced = 30;
 
 }  // namespace
 
-/// Empty: not all nodes can tell.
+/// Returns an empty list unless all running nodes answer.
 std::vector<node_pending> cluster_venue::look() {
     std::vector<node_pending> all;
     for (const auto& each : members_) {
@@ -23,17 +23,17 @@ std::vector<node_pending> cluster_venue::look() {
         if (each->is_stalled()) return all;
     }
     tell_all(frame_of(node_order::ask));
-    const bool told = pump(patience_, [this] {
+    const bool has_answers = pump(patience_, [this] {
         return std::all_of(members_.begin(), members_.end(),
                            [](const auto& each) { return !each->is_up() || each->pending; });
     });
     for (const auto& each : members_) {
         if (each->is_up() && each->pending) all.push_back(*each->pending);
-        if (!told && !end_ && each->is_up() && !each->pending) {
+        if (!has_answers && !end_ && each->is_up() && !each->pending) {
             fail(each->id(), "hang", "it did not answer within " + to_text(patience_));
         }
     }
-    if (!told) all.clear();
+    if (!has_answers) all.clear();
     return all;
 }
 
@@ -51,7 +51,7 @@ bool cluster_venue::release_one() {
 bool cluster_venue::idle_now() {
     if (!is_quiet() || release_one()) return false;
     if (!nemesis_.when_quiet()) return true;
-    await_connected();  // with the node that came back
+    await_connected();  // with the restarted node
     return false;
 }
 

@@ -19,70 +19,70 @@ namespace {
 constexpr int glance_ms = 50;
 constexpr duration start_most{std::chrono::seconds(10)};
 constexpr duration farewell{std::chrono::seconds(2)};
-/// Between two looks at whether something is left to happen.
+/// Interval between quiescence polls.
 constexpr duration look_pause{std::chrono::milliseconds(5)};
 
-decision_set decisions_of(const schedule& from, action_table& actions) {
-    decision_set made;
-    for (const deviation& each : from.deviations) {
-        made.push_back(actions.add(need(parse_action(each)), each.site));
+decision_set decisions_of(const schedule& input, action_table& actions) {
+    decision_set decisions;
+    for (const deviation& each : input.deviations) {
+        decisions.push_back(actions.add(need(parse_action(each)), each.site));
     }
-    return made;
+    return decisions;
 }
 
-/// What the nemesis of every node must know; the rest is for the program.
-bool is_for_nodes(const read_fault& known) {
-    return !known.acts<by_application>() &&
-           (known.ends || !known.acts<on_nodes>() || known.form->ended_by == known.form->name);
+/// Whether every node's nemesis needs the fault. The parent handles the others.
+bool is_for_nodes(const read_fault& fault) {
+    return !fault.acts<by_application>() &&
+           (fault.ends || !fault.acts<on_nodes>() || fault.form->ended_by == fault.form->name);
 }
 
 payload frame_for(const fault_step& words) { return frame_of(node_order::fault, words); }
 
 }  // namespace
 
-cluster_venue::cluster_venue(const application& application, const schedule& from,
+cluster_venue::cluster_venue(const application& application, const schedule& input,
                              duration patience)
     : application_(application),
       patience_(patience),
-      settings_(need(settings_of(application, from.application))),
+      settings_(need(settings_of(application, input.application))),
       nodes_(nodes_of(settings_)),
-      decisions_(decisions_of(from, actions_)),
-      met_(from.deviations.size(), false),
+      decisions_(decisions_of(input, actions_)),
+      met_(input.deviations.size(), false),
       choices_(decisions_),
       nemesis_(environment(), application.rewrites, actions_) {
     nemesis_.ask(choices_, asked_sites::of(decisions_, actions_));
     for (const node_id id : nodes_) {
         members_.push_back(std::make_unique<cluster_member>(
-            id, [this, id](std::uint64_t incarnation, time_point at, shared_log& log) {
-                return life_of(id, incarnation, at, log);
+            id, [this, id](std::uint64_t incarnation, time_point time, shared_log& log) {
+                return life_of(id, incarnation, time, log);
             }));
     }
 }
 
 cluster_venue::~cluster_venue() { stop_all(); }
 
-node_life cluster_venue::life_of(node_id id, std::uint64_t incarnation, time_point at,
+node_life cluster_venue::life_of(node_id id, std::uint64_t incarnation, time_point time,
                                  shared_log& log) const {
     const std::string place = (directory_.path() / id.name()).string();
     return {application_, settings_, nodes_, decisions_,        actions_, id,
-            incarnation,  at,        place,  place + ".output", log};
+            incarnation,  time,      place,  place + ".output", log};
 }
 
 nemesis_environment cluster_venue::environment() {
-    nemesis_environment outside;
-    outside.control = this;
-    outside.events = this;
-    outside.now = [this] { return now(); };
-    outside.after = [this](duration delay, std::function<void()> action) {
+    nemesis_environment hooks;
+    hooks.control = this;
+    hooks.events = this;
+    hooks.now = [this] { return now(); };
+    hooks.after = [this](duration delay, std::function<void()> action) {
         after(delay, std::move(action));
     };
-    outside.seed = settings_.number("seed");
-    outside.find = [](node_id) -> node* { return nullptr; };  // each has a nemesis of its own
-    outside.custom = [this](const read_fault& known) { return strike_custom(known); };
-    outside.injected = [this](const read_fault& known) {
-        if (is_for_nodes(known)) broadcast(known.words);
+    hooks.seed = settings_.number("seed");
+    hooks.find = [](node_id) -> node* { return nullptr; };  // each has a nemesis of its own
+    hooks.custom = [this](const read_fault& fault) { return strike_custom(fault); };
+    hooks.injected = [this](const read_fault& fault) {
+        if (is_for_nodes(fault)) broadcast(fault.words);
     };
-    return outside;
+    return hooks;
 }
 
 time_point cluster_venue::now() const {
@@ -101,31 +101,31 @@ void cluster_venue::start() {
     const duration most = std::max(patience_, start_most);
     const bool up = pump(most, [this] { return running_ && all_connected(); });
     if (cannot_start_) throw failure(*cannot_start_);
-    // Whatever else ended it is a finding about the application.
+    // Any other early end is a finding about the application.
     if (!up && !end_) throw failure("the nodes were not all connected within " + to_text(most));
 }
 
-/// One that comes back finds the faults that still last, as in simulation (nemesis::attach).
-void cluster_venue::opened(cluster_member& which, std::string address) {
-    which.address = std::move(address);
+/// A restarted node receives the active faults, as in simulation (nemesis::attach).
+void cluster_venue::opened(cluster_member& target, std::string address) {
+    target.address = std::move(address);
     for (const read_fault& each : nemesis_.active()) {
         if (!is_for_nodes(each)) continue;
-        ++which.undone;
-        which.tell(frame_for(each.words));
+        ++target.undone;
+        target.tell(frame_for(each.words));
     }
-    ++which.undone;
-    which.tell(frame_of(node_order::start));
+    ++target.undone;
+    target.tell(frame_of(node_order::start));
 }
 
-/// Nodes connect only when their actors run: then nothing reaches one that has none yet.
-void cluster_venue::started(cluster_member& which) {
-    which.started = true;
-    if (which.undone > 0) --which.undone;
+/// Nodes connect only after their actors start, so that no message arrives too early.
+void cluster_venue::started(cluster_member& target) {
+    target.started = true;
+    if (target.undone > 0) --target.undone;
     if (running_) {
-        let_go(which);
-        const node_address fresh{which.id().name(), which.address};
+        let_go(target);
+        const node_address fresh{target.id().name(), target.address};
         for (const auto& each : members_) {
-            if (each.get() != &which) each->tell(frame_of(node_order::connect, fresh));
+            if (each.get() != &target) each->tell(frame_of(node_order::connect, fresh));
         }
         return;
     }
@@ -138,14 +138,14 @@ void cluster_venue::started(cluster_member& which) {
     for (const auto& each : members_) let_go(*each);
 }
 
-void cluster_venue::let_go(cluster_member& which) {
+void cluster_venue::let_go(cluster_member& target) {
     std::vector<node_address> others;
     for (const auto& each : members_) {
-        if (each.get() != &which && each->started) {
+        if (each.get() != &target && each->started) {
             others.push_back({each->id().name(), each->address});
         }
     }
-    which.tell(frame_of(node_order::go, begin_, others));
+    target.tell(frame_of(node_order::go, begin_, others));
 }
 
 void cluster_venue::stop_all() {
@@ -165,7 +165,7 @@ void cluster_venue::stop_all() {
     print_outputs();
 }
 
-/// What the nodes printed goes where a program's own output does not.
+/// Forwards the output of the nodes to standard error.
 void cluster_venue::print_outputs() const {
     for (const auto& each : members_) {
         const std::string last = each->last_printed();
@@ -175,7 +175,7 @@ void cluster_venue::print_outputs() const {
 
 std::vector<bool> cluster_venue::met() const {
     std::vector<bool> all = choices_.met();
-    for (std::size_t at = 0; at < all.size(); ++at) all[at] = all[at] || met_[at];
+    for (std::size_t index = 0; index < all.size(); ++index) all[index] = all[index] || met_[index];
     return all;
 }
 
@@ -190,7 +190,7 @@ const partita::trace& cluster_venue::trace() {
     stop_all();
     std::vector<const partita::trace*> lives;
     for (const auto& each : members_) {
-        for (const auto& life : each->lives()) lives.push_back(life.get());
+        for (const auto& events : each->lives()) lives.push_back(events.get());
     }
     merged_ = merge(own_, lives, over());
     return merged_;
@@ -204,9 +204,9 @@ void cluster_venue::after(duration delay, std::function<void()> action) {
 
 void cluster_venue::take_due() {
     for (;;) {
-        const time_point at = now();
+        const time_point time = now();
         const auto due = std::find_if(timed_.begin(), timed_.end(),
-                                      [at](const timed& each) { return each.at <= at; });
+                                      [time](const timed& each) { return each.at <= time; });
         if (due == timed_.end()) return;
         const auto action = std::move(due->action);
         timed_.erase(due);
@@ -230,75 +230,75 @@ bool cluster_venue::pump(duration most, const std::function<bool()>& done) {
 
 void cluster_venue::pump_once(int wait_ms) {
     std::vector<pollfd> places;
-    std::vector<cluster_member*> of;
+    std::vector<cluster_member*> owners;
     for (const auto& each : members_) {
         if (!each->is_up()) continue;
         places.push_back({each->descriptor(), POLLIN, 0});
-        of.push_back(each.get());
+        owners.push_back(each.get());
     }
     const int ready = ::poll(places.data(), places.size(), wait_ms);
     if (interruptions::came() != 0 && !end_) {
         end_ = trial_end{verdict::inconclusive, {"bounds", "interrupted", "by a signal"}};
     }
     if (ready <= 0) return;
-    for (std::size_t at = 0; at < of.size(); ++at) {
-        // One may have been killed for what another said.
-        if (places[at].revents != 0 && of[at]->is_up()) read(*of[at]);
+    for (std::size_t index = 0; index < owners.size(); ++index) {
+        // Another node's report may have led to killing this one.
+        if (places[index].revents != 0 && owners[index]->is_up()) read(*owners[index]);
     }
 }
 
-void cluster_venue::read(cluster_member& from) {
-    const auto end = from.read();
-    take_frames(from);
-    if (end) ended(from, *end);
+void cluster_venue::read(cluster_member& sender) {
+    const auto end = sender.read();
+    take_frames(sender);
+    if (end) ended(sender, *end);
 }
 
-void cluster_venue::take_frames(cluster_member& from) {
-    while (const auto frame = from.next_frame()) {
+void cluster_venue::take_frames(cluster_member& sender) {
+    while (const auto frame = sender.next_frame()) {
         frame_reader reader(*frame);
-        take(from, reader);
+        take(sender, reader);
     }
 }
 
-void cluster_venue::take(cluster_member& from, frame_reader& reader) {
+void cluster_venue::take(cluster_member& sender, frame_reader& reader) {
     switch (reader.take<node_report>()) {
         case node_report::event:
-            return take_event(from, reader);
+            return take_event(sender, reader);
         case node_report::open:
-            return opened(from, reader.take<std::string>());
+            return opened(sender, reader.take<std::string>());
         case node_report::failed:
-            cannot_start_ = from.id().name() + ": " + reader.take<std::string>();
-            return fail(from.id(), "start", *cannot_start_);
+            cannot_start_ = sender.id().name() + ": " + reader.take<std::string>();
+            return fail(sender.id(), "start", *cannot_start_);
         case node_report::started:
-            return started(from);
+            return started(sender);
         case node_report::peer: {
             const auto peer = reader.take<node_id>();
-            reader.take<bool>() ? (void)from.peers.insert(peer) : (void)from.peers.erase(peer);
+            reader.take<bool>() ? (void)sender.peers.insert(peer) : (void)sender.peers.erase(peer);
             return;
         }
         case node_report::response: {
             const auto number = reader.take<std::uint64_t>();
-            const auto at = reader.take<time_point>();
+            const auto index = reader.take<time_point>();
             auto answer = reader.take<response>();
             if (number != 0 && number <= clients_.size()) {
-                respond(clients_[number - 1], at, std::move(answer));
+                respond(clients_[number - 1], index, std::move(answer));
             }
             return;
         }
         case node_report::done: {
-            if (from.undone > 0) --from.undone;
+            if (sender.undone > 0) --sender.undone;
             const auto error = reader.take<std::string>();
             if (!error.empty()) done_ = partita::fail(error_code::bad_input, error);
             return;
         }
         case node_report::met:
-            return met_site(from, reader.take<std::uint32_t>());
+            return met_site(sender, reader.take<std::uint32_t>());
         case node_report::pending:
-            from.pending = reader.take<node_pending>();
+            sender.pending = reader.take<node_pending>();
             return;
         case node_report::stopped:
-            from.stopped = reader.take<time_point>();
-            from.ordinals = reader.take<nemesis::event_counts>();
+            sender.stopped = reader.take<time_point>();
+            sender.ordinals = reader.take<nemesis::event_counts>();
             return;
         case node_report::released:
             released_ = true;
@@ -306,30 +306,30 @@ void cluster_venue::take(cluster_member& from, frame_reader& reader) {
     }
 }
 
-void cluster_venue::take_event(cluster_member& from, frame_reader& reader) {
-    const traced_event& event = from.take_event(reader);
+void cluster_venue::take_event(cluster_member& sender, frame_reader& reader) {
+    const traced_event& event = sender.take_event(reader);
     const bool ends = event.kind == event_kind::failure || event.kind == event_kind::bound;
     if (!ends || end_) return;
-    end_ = end_by(event.kind, event.node, from.present().text(event));
+    end_ = end_by(event.kind, event.node, sender.present().text(event));
     over_ = event.at;
 }
 
-void cluster_venue::ended(cluster_member& which, const worker_end& how) {
+void cluster_venue::ended(cluster_member& target, const worker_end& status) {
     if (stopped_) return;
-    std::string what = "its process ended with " + how.kind;
-    const std::string printed = which.last_printed();
-    if (!printed.empty()) what += "; it printed last: " + printed;
-    fail(which.id(), how.kind, what);
+    std::string message = "its process ended with " + status.kind;
+    const std::string printed = target.last_printed();
+    if (!printed.empty()) message += "; it printed last: " + printed;
+    fail(target.id(), status.kind, message);
 }
 
-void cluster_venue::fail(node_id where, std::string kind, std::string explanation) {
-    record({event_kind::failure, now(), where, {}, nullptr, {}, explanation});
+void cluster_venue::fail(node_id id, std::string kind, std::string explanation) {
+    record({event_kind::failure, now(), id, {}, nullptr, {}, explanation});
     if (end_) return;
     end_ = trial_end{verdict::violated,
-                     {"no failures", std::move(kind), where.name() + ": " + explanation}};
+                     {"no failures", std::move(kind), id.name() + ": " + explanation}};
 }
 
-// ---- telling nodes -----------------------------------------------------------------------------
+// ---- orders to nodes ---------------------------------------------------------------------------
 
 void cluster_venue::tell_all(const payload& frame) {
     for (const auto& each : members_) each->tell(frame);
@@ -338,7 +338,7 @@ void cluster_venue::tell_all(const payload& frame) {
 void cluster_venue::broadcast(const fault_step& words) {
     const auto frame = frame_for(words);
     for (const auto& each : members_) {
-        // One that does not listen yet is told when it does.
+        // A node that is not listening yet gets it in opened().
         if (!each->is_up() || each->address.empty() || each.get() == at_site_) continue;
         ++each->undone;
         each->tell(frame);
@@ -351,7 +351,7 @@ bool cluster_venue::all_done() const {
     });
 }
 
-/// Whether the connections hold all together that are up: whose they are, an overlay says.
+/// Whether the running nodes form a connected graph. The overlay chooses the links.
 bool cluster_venue::holds_together() const {
     std::vector<const cluster_member*> left;
     for (const auto& each : members_) {
@@ -361,8 +361,9 @@ bool cluster_venue::holds_together() const {
     std::vector<const cluster_member*> reached;
     if (!left.empty()) reached.push_back(left.back()), left.pop_back();
     for (std::size_t next = 0; next < reached.size(); ++next) {
-        std::erase_if(left, [&, at = reached[next]](const cluster_member* each) {
-            const bool linked = at->peers.contains(each->id()) || each->peers.contains(at->id());
+        std::erase_if(left, [&, current = reached[next]](const cluster_member* each) {
+            const bool linked =
+                current->peers.contains(each->id()) || each->peers.contains(current->id());
             if (linked) reached.push_back(each);
             return linked;
         });
@@ -397,7 +398,7 @@ void cluster_venue::await_done() {
 }
 
 void cluster_venue::await_connected() {
-    // What cannot be connected is the application's to find out.
+    // A timeout is no error: the application must handle missing connections.
     (void)pump(patience_, [this] { return all_done() && all_connected(); });
 }
 
@@ -406,32 +407,32 @@ void cluster_venue::await_connected() {
 event_id cluster_venue::record(const trace_event& event) { return own_.append(event); }
 
 void cluster_venue::crash(node_id id) {
-    cluster_member& struck = member(id);
-    if (!struck.is_up()) return;
-    if (!struck.stopped && !struck.is_stalled()) {
+    cluster_member& target = member(id);
+    if (!target.is_up()) return;
+    if (!target.stopped && !target.is_stalled()) {
         // Between two events, as in simulation, unless it is stuck in one.
-        struck.tell(frame_of(node_order::stop));
-        (void)pump(farewell, [&struck] { return struck.stopped || !struck.is_up(); });
+        target.tell(frame_of(node_order::stop));
+        (void)pump(farewell, [&target] { return target.stopped || !target.is_up(); });
     }
-    struck.kill();
-    take_frames(struck);
+    target.kill();
+    take_frames(target);
     for (const auto& each : members_) each->peers.erase(id);
-    const time_point at = struck.stopped ? later(*struck.stopped, duration{1}) : now();
-    record({event_kind::crash, at, id, {}, nullptr, {}, {}});
+    const time_point time = target.stopped ? later(*target.stopped, duration{1}) : now();
+    record({event_kind::crash, time, id, {}, nullptr, {}, {}});
 }
 
 void cluster_venue::restart(node_id id) {
     if (member(id).is_up()) return;
-    const time_point at = now();
-    record({event_kind::restart, at, id, {}, nullptr, {}, {}});
+    const time_point time = now();
+    record({event_kind::restart, time, id, {}, nullptr, {}, {}});
     restarted_ = true;
-    member(id).begin(at);
+    member(id).begin(time);
 }
 
 void cluster_venue::pause(node_id id) {
-    cluster_member& struck = member(id);
-    if (!struck.is_up() || struck.is_stalled()) return;
-    struck.stall(true);
+    cluster_member& target = member(id);
+    if (!target.is_up() || target.is_stalled()) return;
+    target.stall(true);
     record({event_kind::pause, now(), id, {}, nullptr, {}, {}});
 }
 
@@ -446,9 +447,9 @@ bool cluster_venue::is_up(node_id id) const {
                        [id](const auto& each) { return each->id() == id && each->is_up(); });
 }
 
-result<void> cluster_venue::strike_custom(const read_fault& known) {
-    const auto frame = frame_for(known.words);
-    for (const node_id id : known.nodes().empty() ? nodes_ : known.nodes()) {
+result<void> cluster_venue::strike_custom(const read_fault& fault) {
+    const auto frame = frame_for(fault.words);
+    for (const node_id id : fault.nodes().empty() ? nodes_ : fault.nodes()) {
         if (!is_up(id)) continue;
         ++member(id).undone;
         member(id).tell(frame);
@@ -458,14 +459,13 @@ result<void> cluster_venue::strike_custom(const read_fault& known) {
     return std::exchange(done_, {});
 }
 
-/// A node came to a site of the schedule: what that does to the whole node, or to others, is done
-/// from here.
-void cluster_venue::met_site(cluster_member& which, std::uint32_t index) {
+/// A node reached a site of the schedule. Applies the effects on the whole node and on others.
+void cluster_venue::met_site(cluster_member& target, std::uint32_t index) {
     met_.at(index) = true;
     const site_action& action = *actions_.find(decisions_[index].action);
     if (!action.form->at_node()) return;
-    at_site_ = &which;  // it has done its part itself
-    nemesis_.strike(which.id(), action);
+    at_site_ = &target;  // it has already applied its own part
+    nemesis_.strike(target.id(), action);
     at_site_ = nullptr;
 }
 
@@ -476,10 +476,10 @@ void cluster_venue::wait(duration time) {
     (void)pump(time, [] { return false; });
 }
 
-result<void> cluster_venue::inject(const read_fault& known) {
+result<void> cluster_venue::inject(const read_fault& fault) {
     done_ = {};
-    auto injected = nemesis_.inject(known);
-    // A crash is over once it has happened.
+    auto injected = nemesis_.inject(fault);
+    // The step's time is taken after a crash has happened.
     begin_step();
     if (!injected) return injected;
     await_done();
@@ -487,40 +487,40 @@ result<void> cluster_venue::inject(const read_fault& known) {
     return std::exchange(done_, {});
 }
 
-std::size_t cluster_venue::begin(const command_definition&, const command& asked, node_id id) {
+std::size_t cluster_venue::begin(const command_definition&, const command& request, node_id id) {
     const duration pause = nemesis_.before_command(clients_.size() + 1);
     if (pause > duration{0}) (void)pump(pause, [] { return false; });
     // In simulation a restart takes no time.
     if (std::exchange(restarted_, false)) await_connected();
     begin_step();
-    cluster_member& where = member(id);
-    client& mine = clients_.emplace_back(client{id, where.incarnation()});
-    mine.done.invoked = now();
-    mine.done.invoked_position = ++position_;
-    record({event_kind::invoke, mine.done.invoked, id, {}, nullptr, {}, to_text(asked)});
-    if (where.is_stalled()) {
-        respond(mine, now(), response::unknown("node paused"));
-    } else if (!where.is_up()) {
-        respond(mine, now(), response::unknown("node down"));
+    cluster_member& target = member(id);
+    client& caller = clients_.emplace_back(client{id, target.incarnation()});
+    caller.done.invoked = now();
+    caller.done.invoked_position = ++position_;
+    record({event_kind::invoke, caller.done.invoked, id, {}, nullptr, {}, to_text(request)});
+    if (target.is_stalled()) {
+        respond(caller, now(), response::unknown("node paused"));
+    } else if (!target.is_up()) {
+        respond(caller, now(), response::unknown("node down"));
     } else {
-        ++where.undone;
-        where.tell(frame_of(node_order::command, std::uint64_t{clients_.size()}, asked));
-        await_done();  // the next step begins when this one has
+        ++target.undone;
+        target.tell(frame_of(node_order::command, std::uint64_t{clients_.size()}, request));
+        await_done();  // keeps the steps in order
     }
     return clients_.size() - 1;
 }
 
-bool cluster_venue::is_gone(const client& of) {
-    const cluster_member& where = member(of.where);
-    return !where.is_up() || where.incarnation() != of.life;
+bool cluster_venue::is_gone(const client& caller) {
+    const cluster_member& target = member(caller.where);
+    return !target.is_up() || target.incarnation() != caller.life;
 }
 
-void cluster_venue::respond(client& mine, time_point at, response answer) {
-    if (mine.responded()) return;
-    mine.done.responded = at;
-    mine.done.responded_position = ++position_;
-    record({event_kind::respond, at, mine.where, {}, nullptr, {}, to_text(answer)});
-    mine.done.response = std::move(answer);
+void cluster_venue::respond(client& caller, time_point time, response answer) {
+    if (caller.responded()) return;
+    caller.done.responded = time;
+    caller.done.responded_position = ++position_;
+    record({event_kind::respond, time, caller.where, {}, nullptr, {}, to_text(answer)});
+    caller.done.response = std::move(answer);
 }
 
 bool cluster_venue::is_finished(std::size_t begun) {
@@ -529,19 +529,20 @@ bool cluster_venue::is_finished(std::size_t begun) {
 }
 
 std::optional<operation> cluster_venue::finish(std::size_t begun) {
-    client& mine = clients_[begun];
+    client& caller = clients_[begun];
     const time_point limit = later(steady_now(), application_.bounds.command_max);
-    const auto decided = [&] { return mine.responded() || is_gone(mine); };
+    const auto decided = [&] { return caller.responded() || is_gone(caller); };
     equal_looks_ = 0;
     while (!decided() && steady_now() < limit && !end_) {
-        // Asking whether something is left to happen is work for the nodes: not at every turn.
+        // Polling for quiescence loads the nodes, so do it rarely.
         if (pump(10 * look_pause, decided)) break;
         if ((quiescent_ = idle_now() && !decided())) break;
         if (limit - steady_now() < application_.bounds.command_max / 2) (void)release_one();
     }
-    if (!mine.responded() && is_gone(mine)) respond(mine, now(), response::unknown("node down"));
-    if (end_ || !mine.responded()) return std::nullopt;
-    return mine.done;
+    if (!caller.responded() && is_gone(caller))
+        respond(caller, now(), response::unknown("node down"));
+    if (end_ || !caller.responded()) return std::nullopt;
+    return caller.done;
 }
 
 void cluster_venue::settle() {

@@ -16,7 +16,7 @@ namespace {
 
 constexpr int recording_version = 3;
 
-/// Events that say what a node was told and did; all others follow from these.
+/// A node's inputs and actions. All other events follow from these.
 constexpr std::array kept_kinds{event_kind::send,   event_kind::deliver, event_kind::fire,
                                 event_kind::drop,   event_kind::crash,   event_kind::restart,
                                 event_kind::pause,  event_kind::resume,  event_kind::note,
@@ -28,28 +28,29 @@ bool is_kept(event_kind kind) {
 }
 
 recorded_event recorded(const trace& trace, const traced_event& event) {
-    recorded_event made;
-    made.at = event.at;
-    made.kind = event.kind;
-    made.text = trace.text(event);
-    if (event.type == nullptr) return made;
-    made.type = event.type->name;
-    made.channel = event.channel.name;
-    made.ordinal = event.ordinal;
+    recorded_event result;
+    result.at = event.at;
+    result.kind = event.kind;
+    result.text = trace.text(event);
+    if (event.type == nullptr) return result;
+    result.type = event.type->name;
+    result.channel = event.channel.name;
+    result.ordinal = event.ordinal;
     if (event.kind != event_kind::note) {
-        made.source = event.source.node.name();
-        made.destination = event.destination.node.name();
+        result.source = event.source.node.name();
+        result.destination = event.destination.node.name();
     }
     const auto payload = trace.payload(event);
-    made.payload.assign(payload.begin(), payload.end());
-    return made;
+    result.payload.assign(payload.begin(), payload.end());
+    return result;
 }
 
 /// A command begins for its node when its actor is spawned there, a little after it was invoked.
-void move_to_spawns(const trace& trace, const schedule& from, std::vector<time_point>& times) {
+void move_to_spawns(const trace& trace, const schedule& input, std::vector<time_point>& times) {
     std::size_t commands = 0;
     auto time = times.begin();
-    for (auto step = from.steps.begin(); step != from.steps.end() && time != times.end(); ++step) {
+    for (auto step = input.steps.begin(); step != input.steps.end() && time != times.end();
+         ++step) {
         if (std::holds_alternative<await_step>(*step)) continue;  // has no time of its own
         if (std::holds_alternative<command>(*step)) {
             const std::string name = "command " + std::to_string(++commands);
@@ -64,18 +65,18 @@ void move_to_spawns(const trace& trace, const schedule& from, std::vector<time_p
 // ---- writing -----------------------------------------------------------------------------------
 
 std::string event_json(const recorded_event& event) {
-    json_object made;
-    made.signed_number("at_ns", event.at.time_since_epoch().count())
+    json_object json;
+    json.signed_number("at_ns", event.at.time_since_epoch().count())
         .text("kind", to_text(event.kind));
     if (!event.type.empty()) {
-        made.text("source", event.source).text("destination", event.destination);
-        made.text("channel", event.channel)
+        json.text("source", event.source).text("destination", event.destination);
+        json.text("channel", event.channel)
             .text("type", event.type)
             .number("ordinal", event.ordinal);
-        made.text("payload", to_hex(event.payload));
+        json.text("payload", to_hex(event.payload));
     }
-    if (!event.text.empty()) made.text("text", event.text);
-    return made.done();
+    if (!event.text.empty()) json.text("text", event.text);
+    return json.done();
 }
 
 std::string node_json(const recorded_node& node) {
@@ -86,92 +87,94 @@ std::string node_json(const recorded_node& node) {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-event_kind kind_in(const json_reader& from) {
+event_kind kind_in(const json_reader& reader) {
     for (const event_kind each : kept_kinds) {
-        if (to_text(each) == from.text()) return each;
+        if (to_text(each) == reader.text()) return each;
     }
-    from.expected("the kind of an event: send, deliver, ...");
+    reader.expected("the kind of an event: send, deliver, ...");
 }
 
-std::vector<std::byte> bytes_in(const json_reader& from) {
-    auto bytes = parse_hex_bytes(from.text());
-    if (!bytes) from.expected("an even number of hexadecimal digits");
+std::vector<std::byte> bytes_in(const json_reader& reader) {
+    auto bytes = parse_hex_bytes(reader.text());
+    if (!bytes) reader.expected("an even number of hexadecimal digits");
     return std::move(*bytes);
 }
 
-time_point time_in(const json_reader& from) { return time_point(duration(from.count())); }
+time_point time_in(const json_reader& reader) { return time_point(duration(reader.count())); }
 
-recorded_event event_in(const json_reader& from) {
-    recorded_event made;
-    made.at = time_in(from["at_ns"]);
-    made.kind = kind_in(from["kind"]);
-    if (from.has("text")) made.text = from["text"].text();
-    if (!from.has("type")) return made;
-    made.type = from["type"].text();
-    made.source = from["source"].text();
-    made.destination = from["destination"].text();
-    made.channel = from["channel"].text();
-    made.ordinal = static_cast<std::uint64_t>(from["ordinal"].count());
-    made.payload = bytes_in(from["payload"]);
-    return made;
+recorded_event event_in(const json_reader& reader) {
+    recorded_event result;
+    result.at = time_in(reader["at_ns"]);
+    result.kind = kind_in(reader["kind"]);
+    if (reader.has("text")) result.text = reader["text"].text();
+    if (!reader.has("type")) return result;
+    result.type = reader["type"].text();
+    result.source = reader["source"].text();
+    result.destination = reader["destination"].text();
+    result.channel = reader["channel"].text();
+    result.ordinal = static_cast<std::uint64_t>(reader["ordinal"].count());
+    result.payload = bytes_in(reader["payload"]);
+    return result;
 }
 
-recorded_node node_in(const json_reader& from) {
-    recorded_node made{from["node"].text(), {}};
-    for (const json_reader& each : from["events"].items()) made.events.push_back(event_in(each));
-    return made;
+recorded_node node_in(const json_reader& reader) {
+    recorded_node result{reader["node"].text(), {}};
+    for (const json_reader& each : reader["events"].items())
+        result.events.push_back(event_in(each));
+    return result;
 }
 
-verdict verdict_in(const json_reader& from) {
+verdict verdict_in(const json_reader& reader) {
     for (const verdict each : {verdict::holds, verdict::violated, verdict::inconclusive}) {
-        if (to_text(each) == from.text()) return each;
+        if (to_text(each) == reader.text()) return each;
     }
-    from.expected("holds, violated or inconclusive");
+    reader.expected("holds, violated or inconclusive");
 }
 
-std::optional<violation> violation_in(const json_reader& from) {
-    if (from.is_null()) return std::nullopt;
-    return violation{from["property"].text(), from["kind"].text(), from["explanation"].text()};
+std::optional<violation> violation_in(const json_reader& reader) {
+    if (reader.is_null()) return std::nullopt;
+    return violation{reader["property"].text(), reader["kind"].text(),
+                     reader["explanation"].text()};
 }
 
-recording recording_in(const json_reader& from) {
-    const json_reader version = from["partita_recording"];
+recording recording_in(const json_reader& reader) {
+    const json_reader version = reader["partita_recording"];
     constexpr int oldest_version = 2;
     const auto number = version.count();
     if (number < oldest_version || number > recording_version) {
         version.expected("version " + std::to_string(oldest_version) + " to " +
                          std::to_string(recording_version) + ", which this build reads");
     }
-    recording made;
-    made.version = static_cast<int>(number);
-    made.schedule = schedule_in(from["schedule"]);
-    made.verdict = verdict_in(from["verdict"]);
-    made.violation = violation_in(from["violation"]);
-    const json_reader times = from["step_times_ns"];
-    for (const json_reader& each : times.items()) made.step_times.push_back(time_in(each));
-    if (made.step_times.size() > made.schedule.steps.size() + 1) {
+    recording result;
+    result.version = static_cast<int>(number);
+    result.schedule = schedule_in(reader["schedule"]);
+    result.verdict = verdict_in(reader["verdict"]);
+    result.violation = violation_in(reader["violation"]);
+    const json_reader times = reader["step_times_ns"];
+    for (const json_reader& each : times.items()) result.step_times.push_back(time_in(each));
+    if (result.step_times.size() > result.schedule.steps.size() + 1) {
         times.refuse("expected at most one time for each step, and one for the end");
     }
-    made.end = time_in(from["end_ns"]);
-    for (const json_reader& each : from["responses"].items()) {
-        made.responses.push_back({each["command"].text(), each["response"].text()});
+    result.end = time_in(reader["end_ns"]);
+    for (const json_reader& each : reader["responses"].items()) {
+        result.responses.push_back({each["command"].text(), each["response"].text()});
     }
-    for (const json_reader& each : from["nodes"].items()) made.nodes.push_back(node_in(each));
-    return made;
+    for (const json_reader& each : reader["nodes"].items()) result.nodes.push_back(node_in(each));
+    return result;
 }
 
 }  // namespace
 
-recording recording_of(const schedule& from, const outcome& outcome,
+recording recording_of(const schedule& input, const outcome& outcome,
                        const std::vector<node_id>& nodes, std::vector<time_point> step_times,
                        time_point end) {
-    recording made{from, outcome.verdict, outcome.violation, std::move(step_times), end, {}, {}};
-    move_to_spawns(outcome.trace, from, made.step_times);
+    recording result{input, outcome.verdict, outcome.violation, std::move(step_times), end, {}, {}};
+    move_to_spawns(outcome.trace, input, result.step_times);
     for (const operation& each : outcome.history) {
-        made.responses.push_back({to_text(step{each.command}), to_text(each.response)});
+        result.responses.push_back({to_text(step{each.command}), to_text(each.response)});
     }
     for (const node_id id : nodes) {
-        recorded_node& node = made.nodes.emplace_back();
+        recorded_node& node = result.nodes.emplace_back();
         node.name = id.name();
         for (const traced_event& each : outcome.trace.events()) {
             if (each.node == id && is_kept(each.kind)) {
@@ -179,7 +182,7 @@ recording recording_of(const schedule& from, const outcome& outcome,
             }
         }
     }
-    return made;
+    return result;
 }
 
 std::string to_json(const recording& recording) {
@@ -194,25 +197,25 @@ std::string to_json(const recording& recording) {
     }
     std::vector<std::string> nodes;
     for (const recorded_node& each : recording.nodes) nodes.push_back(node_json(each));
-    json_object made;
-    made.number("partita_recording", recording_version)
+    json_object json;
+    json.number("partita_recording", recording_version)
         .raw("schedule", to_json(recording.schedule));
-    made.text("verdict", to_text(recording.verdict)).raw("violation", json_of(recording.violation));
-    made.raw("step_times_ns", json_array(times));
-    made.signed_number("end_ns", recording.end.time_since_epoch().count());
-    made.raw("responses", json_array(responses));
-    return made.raw("nodes", json_array(nodes)).done() + "\n";
+    json.text("verdict", to_text(recording.verdict)).raw("violation", json_of(recording.violation));
+    json.raw("step_times_ns", json_array(times));
+    json.signed_number("end_ns", recording.end.time_since_epoch().count());
+    json.raw("responses", json_array(responses));
+    return json.raw("nodes", json_array(nodes)).done() + "\n";
 }
 
 bool is_recording(std::string_view text) {
     constexpr std::string_view key = "\"partita_recording\"";
     constexpr std::string_view blanks = " \t\r\n";
     const std::size_t begin = text.find_first_not_of(blanks);
-    const std::size_t at = text.find(key);
+    const std::size_t offset = text.find(key);
     if (begin == std::string_view::npos || text[begin] != '{') return false;
-    if (at == std::string_view::npos) return false;
-    const std::size_t next = text.find_first_not_of(blanks, at + key.size());
-    // As a key: a schedule may well have a word of that name.
+    if (offset == std::string_view::npos) return false;
+    const std::size_t next = text.find_first_not_of(blanks, offset + key.size());
+    // It must be a key: a schedule may contain the same word.
     return next == std::string_view::npos || text[next] == ':';
 }
 

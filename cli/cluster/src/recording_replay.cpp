@@ -26,7 +26,7 @@ namespace {
 constexpr const char* what_may_differ =
     "what may differ: what the application has of threads, clocks and randomness of its own\n";
 
-// ---- what the network did ----------------------------------------------------------------------
+// ---- recorded network --------------------------------------------------------------------------
 
 using identity = std::tuple<node_id, node_id, std::uint64_t /*channel*/, std::uint64_t /*type*/,
                             std::uint64_t /*ordinal*/>;
@@ -39,60 +39,60 @@ std::optional<identity> identity_of(const recorded_event& event) {
 
 struct known_fate {
     std::vector<time_point> arrivals;
-    std::size_t next = 0;  // of them
+    std::size_t next = 0;  // index into `arrivals`
 };
 
-/// A message that others relay goes over several links, and arrives at the end of each.
+/// A relayed message has one arrival per link.
 using passage = std::pair<identity, node_id>;
 
-/// What became of each message, as world_options::fate asks for it.
+/// The fate of each message, for world_options::fate.
 class recorded_fates {
    public:
-    explicit recorded_fates(const recording& from) {
-        for (const deviation& each : from.schedule.deviations) {
+    explicit recorded_fates(const recording& input) {
+        for (const deviation& each : input.schedule.deviations) {
             copies_are_made_ = copies_are_made_ || each.action == "duplicate";
         }
-        for (const recorded_node& each : from.nodes) take_down(each);
+        for (const recorded_node& each : input.nodes) take_down(each);
     }
 
     [[nodiscard]] message_fate of(const envelope& message) {
-        const identity which{message.source.node, message.destination.node, message.channel.hash,
-                             message.type->hash, message.ordinal};
-        known_fate& known = fates_[{which, message.link_to}];
-        const auto reason = reasons_.find(which);
+        const identity key{message.source.node, message.destination.node, message.channel.hash,
+                           message.type->hash, message.ordinal};
+        known_fate& entry = fates_[{key, message.link_to}];
+        const auto reason = reasons_.find(key);
         message_fate fate{
             {}, reason == reasons_.end() ? "lost" : std::string_view(reason->second), {}};
-        if (const auto content = contents_.find(which); content != contents_.end())
+        if (const auto content = contents_.find(key); content != contents_.end())
             fate.content = content->second;
-        // Where the schedule itself makes copies, each asks for its own arrival.
-        const std::size_t most = copies_are_made_ ? known.next + 1 : known.arrivals.size();
-        while (known.next < std::min(most, known.arrivals.size())) {
-            fate.arrivals.push_back(known.arrivals[known.next++]);
+        // If the schedule duplicates messages, each copy takes one arrival.
+        const std::size_t most = copies_are_made_ ? entry.next + 1 : entry.arrivals.size();
+        while (entry.next < std::min(most, entry.arrivals.size())) {
+            fate.arrivals.push_back(entry.arrivals[entry.next++]);
         }
         return fate;
     }
 
    private:
-    /// Messages arrive as they did. What faults that last made of them is not done again, and so
-    /// has to be in their fate.
+    /// Messages arrive as recorded. Lasting faults are not applied again, so the fate must include
+    /// their effects.
     void take_down(const recorded_node& node) {
         std::set<identity> late;
         for (const recorded_event& each : node.events) {
-            const auto which = identity_of(each);
-            if (!which) continue;
-            known_fate& known = fates_[{*which, node_id(node.name)}];
+            const auto key = identity_of(each);
+            if (!key) continue;
+            known_fate& entry = fates_[{*key, node_id(node.name)}];
             const bool reached = each.kind == event_kind::deliver || each.kind == event_kind::drop;
             if (each.kind == event_kind::rewrite) {
-                contents_[*which].assign(each.payload);
-            } else if (each.kind == event_kind::arrive || (reached && late.erase(*which) != 0)) {
-                known.arrivals.push_back(each.at);
+                contents_[*key].assign(each.payload);
+            } else if (each.kind == event_kind::arrive || (reached && late.erase(*key) != 0)) {
+                entry.arrivals.push_back(each.at);
             } else if (each.kind == event_kind::drop &&
-                       (each.source == node.name || known.arrivals.empty())) {
-                reasons_[*which] = each.text;
+                       (each.source == node.name || entry.arrivals.empty())) {
+                reasons_[*key] = each.text;
             } else if (each.text == "receive omission" || each.text == "ingress delay") {
-                reasons_[*which] = each.text;
-                if (!known.arrivals.empty()) known.arrivals.pop_back();
-                if (each.kind == event_kind::delay) late.insert(*which);
+                reasons_[*key] = each.text;
+                if (!entry.arrivals.empty()) entry.arrivals.pop_back();
+                if (each.kind == event_kind::delay) late.insert(*key);
             }
         }
     }
@@ -103,22 +103,22 @@ class recorded_fates {
     bool copies_are_made_ = false;
 };
 
-std::vector<recorded_change> changes_in(const recording& from) {
+std::vector<recorded_change> changes_in(const recording& input) {
     constexpr std::array whole{event_kind::crash, event_kind::restart, event_kind::pause,
                                event_kind::resume};
     std::vector<recorded_change> all;
-    for (const recorded_node& node : from.nodes) {
+    for (const recorded_node& node : input.nodes) {
         for (const recorded_event& each : node.events) {
-            recorded_change made{each.at, node_id(node.name), each.kind, {}};
+            recorded_change change{each.at, node_id(node.name), each.kind, {}};
             // See socket_node_options::clock.
             const bool is_due =
-                from.version >= 3 && each.kind == event_kind::arrive && each.type.empty();
-            if (is_due) made.kind = each.text.empty() ? event_kind::fire : event_kind::delay;
-            if (is_due && each.text == "released") made.kind = event_kind::fault;
+                input.version >= 3 && each.kind == event_kind::arrive && each.type.empty();
+            if (is_due) change.kind = each.text.empty() ? event_kind::fire : event_kind::delay;
+            if (is_due && each.text == "released") change.kind = event_kind::fault;
             const bool is_news = each.kind == event_kind::arrive &&
                                  each.type == message_type_of<peer_change>.name &&
-                                 decode(each.payload, made.news);
-            // Whom its overlay joined when the others could be reached, and to which it moved.
+                                 decode(each.payload, change.news);
+            // The contact that the node joined, and overlay switches.
             membership_join join;
             overlay_wish wish;
             const bool own = each.kind == event_kind::deliver && each.source == each.destination;
@@ -126,13 +126,13 @@ std::vector<recorded_change> changes_in(const recording& from) {
                                  decode(each.payload, join);
             const bool is_wish = own && each.type == message_type_of<overlay_wish>.name &&
                                  decode(each.payload, wish);
-            // What it was told is delivered at once: not by the event that precedes this one.
-            if (from.version >= 3 && (is_join || is_wish) && !all.empty()) all.pop_back();
-            if (is_join) made.news.peer = join.contact;
-            if (is_wish) made.news.reason = wish.overlay;
+            // These requests are delivered directly, not by the preceding event.
+            if (input.version >= 3 && (is_join || is_wish) && !all.empty()) all.pop_back();
+            if (is_join) change.news.peer = join.contact;
+            if (is_wish) change.news.reason = wish.overlay;
             if (is_due || is_news || is_join || is_wish ||
                 std::find(whole.begin(), whole.end(), each.kind) != whole.end()) {
-                all.push_back(std::move(made));
+                all.push_back(std::move(change));
             }
         }
     }
@@ -186,12 +186,12 @@ std::optional<recording_difference> first_difference(const recorded_node& one,
                                                      const recorded_node& other) {
     const auto left = compared_events(one);
     const auto right = compared_events(other);
-    for (std::size_t at = 0; at < std::max(left.size(), right.size()); ++at) {
-        const bool both = at < left.size() && at < right.size();
-        if (both && equal(*left[at], *right[at])) continue;
-        return recording_difference{one.name + ", event " + std::to_string(at + 1),
-                                    at < left.size() ? event_text(*left[at]) : nothing,
-                                    at < right.size() ? event_text(*right[at]) : nothing};
+    for (std::size_t index = 0; index < std::max(left.size(), right.size()); ++index) {
+        const bool both = index < left.size() && index < right.size();
+        if (both && equal(*left[index], *right[index])) continue;
+        return recording_difference{one.name + ", event " + std::to_string(index + 1),
+                                    index < left.size() ? event_text(*left[index]) : nothing,
+                                    index < right.size() ? event_text(*right[index]) : nothing};
     }
     return std::nullopt;
 }
@@ -204,25 +204,26 @@ std::string verdict_text(const recording& recording) {
 }
 
 void compare_responses(const recording& one, const recording& other,
-                       std::vector<recording_difference>& into) {
-    const auto text_at = [](const recording& of, std::size_t at) -> std::string {
-        if (at >= of.responses.size()) return nothing;
-        return of.responses[at].command + " : " + of.responses[at].response;
+                       std::vector<recording_difference>& differences) {
+    const auto text_at = [](const recording& source, std::size_t index) -> std::string {
+        if (index >= source.responses.size()) return nothing;
+        return source.responses[index].command + " : " + source.responses[index].response;
     };
-    for (std::size_t at = 0; at < std::max(one.responses.size(), other.responses.size()); ++at) {
-        if (text_at(one, at) == text_at(other, at)) continue;
-        into.push_back(
-            {"response " + std::to_string(at + 1), text_at(one, at), text_at(other, at)});
+    for (std::size_t index = 0; index < std::max(one.responses.size(), other.responses.size());
+         ++index) {
+        if (text_at(one, index) == text_at(other, index)) continue;
+        differences.push_back(
+            {"response " + std::to_string(index + 1), text_at(one, index), text_at(other, index)});
         return;
     }
 }
 
-// ---- telling -----------------------------------------------------------------------------------
+// ---- output ------------------------------------------------------------------------------------
 
-std::string text_of(const compared_recordings& compared, const recording& from) {
+std::string text_of(const compared_recordings& compared, const recording& input) {
     if (compared.differences.empty()) {
         return "equal: " + std::to_string(compared.events) + " events on " +
-               std::to_string(from.nodes.size()) + " nodes\n";
+               std::to_string(input.nodes.size()) + " nodes\n";
     }
     std::string text = "diverged from the recording\n";
     for (const recording_difference& each : compared.differences) {
@@ -232,8 +233,8 @@ std::string text_of(const compared_recordings& compared, const recording& from) 
     return text + what_may_differ;
 }
 
-std::string json_text(const compared_recordings& compared, const outcome& done,
-                      const recording& from, bool with_trace) {
+std::string json_text(const compared_recordings& compared, const outcome& result,
+                      const recording& input, bool with_trace) {
     std::vector<std::string> differences;
     for (const recording_difference& each : compared.differences) {
         differences.push_back(json_object{}
@@ -242,15 +243,15 @@ std::string json_text(const compared_recordings& compared, const outcome& done,
                                   .text("replayed", each.replayed)
                                   .done());
     }
-    json_object made;
-    made.text("application", from.schedule.application.name);
-    made.flag("equal", compared.differences.empty()).number("events", compared.events);
-    made.number("nodes", from.nodes.size()).raw("differences", json_array(differences));
-    made.text("verdict", to_text(done.verdict)).raw("violation", json_of(done.violation));
-    made.text("trace_hash", to_hex(done.trace_hash)).raw("history", json_of(done.history));
-    made.raw("schedule", to_json(from.schedule));
-    if (with_trace) made.raw("trace", json_of(done.trace));
-    return made.done() + "\n";
+    json_object json;
+    json.text("application", input.schedule.application.name);
+    json.flag("equal", compared.differences.empty()).number("events", compared.events);
+    json.number("nodes", input.nodes.size()).raw("differences", json_array(differences));
+    json.text("verdict", to_text(result.verdict)).raw("violation", json_of(result.violation));
+    json.text("trace_hash", to_hex(result.trace_hash)).raw("history", json_of(result.history));
+    json.raw("schedule", to_json(input.schedule));
+    if (with_trace) json.raw("trace", json_of(result.trace));
+    return json.done() + "\n";
 }
 
 struct told_replay {
@@ -259,42 +260,42 @@ struct told_replay {
 };
 PARTITA_MESSAGE(told_replay, text, code)
 
-told_replay replay_here(const application& application, const recording& from,
+told_replay replay_here(const application& application, const recording& input,
                         const recording_replay_options& options, const table_options& table) {
-    outcome done = run_again(application, from);
-    for (std::size_t at = 0; at < done.met.size(); ++at) {
+    outcome result = run_again(application, input);
+    for (std::size_t index = 0; index < result.met.size(); ++index) {
         // Between two events of a node: what happened there is recorded.
-        const std::string& label = from.schedule.deviations.at(at).site.text();
+        const std::string& label = input.schedule.deviations.at(index).site.text();
         const bool between = is_site_of(site_place::node_end, label);
-        if (between && !is_site_of(site_place::node, label)) done.met[at] = true;
+        if (between && !is_site_of(site_place::node, label)) result.met[index] = true;
     }
-    const settings with = need(settings_of(application, from.schedule.application));
+    const settings config = need(settings_of(application, input.schedule.application));
     const compared_recordings found =
-        compare(from, recording_of(from.schedule, done, nodes_of(with), {}, {}));
-    told_replay told;
-    told.code = found.differences.empty() ? exit_code_of(done.verdict)
-                                          : static_cast<int>(exit_code::nondeterministic);
+        compare(input, recording_of(input.schedule, result, nodes_of(config), {}, {}));
+    told_replay reply;
+    reply.code = found.differences.empty() ? exit_code_of(result.verdict)
+                                           : static_cast<int>(exit_code::nondeterministic);
     if (options.json) {
-        told.text = json_text(found, done, from, options.trace);
-        return told;
+        reply.text = json_text(found, result, input, options.trace);
+        return reply;
     }
-    told.text = indented(from.schedule);
+    reply.text = indented(input.schedule);
     if (options.trace) {
-        told.text += table_of(application, from.schedule, done, table);
+        reply.text += table_of(application, input.schedule, result, table);
     }
-    told.text += in_words(application, done, from.schedule) + text_of(found, from);
-    return told;
+    reply.text += in_words(application, result, input.schedule) + text_of(found, input);
+    return reply;
 }
 
-void check(const application& application, const recording& from, const std::string& source) {
-    auto checked = check_schedule(application, from.schedule);
-    if (checked) checked = check_nodes(application, from.schedule);
+void check(const application& application, const recording& input, const std::string& source) {
+    auto checked = check_schedule(application, input.schedule);
+    if (checked) checked = check_nodes(application, input.schedule);
     if (!checked) throw failure(source + ": $.schedule: " + checked.error().message);
-    const auto nodes = nodes_of(need(settings_of(application, from.schedule.application)));
-    for (std::size_t at = 0; at < std::max(nodes.size(), from.nodes.size()); ++at) {
-        const std::string wanted = at < nodes.size() ? nodes[at].name() : "no more nodes";
-        if (at >= from.nodes.size() || wanted != from.nodes[at].name) {
-            throw failure(source + ": $.nodes[" + std::to_string(at) + "]: expected " + wanted);
+    const auto nodes = nodes_of(need(settings_of(application, input.schedule.application)));
+    for (std::size_t index = 0; index < std::max(nodes.size(), input.nodes.size()); ++index) {
+        const std::string wanted = index < nodes.size() ? nodes[index].name() : "no more nodes";
+        if (index >= input.nodes.size() || wanted != input.nodes[index].name) {
+            throw failure(source + ": $.nodes[" + std::to_string(index) + "]: expected " + wanted);
         }
     }
 }
@@ -302,54 +303,55 @@ void check(const application& application, const recording& from, const std::str
 }  // namespace
 
 compared_recordings compare(const recording& recorded, const recording& replayed) {
-    compared_recordings made;
-    for (std::size_t at = 0; at < recorded.nodes.size() && at < replayed.nodes.size(); ++at) {
-        made.events += compared_events(recorded.nodes[at]).size();
-        auto found = first_difference(recorded.nodes[at], replayed.nodes[at]);
-        if (found) made.differences.push_back(std::move(*found));
+    compared_recordings result;
+    for (std::size_t index = 0; index < recorded.nodes.size() && index < replayed.nodes.size();
+         ++index) {
+        result.events += compared_events(recorded.nodes[index]).size();
+        auto found = first_difference(recorded.nodes[index], replayed.nodes[index]);
+        if (found) result.differences.push_back(std::move(*found));
     }
-    compare_responses(recorded, replayed, made.differences);
+    compare_responses(recorded, replayed, result.differences);
     if (verdict_text(recorded) != verdict_text(replayed)) {
-        made.differences.push_back({"verdict", verdict_text(recorded), verdict_text(replayed)});
+        result.differences.push_back({"verdict", verdict_text(recorded), verdict_text(replayed)});
     }
-    return made;
+    return result;
 }
 
-outcome run_again(const application& application, const recording& from) {
-    recorded_fates fates(from);
+outcome run_again(const application& application, const recording& input) {
+    recorded_fates fates(input);
     recorded_network network;
     network.fate = [&fates](const envelope& message) { return fates.of(message); };
-    network.changes = changes_in(from);
-    network.has_timers = from.version >= 3;
-    network.step_times = from.step_times;
-    network.end = from.end;
+    network.changes = changes_in(input);
+    network.has_timers = input.version >= 3;
+    network.step_times = input.step_times;
+    network.end = input.end;
     run_options options;
     options.recorded = &network;
-    return run(application, from.schedule, options);
+    return run(application, input.schedule, options);
 }
 
-int replay_recording(const session& in, const std::string& text, const std::string& source,
+int replay_recording(const session& invocation, const std::string& text, const std::string& source,
                      const recording_replay_options& options) {
-    const recording from = parse_recording(text, source);
-    const auto found = find_application(in, from.schedule.application.name);
+    const recording input = parse_recording(text, source);
+    const auto found = find_application(invocation, input.schedule.application.name);
     if (!found) throw failure(source + ": " + found.error().message);
-    const application& of = **found;
-    check(of, from, source);
-    const table_options table = table_for_output(options.no_color);  // its output is a pipe
-    const auto told = call_in_worker<told_replay>(
-        [&] { return replay_here(of, from, options, table); }, options.watchdog);
-    if (told) {
-        print(told->text);
-        return told->code;
+    const application& app = **found;
+    check(app, input, source);
+    const table_options table = table_for_output(options.no_color);  // the worker has no terminal
+    const auto reply = call_in_worker<told_replay>(
+        [&] { return replay_here(app, input, options, table); }, options.watchdog);
+    if (reply) {
+        print(reply->text);
+        return reply->code;
     }
-    const violation wrong = violation_of(told.error(), options.watchdog);
-    const bool as_recorded = from.violation && from.violation->kind == wrong.kind;
+    const violation problem = violation_of(reply.error(), options.watchdog);
+    const bool as_recorded = input.violation && input.violation->kind == problem.kind;
     if (options.json) {
-        print(json_object{}.flag("equal", as_recorded).raw("violation", json_of(wrong)).done() +
+        print(json_object{}.flag("equal", as_recorded).raw("violation", json_of(problem)).done() +
               "\n");
     } else {
-        print(in_words(verdict::violated, wrong));
-        if (!as_recorded) print("diverged from the recording: " + verdict_text(from) + "\n");
+        print(in_words(verdict::violated, problem));
+        if (!as_recorded) print("diverged from the recording: " + verdict_text(input) + "\n");
     }
     return as_recorded ? exit_code::violated : exit_code::nondeterministic;
 }

@@ -4,7 +4,7 @@
 
 namespace partita::cli {
 
-/// A directory of its own for a time, gone with its owner. Throws failure.
+/// Creates a unique directory and removes it on destruction. Throws failure.
 class temporary_directory {
    public:
     temporary_directory();

@@ -15,44 +15,44 @@
 
 namespace partita::cli {
 
-/// One node of a cluster as the program sees it: the process of its present life, if it has one,
-/// and what happened in all its lives.
+/// The parent's view of one node: its current process, if any, and the traces of all its
+/// incarnations.
 class cluster_member {
    public:
-    /// Everything that does not change from life to life; `life.log` is not used.
+    /// Creates the configuration of an incarnation; begin() adds `lives` and `ordinals`.
     using make_life = std::function<node_life(std::uint64_t incarnation, time_point, shared_log&)>;
     cluster_member(node_id id, make_life make) : id_(id), make_(std::move(make)) {}
 
     [[nodiscard]] node_id id() const { return id_; }
     [[nodiscard]] bool is_up() const { return process_ != nullptr; }
-    [[nodiscard]] std::uint64_t incarnation() const { return lives_.size(); }
+    [[nodiscard]] std::uint64_t incarnation() const { return traces_.size(); }
     [[nodiscard]] int descriptor() const { return process_->pipe().descriptor(); }
 
-    /// Begins the next life, at that time. Requires: !is_up(). Throws std::system_error.
+    /// Starts the next incarnation at the given time. Requires: !is_up(). Throws std::system_error.
     void begin(time_point);
     void tell(const payload& frame) const;
     void stall(bool stalled);
     [[nodiscard]] bool is_stalled() const { return stalled_; }
-    /// Kills the process; everything that it said before is left to be read by next_frame().
+    /// Kills the process. Frames it already sent remain available from next_frame().
     void kill();
-    /// Reads what is there. Something when the process has ended meanwhile: how.
+    /// Reads available input. If the process has ended, returns how.
     [[nodiscard]] std::optional<worker_end> read();
-    /// The next frame of what was read, good until read().
+    /// Returns the next buffered frame, valid until read().
     [[nodiscard]] std::optional<std::span<const std::byte>> next_frame() { return frames_.next(); }
-    /// Appends an event to the trace of the present life; the event as it is kept there.
+    /// Appends an event to the current trace and returns the stored event.
     const traced_event& take_event(frame_reader&);
-    [[nodiscard]] const trace& present() const { return *lives_.back(); }
-    [[nodiscard]] const std::vector<std::unique_ptr<trace>>& lives() const { return lives_; }
-    /// The last lines that the application printed, on one line; empty when there are none.
+    [[nodiscard]] const trace& present() const { return *traces_.back(); }
+    [[nodiscard]] const std::vector<std::unique_ptr<trace>>& lives() const { return traces_; }
+    /// Returns the end of the application's output as one line; may be empty.
     [[nodiscard]] std::string last_printed() const;
 
     std::string address;      ///< empty until it listens
     bool started = false;     ///< its actors run
-    std::set<node_id> peers;  ///< it is connected to
+    std::set<node_id> peers;  ///< connected peers
     std::optional<node_pending> pending;
-    std::size_t undone = 0;             ///< told to do, and not yet done
-    std::optional<time_point> stopped;  ///< when its present life did, or the last one
-    nemesis::event_counts ordinals;     ///< when it last stopped
+    std::size_t undone = 0;             ///< orders not yet completed
+    std::optional<time_point> stopped;  ///< when the latest incarnation stopped
+    nemesis::event_counts ordinals;     ///< at the last stop
 
    private:
     void forget_process();
@@ -62,7 +62,7 @@ class cluster_member {
     std::unique_ptr<shared_log> log_;
     std::unique_ptr<worker> process_;
     frame_buffer frames_;
-    std::vector<std::unique_ptr<trace>> lives_;
+    std::vector<std::unique_ptr<trace>> traces_;
     std::string output_file_;
     bool stalled_ = false;
 };

@@ -15,24 +15,24 @@
 
 namespace partita::cli {
 
-/// One life of one node of a cluster, in a process of its own.
+/// One incarnation of a cluster node, which runs in its own process.
 struct node_life {
     const application& of;
     const partita::settings& settings;
-    const std::vector<node_id>& nodes;  ///< all
+    const std::vector<node_id>& nodes;  ///< all nodes
     const decision_set& decisions;
-    const action_table& actions;  ///< that they name
+    const action_table& actions;  ///< referenced by `decisions`
     node_id id;
     std::uint64_t incarnation = 1;
-    time_point begun;  ///< since the first lives began
+    time_point begun;  ///< relative to the cluster's start
     std::string storage_directory;
-    std::string output_file;  ///< what the application prints
+    std::string output_file;  ///< receives the application's output
     shared_log& log;
-    std::span<const std::unique_ptr<trace>> lives{};  ///< what happened in all so far
-    nemesis::event_counts ordinals{};                 ///< at the end of the previous one
+    std::span<const std::unique_ptr<trace>> lives{};  ///< traces of all incarnations so far
+    nemesis::event_counts ordinals{};                 ///< at the end of the previous incarnation
 };
 
-/// Runs until it is told to end, or the program is gone.
+/// Runs the node until it receives `end` or the parent exits.
 void live_as_node(const node_life&, pipe_end&);
 
 }  // namespace partita::cli

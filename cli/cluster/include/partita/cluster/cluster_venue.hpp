@@ -14,17 +14,17 @@
 
 namespace partita::cli {
 
-/// The nodes of an application as processes of this machine, connected over TCP, with the faults of
-/// a schedule: a crash kills the process, a pause stops it, and the rest is the nemesis in each.
-/// Whatever waits does so with a bound. All processes are gone when this is.
+/// Runs the nodes of an application as local processes connected over TCP. A crash kills the
+/// process, a pause stops it, and a nemesis in each process injects the other faults. All waits are
+/// bounded. The destructor ends all processes.
 class cluster_venue final : public venue, private node_control_port, private observer {
    public:
-    /// `patience`: how long a process may take to start, to answer, or to do what it is told.
-    /// Requires: check_schedule. Both must outlive this.
+    /// `patience` is the time a process may take to start, answer or complete an order. Requires:
+    /// check_schedule passed. The application and the schedule must outlive this object.
     cluster_venue(const application&, const schedule&, duration patience);
     ~cluster_venue() override;
 
-    /// Starts all nodes and waits until all are connected with all. Throws failure.
+    /// Starts all nodes and waits until they are connected. Throws failure.
     void start();
 
     void wait(duration) override;
@@ -38,25 +38,25 @@ class cluster_venue final : public venue, private node_control_port, private obs
     /// Ends the nodes.
     const partita::trace& trace() override;
 
-    /// When it was over: what nodes did from then on is not in the trace.
+    /// The end time of the trial. Later events are not in the trace.
     [[nodiscard]] time_point over() const { return over_.value_or(now()); }
-    /// When each step began, and at the end, when the settling did.
+    /// The start time of each step, followed by the start of settling.
     [[nodiscard]] const std::vector<time_point>& step_times() const { return step_times_; }
     /// For each deviation of the schedule, whether its site was met.
     [[nodiscard]] std::vector<bool> met() const;
     [[nodiscard]] const std::vector<node_id>& all() const { return nodes_; }
-    /// How often a node was started.
+    /// The total number of incarnations.
     [[nodiscard]] std::size_t lives() const;
 
    private:
-    /// A command that has begun, on a node in one of its lives.
+    /// A command that was started on one incarnation of a node.
     struct client {
         node_id where;
         std::uint64_t life = 0;
         operation done{};
         [[nodiscard]] bool responded() const { return done.responded_position != 0; }
     };
-    /// Since all nodes began, as everything in the trace; until then 0.
+    /// Time since all nodes started, as in the trace; 0 before that.
     [[nodiscard]] time_point now() const;
     void crash(node_id) override;
     void restart(node_id) override;
@@ -74,7 +74,7 @@ class cluster_venue final : public venue, private node_control_port, private obs
     void tell_all(const payload& frame);
     void after(duration, std::function<void()>);
     void take_due();
-    /// Handles what comes in until `done` or the time is over, or the trial ends. True when `done`.
+    /// Handles input until `done`, the timeout or the end of the trial. Returns true for `done`.
     bool pump(duration most, const std::function<bool()>& done);
     void pump_once(int wait_ms);
     void read(cluster_member&);
@@ -96,10 +96,10 @@ class cluster_venue final : public venue, private node_control_port, private obs
     void fail(node_id, std::string kind, std::string explanation);
     void begin_step() { step_times_.push_back(now()); }
     [[nodiscard]] std::vector<node_pending> look();
-    /// Nothing is left to happen, nor does any node come back for that.
+    /// Whether no event is pending and no node restarts on quiescence.
     [[nodiscard]] bool idle_now();
     [[nodiscard]] bool is_quiet();
-    /// Ends the wait of one message. False: none waits.
+    /// Releases one held message. Returns false if there is none.
     [[nodiscard]] bool release_one();
     [[nodiscard]] bool is_gone(const client&);
     void respond(client&, time_point, response);
@@ -112,32 +112,32 @@ class cluster_venue final : public venue, private node_control_port, private obs
     std::vector<node_id> nodes_;
     action_table actions_;
     decision_set decisions_;
-    std::vector<bool> met_;     // by the nodes
-    scripted_chooser choices_;  // at the sites between two events, which the program meets
-    time_point begin_;          // of the steady clock
+    std::vector<bool> met_;     // sites that the nodes reached
+    scripted_chooser choices_;  // for sites between events, which the parent reaches
+    time_point begin_;          // on the steady clock
     std::optional<time_point> over_;
     std::vector<std::unique_ptr<cluster_member>> members_;
-    nemesis nemesis_;                          // of the program: what concerns whole nodes
-    partita::trace own_;                       // what happened here
-    const cluster_member* at_site_ = nullptr;  // the one whose site is being dealt with
+    nemesis nemesis_;                          // injects faults that affect whole nodes
+    partita::trace own_;                       // the parent's events
+    const cluster_member* at_site_ = nullptr;  // the node whose site is being handled
     struct timed {
         time_point at;
         std::function<void()> action;
     };
     std::vector<timed> timed_;
-    bool running_ = false;  // all have started together
+    bool running_ = false;  // all nodes have started
     std::vector<client> clients_;
     std::uint64_t position_ = 0;  // of the last invocation or response
-    result<void> done_;           // of what was told to be done last
+    result<void> done_;           // result of the last order
     std::vector<time_point> step_times_;
     std::vector<node_pending> last_look_;
     std::size_t equal_looks_ = 0;
     bool released_ = false;
-    bool restarted_ = false;  // a node, since the last command began
+    bool restarted_ = false;  // a node restarted since the last command began
     bool quiescent_ = false;
     bool stopped_ = false;
     std::optional<trial_end> end_;
-    std::optional<std::string> cannot_start_;  // for want of a socket or the like
+    std::optional<std::string> cannot_start_;  // for example, no socket was available
     partita::trace merged_;
 };
 

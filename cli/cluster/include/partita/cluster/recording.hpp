@@ -11,8 +11,7 @@
 
 namespace partita::cli {
 
-/// One event of a node as a recording keeps it. The empty texts of events without a message are not
-/// written.
+/// One recorded event of a node. Message fields are not written for events without a message.
 struct recorded_event {
     time_point at;  ///< since the start
     event_kind kind = event_kind::note;
@@ -35,7 +34,7 @@ struct recorded_response {
     std::string response;
 };
 
-/// What happened when a schedule was run on real nodes: enough to do it again in simulation.
+/// A trial on real nodes, in enough detail to replay it in simulation.
 struct recording {
     partita::schedule schedule;
     partita::verdict verdict = partita::verdict::holds;
@@ -44,10 +43,10 @@ struct recording {
     time_point end;                      ///< see recorded_network
     std::vector<recorded_response> responses;
     std::vector<recorded_node> nodes;
-    int version = 3;  ///< 2: without the times at which timers fired
+    int version = 3;  ///< version 2 lacks the firing times of timers
 };
 
-/// What a recording keeps of a trial.
+/// Builds the recording of a trial.
 [[nodiscard]] recording recording_of(const schedule&, const outcome&,
                                      const std::vector<node_id>& nodes,
                                      std::vector<time_point> step_times, time_point end);
@@ -59,7 +58,7 @@ struct recording {
 ///      "nodes":[{"node":"n1","events":[{"at_ns":..,"kind":"send","source":"n1",
 ///        "destination":"n2","channel":"","type":"prepare","ordinal":1,"payload":"2a00"}]}]}
 [[nodiscard]] std::string to_json(const recording&);
-/// Whether a file that begins so is meant to be a recording.
+/// Whether `text` looks like a recording. Does not validate it.
 [[nodiscard]] bool is_recording(std::string_view text);
 /// Throws failure: `rec.json:3:7: not JSON: ...` or `rec.json: $.nodes[1].events[3].kind: ...`.
 [[nodiscard]] recording parse_recording(std::string_view text, const std::string& source);

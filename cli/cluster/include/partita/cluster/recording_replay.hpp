@@ -13,24 +13,24 @@
 
 namespace partita::cli {
 
-/// Where what happened on a real node and what the simulator made of it first differ.
+/// The first difference between a recording and its simulated replay.
 struct recording_difference {
     std::string where;     ///< `n2, event 7`, `response 1`, `verdict`
-    std::string recorded;  ///< "(nothing)" where there is none
+    std::string recorded;  ///< "(nothing)" if absent
     std::string replayed;
 };
 
 struct compared_recordings {
-    std::uint64_t events = 0;  ///< compared, of the recorded ones
+    std::uint64_t events = 0;  ///< number of recorded events compared
     std::vector<recording_difference> differences;
 };
 
-/// Node by node the sequence of what was sent, was delivered, fired and was noted, with label and
-/// content; then the responses and the verdict. The first difference of each.
+/// Compares each node's send, deliver, fire and note events by label and content, then the
+/// responses and the verdict. Reports the first difference in each.
 [[nodiscard]] compared_recordings compare(const recording& recorded, const recording& replayed);
 
-/// Runs a recorded trial in simulation, in this process: each message arrives when it did, or is
-/// lost if it was, commands and faults begin when they did. Requires: check_schedule.
+/// Simulates a recorded trial in this process. Arrivals, losses, commands and faults happen as
+/// recorded. Requires: check_schedule passed.
 [[nodiscard]] outcome run_again(const application&, const recording&);
 
 struct recording_replay_options {
@@ -40,8 +40,8 @@ struct recording_replay_options {
     bool no_color = false;
 };
 
-/// `partita replay FILE` for a recording: runs it again in a worker process, prints what came of
-/// it, and returns the exit code: the verdict's when all is equal, else 3. Throws failure.
+/// Implements `partita replay FILE` for a recording: replays it in a worker and prints the result.
+/// Returns the verdict's exit code, or 3 if the replay diverged. Throws failure.
 [[nodiscard]] int replay_recording(const session&, const std::string& text,
                                    const std::string& source, const recording_replay_options&);
 
