@@ -21,50 +21,50 @@ struct bisect_arguments {
     bool json = false;
 };
 
-/// Programs in order, each asked once, when it has to be.
+/// Replays a schedule in the listed programs on demand.
 class asked_programs {
    public:
-    asked_programs(const bisect_arguments& given, stored_schedule from)
-        : given_(given), from_{std::move(from)} {}
+    asked_programs(const bisect_arguments& args, stored_schedule input)
+        : args_(args), inputs_{std::move(input)} {}
 
-    /// Whether the failure is there (1), is not (0), or nobody can tell (4).
-    int ask(std::size_t at) {
-        const std::string& program = given_.programs[at];
-        const replayed told = replay_in(program, from_).front();
-        std::string line = program + "  " + short_words(told) + "\n";
-        for (const std::string& edit : told.outcome.edits) line += "    " + edit + "\n";
-        if (!given_.json) print(line);
+    /// Returns 1 if the failure reproduces, 0 if not, 4 if inconclusive.
+    int ask(std::size_t index) {
+        const std::string& program = args_.programs[index];
+        const replayed result = replay_in(program, inputs_).front();
+        std::string line = program + "  " + short_words(result) + "\n";
+        for (const std::string& edit : result.outcome.edits) line += "    " + edit + "\n";
+        if (!args_.json) print(line);
         entries_.push_back(json_object{}
                                .text("program", program)
-                               .text("replay", to_text(told.outcome.fit))
-                               .raw("edits", json_texts(told.outcome.edits))
-                               .text("verdict", to_text(told.outcome.report.verdict))
-                               .raw("violation", json_of(told.outcome.report.violation))
+                               .text("replay", to_text(result.outcome.fit))
+                               .raw("edits", json_texts(result.outcome.edits))
+                               .text("verdict", to_text(result.outcome.report.verdict))
+                               .raw("violation", json_of(result.outcome.report.violation))
                                .done());
-        return exit_code_of(told);
+        return exit_code_of(result);
     }
     [[nodiscard]] const std::vector<std::string>& entries() const { return entries_; }
 
    private:
-    const bisect_arguments& given_;
-    std::vector<stored_schedule> from_;
+    const bisect_arguments& args_;
+    std::vector<stored_schedule> inputs_;
     std::vector<std::string> entries_;
 };
 
-/// The last program known to fail and the first known to hold, with none between them that could
-/// tell. Requires: the first fails, the last holds.
+/// Returns the last program that fails and the first that holds; any between them are inconclusive.
+/// Requires: the first fails, the last holds.
 std::pair<std::size_t, std::size_t> narrow(asked_programs& all, std::size_t count) {
     std::size_t fails = 0;
     std::size_t holds = count - 1;
     std::vector<std::size_t> between;
-    for (std::size_t at = 1; at < holds; ++at) between.push_back(at);
+    for (std::size_t index = 1; index < holds; ++index) between.push_back(index);
     while (!between.empty()) {
         const auto middle = between.begin() + static_cast<std::ptrdiff_t>(between.size() / 2);
-        const int told = all.ask(*middle);
-        if (told == exit_code::violated) {
+        const int code = all.ask(*middle);
+        if (code == exit_code::violated) {
             fails = *middle;
             between.erase(between.begin(), middle + 1);
-        } else if (told == exit_code::holds) {
+        } else if (code == exit_code::holds) {
             holds = *middle;
             between.erase(middle, between.end());
         } else {
@@ -74,12 +74,12 @@ std::pair<std::size_t, std::size_t> narrow(asked_programs& all, std::size_t coun
     return {fails, holds};
 }
 
-int bisect(const bisect_arguments& given) {
-    const std::vector<std::string>& programs = given.programs;
+int bisect(const bisect_arguments& args) {
+    const std::vector<std::string>& programs = args.programs;
     if (programs.size() < 2)
         throw failure("--programs: expected at least two, the oldest build first");
-    const interruptions taken_down;
-    asked_programs all(given, find_schedule(given.target, given.corpus));
+    const interruptions signal_guard;
+    asked_programs all(args, find_schedule(args.target, args.corpus));
     const int first = all.ask(0);
     if (first == exit_code::holds) {
         throw failure(programs[0] +
@@ -104,8 +104,8 @@ int bisect(const bisect_arguments& given) {
             "no program found that fixes it: expected a first one that fails and a last one that "
             "holds";
     }
-    if (!given.json) print(line + "\n");
-    if (given.json) {
+    if (!args.json) print(line + "\n");
+    if (args.json) {
         print(json_object{}
                   .raw("fixed_by", fixed_by.empty() ? "null" : json_quoted(fixed_by))
                   .raw("asked", json_array(all.entries()))
@@ -117,17 +117,18 @@ int bisect(const bisect_arguments& given) {
 
 }  // namespace
 
-void add_bisect(declaration& to, session& in) {
-    const auto given = std::make_shared<bisect_arguments>();
-    declaration command = to.sub("bisect", "Find the first of several builds that fixes a failure",
-                                 in.program + " bisect 3f9c --programs ./v1 ./v2 ./v3 ./v4");
+void add_bisect(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<bisect_arguments>();
+    declaration command =
+        parser.sub("bisect", "Find the first of several builds that fixes a failure",
+                   invocation.program + " bisect 3f9c --programs ./v1 ./v2 ./v3 ./v4");
     command.word({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
-                 given->target);
+                 args->target);
     command.words({"--programs", "", "Builds of the application, the oldest first", true},
-                  given->programs);
-    declare_corpus(command, given->corpus);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [given] { return bisect(*given); }; });
+                  args->programs);
+    declare_corpus(command, args->corpus);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] { invocation.chosen = [args] { return bisect(*args); }; });
 }
 
 }  // namespace partita::cli

@@ -43,45 +43,45 @@ struct campaign_arguments {
 
 /// `nightly-3-of-8.db`; a whole campaign is `nightly.db`.
 std::string usual_name(const fs::path& campaign, const campaign_shard& shard) {
-    const std::string which = shard.count == 1 ? ""
-                                               : "-" + std::to_string(shard.number) + "-of-" +
-                                                     std::to_string(shard.count);
-    return campaign.stem().string() + which + ".db";
+    const std::string suffix = shard.count == 1 ? ""
+                                                : "-" + std::to_string(shard.number) + "-of-" +
+                                                      std::to_string(shard.count);
+    return campaign.stem().string() + suffix + ".db";
 }
 
-/// Where the results go: `out`, or a file of the usual name in it when it is a directory.
-fs::path place_of(const campaign_arguments& given, const campaign_shard& shard) {
-    const fs::path name = usual_name(given.file, shard);
-    if (!given.out) return name;
-    return fs::is_directory(*given.out) ? *given.out / name : fs::path(*given.out);
+/// Returns the result file: `out`, or the default name in it if it is a directory.
+fs::path place_of(const campaign_arguments& args, const campaign_shard& shard) {
+    const fs::path name = usual_name(args.file, shard);
+    if (!args.out) return name;
+    return fs::is_directory(*args.out) ? *args.out / name : fs::path(*args.out);
 }
 
-/// Whether that file has these results already. What is no result of a campaign, or that of
-/// another shard, is left alone, with a failure.
+/// Whether the file already has these results. Throws failure if it is not a result file or belongs
+/// to another shard.
 bool is_done(const fs::path& file, const campaign& campaign, const campaign_shard& shard) {
     if (!fs::exists(file)) return false;
-    const campaign_results there = need(read_campaign_results(file));
+    const campaign_results results = need(read_campaign_results(file));
     const bool same_shard =
-        there.shards == (shard.count == 1 ? std::vector<campaign_shard>{} : std::vector{shard});
+        results.shards == (shard.count == 1 ? std::vector<campaign_shard>{} : std::vector{shard});
     if (!same_shard) {
-        std::vector<std::string> kept;
-        for (const campaign_shard& each : there.shards) kept.push_back("shard " + to_text(each));
-        throw failure(file.string() + ": has " + (kept.empty() ? "a whole run" : joined(kept)) +
+        std::vector<std::string> names;
+        for (const campaign_shard& each : results.shards) names.push_back("shard " + to_text(each));
+        throw failure(file.string() + ": has " + (names.empty() ? "a whole run" : joined(names)) +
                       "; expected a file for shard " + to_text(shard));
     }
-    return there.campaign == campaign.digest && there.program == program_identity();
+    return results.campaign == campaign.digest && results.program == program_identity();
 }
 
-/// Replaces results, and nothing else that has the name.
+/// Overwrites only a result file.
 void write_results(const fs::path& file, const campaign_results& results) {
     if (fs::exists(file)) (void)need(read_campaign_results(file));
-    // A log that a crashed reader of the file before left would be taken for one of the new file.
+    // A log left by a crashed reader of the old file would be applied to the new one.
     for (const char* const log : {"-wal", "-shm"}) fs::remove(fs::path(file) += log);
     write_file(file, need(to_corpus_bytes(results)));
 }
 
-engine_shard shard_asked_for(const campaign_arguments& given) {
-    if (given.shard) return {parse_shard("--shard", *given.shard), ""};
+engine_shard shard_asked_for(const campaign_arguments& args) {
+    if (args.shard) return {parse_shard("--shard", *args.shard), ""};
     const auto found = shard_of_engine([](const char* name) {
         const char* const value = std::getenv(name);
         return value == nullptr ? std::nullopt : std::optional<std::string>(value);
@@ -93,42 +93,41 @@ engine_shard shard_asked_for(const campaign_arguments& given) {
     throw failure("expected --shard 3/8, or the environment of one of " + joined(known_engines()));
 }
 
-int run_one_shard(const session& in, const campaign_arguments& given) {
-    const campaign what = read_campaign(in, given.file);
-    const auto [shard, engine] = shard_asked_for(given);
-    const fs::path file = place_of(given, shard);
+int run_one_shard(const session& invocation, const campaign_arguments& args) {
+    const campaign work = read_campaign(invocation, args.file);
+    const auto [shard, engine] = shard_asked_for(args);
+    const fs::path file = place_of(args, shard);
     const std::string name =
         file.string() + ": shard " + to_text(shard) + (engine.empty() ? "" : " (" + engine + ")");
-    if (is_done(file, what, shard)) {
+    if (is_done(file, work, shard)) {
         print(name + " was there already\n");
         return exit_code::holds;
     }
-    const interruptions taken_down;
-    const campaign_results done = run_shard(in, what, shard, isolation_of(given.workers));
-    write_results(file, done);
-    print(name + ", " + counted(done.units.size(), "unit") + " of work, " +
-          counted(done.found.size(), "counterexample") + "\n");
+    const interruptions signal_guard;
+    const campaign_results result = run_shard(invocation, work, shard, isolation_of(args.workers));
+    write_results(file, result);
+    print(name + ", " + counted(result.units.size(), "unit") + " of work, " +
+          counted(result.found.size(), "counterexample") + "\n");
     return exit_code::holds;  // a finding is no reason to run it again
 }
 
 // ---- all on this machine -----------------------------------------------------------------------
 
-/// The files of all shards, made by processes that run at the same time. Those that are there from
-/// a run that was interrupted are not made again.
-std::vector<std::string> run_all_shards(const session& in, const campaign& what,
-                                        const campaign_arguments& given, std::uint64_t count,
+/// Runs the shards in parallel and returns their files. Reuses files from an interrupted run.
+std::vector<std::string> run_all_shards(const session& invocation, const campaign& work,
+                                        const campaign_arguments& args, std::uint64_t count,
                                         const fs::path& directory) {
     std::vector<std::string> files;
     for (std::uint64_t number = 1; number <= count; ++number)
-        files.push_back((directory / usual_name(given.file, {number, count})).string());
-    worker_options one = given.workers;
+        files.push_back((directory / usual_name(args.file, {number, count})).string());
+    worker_options one = args.workers;
     one.jobs = 1;
-    const interruptions taken_down;
+    const interruptions signal_guard;
     const std::uint64_t failed =
-        run_in_processes(count, given.workers.jobs, [&](std::uint64_t index) {
+        run_in_processes(count, args.workers.jobs, [&](std::uint64_t index) {
             const campaign_shard shard{index + 1, count};
-            if (is_done(files[index], what, shard)) return;
-            write_results(files[index], run_shard(in, what, shard, isolation_of(one)));
+            if (is_done(files[index], work, shard)) return;
+            write_results(files[index], run_shard(invocation, work, shard, isolation_of(one)));
             if (errors_on_terminal()) complain("shard " + to_text(shard) + " is done");
         });
     if (failed != 0) {
@@ -139,7 +138,7 @@ std::vector<std::string> run_all_shards(const session& in, const campaign& what,
     return files;
 }
 
-/// A directory that nobody else works in while this lives, and who ends by force lets it go.
+/// An exclusive lock on a directory, released even if the process is killed.
 class workshop {
    public:
     explicit workshop(const fs::path& directory) {
@@ -160,122 +159,127 @@ class workshop {
     int opened_ = -1;
 };
 
-int tell_results(const session& in, const campaign_report& of, bool json) {
-    print(json ? json_of(of) : progress_in_words(of.all) + news_in_words(in, of));
-    return exit_code_of(of);
+int tell_results(const session& invocation, const campaign_report& report, bool json) {
+    print(json ? json_of(report)
+               : progress_in_words(report.all) + news_in_words(invocation, report));
+    return exit_code_of(report);
 }
 
-int run_campaign(const session& in, const campaign_arguments& given) {
-    const campaign what = read_campaign(in, given.file);
-    const fs::path file = place_of(given, {1, 1});
-    if (!is_done(file, what, {1, 1})) {
+int run_campaign(const session& invocation, const campaign_arguments& args) {
+    const campaign work = read_campaign(invocation, args.file);
+    const fs::path file = place_of(args, {1, 1});
+    if (!is_done(file, work, {1, 1})) {
         const std::uint64_t count = std::clamp<std::uint64_t>(
-            given.shards.value_or(given.workers.jobs), 1, std::max<std::uint64_t>(1, what.units));
+            args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
         const fs::path directory = file.string() + ".shards";
-        const workshop alone(directory);
-        const auto shards = run_all_shards(in, what, given, count, directory);
+        const workshop lock(directory);
+        const auto shards = run_all_shards(invocation, work, args, count, directory);
         write_results(file, read_report(shards).all);
         fs::remove_all(directory);
-    } else if (!given.json) {
+    } else if (!args.json) {
         print(file.string() + " was there already\n");
     }
-    return tell_results(in, read_report({file.string()}), given.json);
+    return tell_results(invocation, read_report({file.string()}), args.json);
 }
 
-// ---- what shards made --------------------------------------------------------------------------
+// ---- shard results -----------------------------------------------------------------------------
 
-int merge_shards(const session& in, const campaign_arguments& given) {
-    const campaign_report read = read_report(given.results);
+int merge_shards(const session& invocation, const campaign_arguments& args) {
+    const campaign_report read = read_report(args.results);
     const auto missing = missing_shards(read.all);
-    if (!missing.empty() && !given.partial) {
+    if (!missing.empty() && !args.partial) {
         throw failure("missing: shard " +
                       joined_names(missing, [](const auto& each) { return to_text(each); }) +
                       " (--partial merges without)");
     }
-    write_results(*given.out, read.all);
-    (void)tell_results(in, read_report({*given.out}), given.json);
+    write_results(*args.out, read.all);
+    (void)tell_results(invocation, read_report({*args.out}), args.json);
     return exit_code::holds;
 }
 
-int show_campaign(const session& in, const campaign_arguments& given) {
-    (void)tell_results(in, read_report(given.results), given.json);
+int show_campaign(const session& invocation, const campaign_arguments& args) {
+    (void)tell_results(invocation, read_report(args.results), args.json);
     return exit_code::holds;
 }
 
-int gate(const session& in, const campaign_arguments& given) {
-    campaign_report read = read_report(given.results);
-    for (const std::string& each : given.baselines) read.known.merge(known_signatures(each));
-    return tell_results(in, read, given.json);
+int gate(const session& invocation, const campaign_arguments& args) {
+    campaign_report read = read_report(args.results);
+    for (const std::string& each : args.baselines) read.known.merge(known_signatures(each));
+    return tell_results(invocation, read, args.json);
 }
 
 // ---- command line ------------------------------------------------------------------------------
 
-declaration action_of_campaign(declaration& to, session& in,
-                               const std::shared_ptr<campaign_arguments>& given,
-                               const std::string& name, const std::string& about,
+declaration action_of_campaign(declaration& parser, session& invocation,
+                               const std::shared_ptr<campaign_arguments>& args,
+                               const std::string& name, const std::string& help,
                                const std::string& example,
                                int (*does)(const session&, const campaign_arguments&)) {
-    declaration made = to.sub(name, about, in.program + " campaign " + example);
-    made.chosen(
-        [&in, given, does] { in.chosen = [&in, given, does] { return does(in, *given); }; });
-    return made;
+    declaration command = parser.sub(name, help, invocation.program + " campaign " + example);
+    command.chosen([&invocation, args, does] {
+        invocation.chosen = [&invocation, args, does] { return does(invocation, *args); };
+    });
+    return command;
 }
 
-void add_campaign_runners(declaration& to, session& in) {
-    auto given = std::make_shared<campaign_arguments>();
-    declaration made =
-        action_of_campaign(to, in, given, "run", "All of a campaign, on this machine",
+void add_campaign_runners(declaration& parser, session& invocation) {
+    auto args = std::make_shared<campaign_arguments>();
+    declaration command =
+        action_of_campaign(parser, invocation, args, "run", "Run a whole campaign on this machine",
                            "run nightly.campaign", run_campaign);
-    made.word({"FILE", "", "The campaign", true}, given->file);
-    made.number({"--shards", "N", "Cut it into so many processes (as many as run at once)"},
-                {1, 100'000}, given->shards);
-    made.word({"--out", "FILE", "Where to; the name of the campaign, and .db"}, given->out);
-    declare(made, given->workers, true);
-    made.toggle("--json", "Print JSON", given->json);
+    command.word({"FILE", "", "The campaign", true}, args->file);
+    command.number({"--shards", "N", "Number of shards, one process each (same as --jobs)"},
+                   {1, 100'000}, args->shards);
+    command.word({"--out", "FILE", "Output file (the campaign's name with .db)"}, args->out);
+    declare(command, args->workers, true);
+    command.toggle("--json", "Print JSON", args->json);
 
-    given = std::make_shared<campaign_arguments>();
-    made = action_of_campaign(to, in, given, "shard",
-                              "One share of a campaign, for engines that start many",
-                              "shard nightly.campaign --shard 3/8", run_one_shard);
-    made.word({"FILE", "", "The campaign", true}, given->file);
-    made.word({"--shard", "I/N", "Which; else the environment of the engine says so"},
-              given->shard);
-    made.word({"--out", "FILE|DIR", "Where to; nightly-3-of-8.db and the like"}, given->out);
-    declare(made, given->workers, true);
+    args = std::make_shared<campaign_arguments>();
+    command = action_of_campaign(parser, invocation, args, "shard",
+                                 "Run one shard of a campaign, for use with a job launcher",
+                                 "shard nightly.campaign --shard 3/8", run_one_shard);
+    command.word({"FILE", "", "The campaign", true}, args->file);
+    command.word({"--shard", "I/N", "Shard to run (from the job launcher's environment)"},
+                 args->shard);
+    command.word({"--out", "FILE|DIR", "Output file or directory (a name like nightly-3-of-8.db)"},
+                 args->out);
+    declare(command, args->workers, true);
 }
 
-void add_campaign_readers(declaration& to, session& in) {
-    const auto reader = [&](const std::string& name, const std::string& about,
-                            const std::string& example, auto does) {
-        const auto given = std::make_shared<campaign_arguments>();
-        declaration made = action_of_campaign(to, in, given, name, about, example, does);
-        made.words({"FILE", "", "What shard, merge or run wrote", true}, given->results);
-        made.toggle("--json", "Print JSON", given->json);
-        return std::pair(made, given);
+void add_campaign_readers(declaration& parser, session& invocation) {
+    const auto reader = [&](const std::string& name, const std::string& help,
+                            const std::string& example, auto handler) {
+        const auto args = std::make_shared<campaign_arguments>();
+        declaration command =
+            action_of_campaign(parser, invocation, args, name, help, example, handler);
+        command.words({"FILE", "", "Result files of shard, merge or run", true}, args->results);
+        command.toggle("--json", "Print JSON", args->json);
+        return std::pair(command, args);
     };
-    auto [merging, merged] = reader("merge", "Put shards together: as one run would have made it",
-                                    "merge nightly-*.db --out nightly.db", merge_shards);
-    merging.word({"--out", "FILE", "Where to", true}, merged->out);
-    merging.toggle("--partial", "Although shards are missing", merged->partial);
+    auto [merging, merged] =
+        reader("merge", "Merge shards into the result that a single run would produce",
+               "merge nightly-*.db --out nightly.db", merge_shards);
+    merging.word({"--out", "FILE", "Output file", true}, merged->out);
+    merging.toggle("--partial", "Merge even if shards are missing", merged->partial);
 
-    reader("status", "What is done, what is missing and what was found", "status nightly-*.db",
+    reader("status", "Show progress, missing shards and findings", "status nightly-*.db",
            show_campaign);
 
-    auto [gating, gated] = reader("gate", "Fail when something new was found",
+    auto [gating, gated] = reader("gate", "Fail if there is a new finding",
                                   "gate nightly.db --baseline known.db", gate);
-    gating.words({"--baseline", "FILE|DIR", "A corpus, or exported files: what is known to fail"},
+    gating.words({"--baseline", "FILE|DIR", "Known failures: a corpus or exported files"},
                  gated->baselines);
 }
 
 }  // namespace
 
-void add_campaign(declaration& to, session& in) {
-    declaration command = to.sub(
-        "campaign", "Searches that outgrow one process: shards, and what they found together",
-        in.program + " campaign run nightly.campaign");
+void add_campaign(declaration& parser, session& invocation) {
+    declaration command =
+        parser.sub("campaign", "Split large searches into shards and merge their results",
+                   invocation.program + " campaign run nightly.campaign");
     command.needs_sub();
-    add_campaign_runners(command, in);
-    add_campaign_readers(command, in);
+    add_campaign_runners(command, invocation);
+    add_campaign_readers(command, invocation);
 }
 
 }  // namespace partita::cli

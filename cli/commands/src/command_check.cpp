@@ -36,13 +36,14 @@ struct check_arguments {
     std::string memory_max = "4GiB";
 };
 
-/// Everything there is, a line each, without repetition.
+/// Joins the names, omitting duplicates.
 std::string known(const std::vector<std::string>& names) {
-    std::vector<std::string> seen;
+    std::vector<std::string> distinct;
     for (const std::string& each : names) {
-        if (std::find(seen.begin(), seen.end(), each) == seen.end()) seen.push_back(each);
+        if (std::find(distinct.begin(), distinct.end(), each) == distinct.end())
+            distinct.push_back(each);
     }
-    return joined(seen);
+    return joined(distinct);
 }
 
 std::string list_of(const std::vector<history_checker>& all, bool as_json) {
@@ -50,41 +51,41 @@ std::string list_of(const std::vector<history_checker>& all, bool as_json) {
     std::vector<std::string> objects;
     for (const history_checker& each : all) {
         text += each.model + ", " + each.consistency + "\n    " + each.about + "\n";
-        json_object made;
-        made.text("model", each.model).text("consistency", each.consistency);
-        objects.push_back(made.text("about", each.about).done());
+        json_object json;
+        json.text("model", each.model).text("consistency", each.consistency);
+        objects.push_back(json.text("about", each.about).done());
     }
     return as_json ? json_array(objects) + "\n" : text;
 }
 
-const history_checker& checker_for(const check_arguments& given) {
+const history_checker& checker_for(const check_arguments& args) {
     const auto& all = history_checkers();
     std::vector<std::string> models;
     std::vector<std::string> consistencies;
     for (const history_checker& each : all) {
         models.push_back(each.model);
-        if (each.model != given.model) continue;
-        if (!given.consistency || each.consistency == *given.consistency) return each;
+        if (each.model != args.model) continue;
+        if (!args.consistency || each.consistency == *args.consistency) return each;
         consistencies.push_back(each.consistency);
     }
-    if (!given.model) throw failure("--model: expected one of " + known(models));
+    if (!args.model) throw failure("--model: expected one of " + known(models));
     if (consistencies.empty()) {
-        throw failure("--model " + *given.model + ": unknown model, expected one of " +
+        throw failure("--model " + *args.model + ": unknown model, expected one of " +
                       known(models));
     }
-    throw failure("--consistency " + *given.consistency + ": not of model " + *given.model +
+    throw failure("--consistency " + *args.consistency + ": not of model " + *args.model +
                   ", expected one of " + known(consistencies));
 }
 
-history_form form_for(const check_arguments& given, std::string_view text) {
-    if (!given.format) return form_of(text);
-    if (*given.format == "edn") return history_form::edn;
-    if (*given.format == "json") return history_form::json_lines;
-    if (*given.format == "log") return history_form::log;
-    throw failure("--format " + *given.format + ": expected json, edn or log");
+history_form form_for(const check_arguments& args, std::string_view text) {
+    if (!args.format) return form_of(text);
+    if (*args.format == "edn") return history_form::edn;
+    if (*args.format == "json") return history_form::json_lines;
+    if (*args.format == "log") return history_form::log;
+    throw failure("--format " + *args.format + ": expected json, edn or log");
 }
 
-/// Nothing for `unknown`. A word in double quotes is a text.
+/// Returns nullopt for `unknown`. A word in double quotes is a string.
 std::optional<history_value> initial_value(const std::string& word) {
     if (word == "unknown") return std::nullopt;
     if (word == "null" || word == "nil") return history_value{};
@@ -144,13 +145,13 @@ std::string check_in_words(const history_file& file, const check_outcome& found)
         text += file.order == "line" ? "\n"
                                      : ", with events sorted by " + std::string(file.order) + "\n";
     }
-    for (std::size_t at = 0; at < found.evidence.size(); ++at) {
-        if (at == 1 && found.evidence.size() > evidence_max + 1) {
-            at = found.evidence.size() - evidence_max;
-            text += "beside:       " + counted(at - 1, "more operation") + " (see --json)\n";
+    for (std::size_t index = 0; index < found.evidence.size(); ++index) {
+        if (index == 1 && found.evidence.size() > evidence_max + 1) {
+            index = found.evidence.size() - evidence_max;
+            text += "beside:       " + counted(index - 1, "more operation") + " (see --json)\n";
         }
-        text += (at == 0 ? "does not fit: " : "beside:       ") +
-                quoted(operations[found.evidence[at]]) + "\n";
+        text += (index == 0 ? "does not fit: " : "beside:       ") +
+                quoted(operations[found.evidence[index]]) + "\n";
     }
     return text;
 }
@@ -164,22 +165,22 @@ std::string json_of_operation(const client_operation& operation) {
 }
 
 std::string json_text(const history_file& file, const check_outcome& found,
-                      const history_checker& by) {
+                      const history_checker& checker) {
     const client_history& operations = file.operations;
     const auto each_of = [&](const std::vector<std::size_t>& indices) {
         std::vector<std::string> all;
         for (const std::size_t index : indices) all.push_back(json_of_operation(operations[index]));
         return json_array(all);
     };
-    json_object made;
-    made.text("model", by.model).text("consistency", by.consistency);
-    made.text("verdict", to_text(found.verdict)).text("kind", found.kind);
-    made.text("explanation", found.explanation).raw("evidence", each_of(found.evidence));
-    made.raw("witness", each_of(found.witness)).number("operations", count_in_file(operations));
+    json_object json;
+    json.text("model", checker.model).text("consistency", checker.consistency);
+    json.text("verdict", to_text(found.verdict)).text("kind", found.kind);
+    json.text("explanation", found.explanation).raw("evidence", each_of(found.evidence));
+    json.raw("witness", each_of(found.witness)).number("operations", count_in_file(operations));
     const bool has_prefix = found.prefix_end != client_operation::never;
-    made.number("prefix_line", has_prefix ? line_at(operations, found.prefix_end) : 0);
-    made.text("order", file.order).raw("notes", json_texts(file.notes));
-    return made.number("steps", found.steps).done() + "\n";
+    json.number("prefix_line", has_prefix ? line_at(operations, found.prefix_end) : 0);
+    json.text("order", file.order).raw("notes", json_texts(file.notes));
+    return json.number("steps", found.steps).done() + "\n";
 }
 
 history_file load_history(const check_arguments& arguments) {
@@ -286,28 +287,29 @@ int run(const check_arguments& arguments) {
 
 }  // namespace
 
-void add_check(declaration& to, session& in) {
-    const auto given = std::make_shared<check_arguments>();
-    declaration command = to.sub("check", "Check a history of any system against a model",
-                                 in.program + " check --model cas-register history.jsonl");
-    command.word({"FILE", "", "JSON, EDN or a Jepsen log; - for standard input"}, given->file);
-    command.word({"--model", "MODEL", "What the operations mean (see --list)"}, given->model);
-    command.word({"--consistency", "LEVEL", "What must hold of them (the model's usual)"},
-                 given->consistency);
+void add_check(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<check_arguments>();
+    declaration command =
+        parser.sub("check", "Check a history of any system against a model",
+                   invocation.program + " check --model cas-register history.jsonl");
+    command.word({"FILE", "", "JSON, EDN or a Jepsen log; - for standard input"}, args->file);
+    command.word({"--model", "MODEL", "Model of the operations (see --list)"}, args->model);
+    command.word({"--consistency", "LEVEL", "Consistency level (the model's default)"},
+                 args->consistency);
     command.word(
         {"--initial", "VALUE", "The initial state (empty): a value such as 0 or '', or unknown"},
-        given->initial);
-    command.word({"--format", "FORM", "json, edn or log (detected)"}, given->format);
-    command.toggle("--keyed", "Values are [key, value], as of jepsen.independent", given->keyed);
+        args->initial);
+    command.word({"--format", "FORM", "json, edn or log (detected)"}, args->format);
+    command.toggle("--keyed", "Values are [key, value], as in jepsen.independent", args->keyed);
     command.number(
         {"--steps-max", "N", "Stop after this many steps (20000000, and 200 per operation)"},
-        {1, UINT64_MAX}, given->steps_max);
-    command.word({"--memory-max", "SIZE", "Stop at this much memory (4GiB)"}, given->memory_max);
-    command.toggle("--line-order", "Ignore the time and index of events", given->line_order);
-    command.toggle("--verbose", "Print the detected format, encoding and order", given->verbose);
-    command.toggle("--list", "Print all models and levels", given->list);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [given] { return run(*given); }; });
+        {1, UINT64_MAX}, args->steps_max);
+    command.word({"--memory-max", "SIZE", "Stop at this much memory (4GiB)"}, args->memory_max);
+    command.toggle("--line-order", "Ignore the time and index of events", args->line_order);
+    command.toggle("--verbose", "Print the detected format, encoding and order", args->verbose);
+    command.toggle("--list", "Print all models and levels", args->list);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] { invocation.chosen = [args] { return run(*args); }; });
 }
 
 }  // namespace partita::cli

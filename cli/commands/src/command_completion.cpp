@@ -8,24 +8,26 @@
 namespace partita::cli {
 namespace {
 
-int complete(const session& in, const std::string& shell) {
-    const command_tree tree = tree_of(*in.declared);
+int complete(const session& invocation, const std::string& shell) {
+    const command_tree tree = tree_of(*invocation.declared);
     std::vector<std::string> names;
-    for (const application& each : in.applications) names.push_back(each.name);
-    if (shell == "bash") print(bash_completion(in.program, tree, names));
-    if (shell == "zsh") print(zsh_completion(in.program, tree, names));
-    if (shell == "fish") print(fish_completion(in.program, tree, names));
+    for (const application& each : invocation.applications) names.push_back(each.name);
+    if (shell == "bash") print(bash_completion(invocation.program, tree, names));
+    if (shell == "zsh") print(zsh_completion(invocation.program, tree, names));
+    if (shell == "fish") print(fish_completion(invocation.program, tree, names));
     return exit_code::holds;
 }
 
 }  // namespace
 
-void add_completion(declaration& to, session& in) {
+void add_completion(declaration& parser, session& invocation) {
     const auto shell = std::make_shared<std::string>();
-    declaration command = to.sub("completion", "Print a completion script for a shell",
-                                 "source <(" + in.program + " completion bash)");
+    declaration command = parser.sub("completion", "Print a completion script for a shell",
+                                     "source <(" + invocation.program + " completion bash)");
     command.choice({"SHELL", "", "bash, zsh or fish", true}, {"bash", "zsh", "fish"}, *shell);
-    command.chosen([&in, shell] { in.chosen = [&in, shell] { return complete(in, *shell); }; });
+    command.chosen([&invocation, shell] {
+        invocation.chosen = [&invocation, shell] { return complete(invocation, *shell); };
+    });
 }
 
 }  // namespace partita::cli

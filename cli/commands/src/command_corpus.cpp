@@ -25,96 +25,99 @@ struct corpus_arguments {
 };
 using given_arguments = std::shared_ptr<corpus_arguments>;
 
-/// Declares one action of `corpus`, with what all of them take.
-declaration action(declaration& to, session& in, const given_arguments& given,
-                   const std::string& name, const std::string& about, const std::string& example,
-                   const std::function<int(const session&, const corpus_arguments&)>& does) {
-    declaration made = to.sub(name, about, in.program + " corpus " + example);
-    declare_corpus(made, given->corpus);
-    made.toggle("--json", "Print JSON", given->json);
-    made.chosen(
-        [&in, given, does] { in.chosen = [&in, given, does] { return does(in, *given); }; });
-    return made;
+/// Declares one action of `corpus` with the common options.
+declaration action(declaration& parser, session& invocation, const given_arguments& args,
+                   const std::string& name, const std::string& help, const std::string& example,
+                   const std::function<int(const session&, const corpus_arguments&)>& handler) {
+    declaration command = parser.sub(name, help, invocation.program + " corpus " + example);
+    declare_corpus(command, args->corpus);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args, handler] {
+        invocation.chosen = [&invocation, args, handler] { return handler(invocation, *args); };
+    });
+    return command;
 }
 
-corpus_action with(const corpus_arguments& given) { return {given.corpus, given.json}; }
+corpus_action with(const corpus_arguments& args) { return {args.corpus, args.json}; }
 
-void declare(declaration& to, corpus_filter& into) {
-    to.word({"--application", "NAME", "Only those of that application"}, into.application);
-    to.word({"--property", "NAME", "Only those that violate it"}, into.property);
-    to.word({"--status", "STATUS", "Only those that are open, reproduces, fixed or stale"},
-            into.status);
-    to.word({"--before", "DATE", "Only those found before it, such as 2026-12-01"}, into.before);
+void declare(declaration& parser, corpus_filter& filter) {
+    parser.word({"--application", "NAME", "Only entries of this application"}, filter.application);
+    parser.word({"--property", "NAME", "Only entries that violate this property"}, filter.property);
+    parser.word({"--status", "STATUS", "Only this status: open, reproduces, fixed or stale"},
+                filter.status);
+    parser.word({"--before", "DATE", "Only entries found before DATE, such as 2026-12-01"},
+                filter.before);
 }
 
-void add_readers(declaration& to, session& in) {
-    auto given = std::make_shared<corpus_arguments>();
-    declaration made = action(to, in, given, "list", "All counterexamples", "list --json",
-                              [](const session&, const corpus_arguments& it) {
-                                  return list_corpus(with(it), it.filter);
-                              });
-    declare(made, given->filter);
+void add_readers(declaration& parser, session& invocation) {
+    auto args = std::make_shared<corpus_arguments>();
+    declaration command = action(parser, invocation, args, "list", "List counterexamples",
+                                 "list --json", [](const session&, const corpus_arguments& it) {
+                                     return list_corpus(with(it), it.filter);
+                                 });
+    declare(command, args->filter);
 
-    given = std::make_shared<corpus_arguments>();
+    args = std::make_shared<corpus_arguments>();
     action(
-        to, in, given, "show", "One counterexample, as it is exported", "show 3f9c",
+        parser, invocation, args, "show", "Print one counterexample in export format", "show 3f9c",
         [](const session&, const corpus_arguments& it) { return show_entry(with(it), it.target); })
-        .word({"ID", "", "Its first digits, at least four", true}, given->target);
+        .word({"ID", "", "Id prefix, at least four digits", true}, args->target);
 
-    given = std::make_shared<corpus_arguments>();
-    made =
-        action(to, in, given, "export", "Write counterexamples as text, a file each",
+    args = std::make_shared<corpus_arguments>();
+    command =
+        action(parser, invocation, args, "export", "Write each counterexample to a text file",
                "export --all --out regressions", [](const session&, const corpus_arguments& read) {
                    if (read.all != read.target.empty())
                        throw failure("corpus export: expected an ID or --all");
                    return export_entries(with(read), read.target, *read.out);
                });
-    made.word({"ID", "", "Its first digits, at least four"}, given->target);
-    made.toggle("--all", "All of them", given->all);
-    made.word({"--out", "DIR", "Where to; made when it is not there", true}, given->out);
+    command.word({"ID", "", "Id prefix, at least four digits"}, args->target);
+    command.toggle("--all", "Export all counterexamples", args->all);
+    command.word({"--out", "DIR", "Output directory; created if missing", true}, args->out);
 }
 
-void add_writers(declaration& to, session& in) {
-    auto given = std::make_shared<corpus_arguments>();
-    declaration made =
-        action(to, in, given, "add", "Run a schedule and keep it if it does not hold",
-               "add lost.schedule", [](const session& from, const corpus_arguments& it) {
-                   return add_file(from, with(it), it.target, isolation_of(it.workers));
+void add_writers(declaration& parser, session& invocation) {
+    auto args = std::make_shared<corpus_arguments>();
+    declaration command =
+        action(parser, invocation, args, "add", "Run a schedule and keep it if it does not hold",
+               "add lost.schedule", [](const session& program, const corpus_arguments& it) {
+                   return add_file(program, with(it), it.target, isolation_of(it.workers));
                });
-    made.word({"FILE", "", "A schedule file", true}, given->target);
-    declare(made, given->workers, false);
+    command.word({"FILE", "", "A schedule file", true}, args->target);
+    declare(command, args->workers, false);
 
-    given = std::make_shared<corpus_arguments>();
-    made = action(to, in, given, "remove", "Remove a counterexample, or many", "remove 3f9c",
-                  [](const session&, const corpus_arguments& it) {
-                      return remove_entries(with(it), it.target, it.filter);
-                  });
-    made.word({"ID", "", "Its first digits, at least four"}, given->target);
-    declare(made, given->filter);
+    args = std::make_shared<corpus_arguments>();
+    command = action(parser, invocation, args, "remove", "Remove counterexamples by id or filter",
+                     "remove 3f9c", [](const session&, const corpus_arguments& it) {
+                         return remove_entries(with(it), it.target, it.filter);
+                     });
+    command.word({"ID", "", "Id prefix, at least four digits"}, args->target);
+    declare(command, args->filter);
 
-    given = std::make_shared<corpus_arguments>();
-    action(to, in, given, "import", "Add exported files", "import regressions/*.schedule",
+    args = std::make_shared<corpus_arguments>();
+    action(parser, invocation, args, "import", "Add exported files",
+           "import regressions/*.schedule",
            [](const session&, const corpus_arguments& it) {
                return import_files(with(it), it.targets);
            })
-        .words({"FILE", "", "What corpus export wrote", true}, given->targets);
+        .words({"FILE", "", "Files written by corpus export", true}, args->targets);
 
-    given = std::make_shared<corpus_arguments>();
-    action(to, in, given, "merge", "Add all of another corpus", "merge other.db",
+    args = std::make_shared<corpus_arguments>();
+    action(parser, invocation, args, "merge", "Add all entries of another corpus", "merge other.db",
            [](const session&, const corpus_arguments& it) {
                return merge_corpus(with(it), it.target);
            })
-        .word({"FILE", "", "The other corpus", true}, given->target);
+        .word({"FILE", "", "The other corpus", true}, args->target);
 }
 
 }  // namespace
 
-void add_corpus(declaration& to, session& in) {
-    declaration command = to.sub("corpus", "Look at and change the store of counterexamples",
-                                 in.program + " corpus list");
+void add_corpus(declaration& parser, session& invocation) {
+    declaration command = parser.sub("corpus", "Inspect and edit the store of counterexamples",
+                                     invocation.program + " corpus list");
     command.needs_sub();
-    add_readers(command, in);
-    add_writers(command, in);
+    add_readers(command, invocation);
+    add_writers(command, invocation);
 }
 
 }  // namespace partita::cli

@@ -19,7 +19,7 @@ struct faults_arguments {
     bool json = false;
 };
 
-/// Those of everybody, then those of the application.
+/// The built-in faults, then the application's.
 std::vector<fault_line> lines_for(const application* application) {
     std::vector<fault_line> all = fault_lines();
     if (application == nullptr) return all;
@@ -32,9 +32,9 @@ std::vector<fault_line> lines_for(const application* application) {
     return all;
 }
 
-int print_faults(const session& in, const faults_arguments& given) {
+int print_faults(const session& invocation, const faults_arguments& args) {
     const application* const chosen =
-        given.application ? need(find_application(in, *given.application)) : nullptr;
+        args.application ? need(find_application(invocation, *args.application)) : nullptr;
     const std::vector<fault_line> all = lines_for(chosen);
     std::vector<std::string> objects;
     std::size_t widest = 0;
@@ -46,7 +46,7 @@ int print_faults(const session& in, const faults_arguments& given) {
                               .text("about", each.about)
                               .done());
     }
-    if (given.json) {
+    if (args.json) {
         print(json_array(objects) + "\n");
         return exit_code::holds;
     }
@@ -63,13 +63,15 @@ int print_faults(const session& in, const faults_arguments& given) {
 
 }  // namespace
 
-void add_faults(declaration& to, session& in) {
-    const auto given = std::make_shared<faults_arguments>();
-    declaration command =
-        to.sub("faults", "What can go wrong, as schedules write it", in.program + " faults kv");
-    command.word({"APP", "", "With what only this application suffers from"}, given->application);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return print_faults(in, *given); }; });
+void add_faults(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<faults_arguments>();
+    declaration command = parser.sub("faults", "List the faults and their schedule syntax",
+                                     invocation.program + " faults kv");
+    command.word({"APP", "", "Include this application's custom faults"}, args->application);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return print_faults(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

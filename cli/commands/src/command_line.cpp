@@ -18,9 +18,8 @@ namespace partita::cli {
 namespace {
 
 constexpr const char* program_about =
-    "Runs a distributed application under a virtual clock and network, searches the ways in which "
-    "the\n"
-    "world could have gone otherwise, and hands back the smallest one that breaks a property.\n"
+    "Runs a distributed application with a virtual clock and network, searches its faults and\n"
+    "message orders, and reports the smallest schedule that violates a property.\n"
     "Exit codes: 0 holds, 1 violated, 2 bad input, 3 nondeterminism, 4 inconclusive.";
 
 std::string name_of(int argc, char** argv) {
@@ -58,47 +57,49 @@ void adapt_help(CLI::App& root, const std::string& program, const application& o
     }
 }
 
-void declare_all(CLI::App& root, session& in, const optional_parts& parts) {
-    root.footer("\nExample: " + in.program + " exhaust lampson-2pc --nodes 4");
+void declare_all(CLI::App& root, session& invocation, const optional_parts& parts) {
+    root.footer("\nExample: " + invocation.program + " exhaust lampson-2pc --nodes 4");
     root.set_version_flag("--version", build_in_words());
     root.require_subcommand(1);
-    declaration to(root);
+    declaration parser(root);
     for (const auto add :
          {add_new,    add_list,   add_faults,  add_run,      add_explore, add_exhaust,   add_replay,
           add_shrink, add_corpus, add_regress, add_campaign, add_bisect,  add_trace,     add_check,
           add_node,   add_ask,    add_members, add_switch,   add_cluster, add_completion}) {
-        add(to, in);
+        add(parser, invocation);
     }
-    for (const auto add : parts.commands) add(to, in);
-    const bool is_stock = find_application(in, "lampson-2pc") && find_application(in, "kv");
-    if (!is_stock && !in.applications.empty())
-        adapt_help(root, in.program, in.applications.front());
-    in.declared = &root;
+    for (const auto add : parts.commands) add(parser, invocation);
+    const bool is_stock =
+        find_application(invocation, "lampson-2pc") && find_application(invocation, "kv");
+    if (!is_stock && !invocation.applications.empty())
+        adapt_help(root, invocation.program, invocation.applications.front());
+    invocation.declared = &root;
 }
 
-/// The sub-command that was being read: `partita corpus list`.
+/// The sub-command being parsed: `partita corpus list`.
 std::string path_to(const CLI::App& root, const std::string& program) {
     std::string path = program;
-    for (const CLI::App* at = &root; !at->get_subcommands().empty();) {
-        at = at->get_subcommands().front();
-        path += " " + at->get_name();
+    for (const CLI::App* command = &root; !command->get_subcommands().empty();) {
+        command = command->get_subcommands().front();
+        path += " " + command->get_name();
     }
     return path;
 }
 
-/// What CLI11 says, on one line.
+/// Puts a message on one line.
 std::string one_line(std::string text) {
-    for (char& letter : text) letter = letter == '\n' || letter == '\r' ? ' ' : letter;
+    for (char& character : text)
+        character = character == '\n' || character == '\r' ? ' ' : character;
     return text.substr(0, text.find_last_not_of(" .") + 1);
 }
 
 std::size_t edit_distance(std::string_view first, std::string_view second) {
     std::vector<std::size_t> row(second.size() + 1);
     std::iota(row.begin(), row.end(), std::size_t{0});
-    for (const char letter : first) {
+    for (const char character : first) {
         std::size_t diagonal = row[0]++;
         for (std::size_t index = 1; index < row.size(); ++index) {
-            const std::size_t replaced = diagonal + (letter == second[index - 1] ? 0 : 1);
+            const std::size_t replaced = diagonal + (character == second[index - 1] ? 0 : 1);
             diagonal =
                 std::exchange(row[index], std::min({replaced, row[index] + 1, row[index - 1] + 1}));
         }
@@ -116,14 +117,14 @@ std::string suggestion(const std::string& word, const std::vector<Named>& choice
             if (edit_distance(word, each.name) == distance) closest.push_back(each.name);
         }
     }
-    // Omitting a letter is the most common slip.
+    // Omitting a letter is the most common typo.
     std::ranges::stable_sort(closest, std::greater{},
                              [](const std::string& it) { return it.size(); });
     return closest.empty() ? "" : "did you mean " + closest.front() + "?";
 }
 
-/// What was wrong, and where no sub-command was recognised, which there are.
-std::string complaint(const CLI::App& root, const CLI::ParseError& wrong) {
+/// Describes a parse error. Lists the sub-commands if none was recognised.
+std::string complaint(const CLI::App& root, const CLI::ParseError& error) {
     const CLI::App* command = &root;
     while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
     const command_tree tree = tree_of(*command);
@@ -136,7 +137,7 @@ std::string complaint(const CLI::App& root, const CLI::ParseError& wrong) {
         return "unknown sub-command '" + one_line(extras.front()) +
                "': " + (hint.empty() ? expected : hint);
     }
-    if (extras.empty()) return one_line(wrong.what());
+    if (extras.empty()) return one_line(error.what());
     const auto flag =
         std::ranges::find_if(extras, [](const auto& it) { return it.starts_with('-'); });
     if (flag == extras.end()) return "unexpected argument '" + one_line(extras.front()) + "'";
@@ -144,17 +145,18 @@ std::string complaint(const CLI::App& root, const CLI::ParseError& wrong) {
     return "unknown option " + one_line(*flag) + (hint.empty() ? "" : ": " + hint);
 }
 
-int parse_and_run(CLI::App& root, session& in, int argc, char** argv) {
+int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
     try {
         root.parse(argc, argv);
     } catch (const CLI::CallForHelp&) {
         print(root.help());
     } catch (const CLI::CallForVersion&) {
         print(build_in_words() + "\n");
-    } catch (const CLI::ParseError& wrong) {
-        throw failure(complaint(root, wrong) + " (see " + path_to(root, in.program) + " --help)");
+    } catch (const CLI::ParseError& error) {
+        throw failure(complaint(root, error) + " (see " + path_to(root, invocation.program) +
+                      " --help)");
     }
-    const int code = in.chosen ? in.chosen() : exit_code::holds;
+    const int code = invocation.chosen ? invocation.chosen() : exit_code::holds;
     finish_output();
     return code;
 }
@@ -164,18 +166,18 @@ int parse_and_run(CLI::App& root, session& in, int argc, char** argv) {
 int run_command_line(int argc, char** argv, std::vector<application> applications,
                      const optional_parts& parts) {
     if (serve_as_twin(argc, argv, applications)) return exit_code::holds;
-    session in{name_of(argc, argv), std::move(applications), {}, nullptr, parts.discovery};
-    CLI::App root(program_about, in.program);
+    session invocation{name_of(argc, argv), std::move(applications), {}, nullptr, parts.discovery};
+    CLI::App root(program_about, invocation.program);
     try {
-        declare_all(root, in, parts);
-        return parse_and_run(root, in, argc, argv);
+        declare_all(root, invocation, parts);
+        return parse_and_run(root, invocation, argc, argv);
     } catch (const interrupted&) {
         complain("interrupted");
         return exit_code::inconclusive;
-    } catch (const std::exception& wrong) {
-        // Bad input, or a system that would not give what was needed; results printed so far stand.
-        std::string line = one_line(wrong.what());
-        complain(in.program + ": " + line);
+    } catch (const std::exception& error) {
+        // Bad input or a lack of system resources. Results printed so far remain valid.
+        std::string line = one_line(error.what());
+        complain(invocation.program + ": " + line);
         return exit_code::bad_input;
     }
 }

@@ -15,10 +15,10 @@ struct list_arguments {
     bool json = false;
 };
 
-std::string line(const std::string& name, const std::string& about) {
+std::string line(const std::string& name, const std::string& help) {
     constexpr std::size_t width = 20;
     const std::string gap(name.size() < width ? width - name.size() : 1, ' ');
-    return "    " + name + gap + about + "\n";
+    return "    " + name + gap + help + "\n";
 }
 
 std::string about_parameter(const parameter& declared) {
@@ -112,14 +112,14 @@ std::string declared_json(const application& application) {
         .done();
 }
 
-int list(const session& in, const list_arguments& given) {
+int list(const session& invocation, const list_arguments& args) {
     std::vector<const application*> chosen;
-    if (given.application) {
-        chosen.push_back(need(find_application(in, *given.application)));
+    if (args.application) {
+        chosen.push_back(need(find_application(invocation, *args.application)));
     } else {
-        for (const application& each : in.applications) chosen.push_back(&each);
+        for (const application& each : invocation.applications) chosen.push_back(&each);
     }
-    if (given.json) {
+    if (args.json) {
         print(json_each(chosen, [](const application* each) { return declared_json(*each); }) +
               "\n");
         return exit_code::holds;
@@ -129,19 +129,21 @@ int list(const session& in, const list_arguments& given) {
         return exit_code::holds;
     }
     for (const application* each : chosen) print(line(each->name, each->about).substr(4));
-    print("\n" + in.program + " list NAME: its commands, properties and parameters\n");
+    print("\n" + invocation.program + " list NAME: its commands, properties and parameters\n");
     return exit_code::holds;
 }
 
 }  // namespace
 
-void add_list(declaration& to, session& in) {
-    const auto given = std::make_shared<list_arguments>();
-    declaration command = to.sub("list", "What applications there are, and what they take",
-                                 in.program + " list skeen-3pc");
-    command.word({"APP", "", "Only this application"}, given->application);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return list(in, *given); }; });
+void add_list(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<list_arguments>();
+    declaration command = parser.sub("list", "List the applications, their commands and parameters",
+                                     invocation.program + " list skeen-3pc");
+    command.word({"APP", "", "Only this application"}, args->application);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return list(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

@@ -27,17 +27,17 @@ struct members_arguments {
     security_arguments security;
 };
 
-/// What the node at that address says, or why it says nothing.
+/// Queries the node at `address` for its view.
 tl::expected<cluster_view, std::string> view_from(const std::string& address,
-                                                  const members_arguments& given,
+                                                  const members_arguments& args,
                                                   client_options options) {
-    const duration patience = given.timeout.value_or(std::chrono::seconds(10));
+    const duration patience = args.timeout.value_or(std::chrono::seconds(10));
     options.address = address;
     options.connect_max = patience;
     const auto node = client::open(options);
     if (!node) return tl::unexpected(node.error());
-    // It has to answer while this one still listens.
-    const members_request wanted{given.graph || given.dot, patience * 4 / 5};
+    // The node must answer before this client times out.
+    const members_request wanted{args.graph || args.dot, patience * 4 / 5};
     auto answer = (*node)->ask<cluster_view>(wanted, patience);
     if (!answer) return tl::unexpected(address + ": " + answer.error());
     for (const member_view& each : answer->views) {
@@ -46,76 +46,77 @@ tl::expected<cluster_view, std::string> view_from(const std::string& address,
     return std::move(*answer);
 }
 
-/// `n2 connected`, a line each but for the node itself.
-std::string members_text(const member_view& seen) {
-    std::string text = seen.node.name() + " " + seen.address + "\n";
-    for (const node_id each : seen.members) {
-        if (each == seen.node) continue;
+/// One line per member, such as `n2 connected`.
+std::string members_text(const member_view& view) {
+    std::string text = view.node.name() + " " + view.address + "\n";
+    for (const node_id each : view.members) {
+        if (each == view.node) continue;
         const bool up =
-            std::find(seen.connected.begin(), seen.connected.end(), each) != seen.connected.end();
+            std::find(view.connected.begin(), view.connected.end(), each) != view.connected.end();
         text += each.name() + (up ? " connected\n" : " not connected\n");
     }
     return text;
 }
 
-int show_graph(const cluster_view& seen, std::vector<graph_finding> found,
-               const members_arguments& given) {
-    if (given.json) {
-        print(graph_json(seen, found) + "\n");
-    } else if (given.dot) {
-        print(graph_dot(seen));
+int show_graph(const cluster_view& cluster, std::vector<graph_finding> found,
+               const members_arguments& args) {
+    if (args.json) {
+        print(graph_json(cluster, found) + "\n");
+    } else if (args.dot) {
+        print(graph_dot(cluster));
         for (const graph_finding& each : found) complain(each.explanation);
     } else {
-        print(graph_text(seen));
+        print(graph_text(cluster));
         for (const graph_finding& each : found) print(each.explanation + "\n");
     }
     return found.empty() ? exit_code::holds : exit_code::violated;
 }
 
-int show_members(const members_arguments& given) {
-    const client_options options = given.security.for_client({}, given.name);
-    const bool of_all = given.graph || given.dot;
-    if (!of_all && given.addresses.size() > 1)
+int show_members(const members_arguments& args) {
+    const client_options options = args.security.for_client({}, args.name);
+    const bool of_all = args.graph || args.dot;
+    if (!of_all && args.addresses.size() > 1)
         throw failure("expected one HOST:PORT, or --graph, which may ask several");
-    cluster_view seen;
+    cluster_view cluster;
     std::vector<std::string> troubles;
-    for (const std::string& each : given.addresses) {
-        const auto answer = view_from(each, given, options);
-        if (answer) merge(seen, *answer);
+    for (const std::string& each : args.addresses) {
+        const auto answer = view_from(each, args, options);
+        if (answer) merge(cluster, *answer);
         if (!answer) troubles.push_back(answer.error());
     }
-    if (seen.views.empty()) throw failure(troubles.front());
+    if (cluster.views.empty()) throw failure(troubles.front());
     if (of_all) {
-        std::vector<graph_finding> found = findings_in(seen);
+        std::vector<graph_finding> found = findings_in(cluster);
         for (const std::string& each : troubles) found.push_back({"no-answer", "", each});
-        return show_graph(seen, std::move(found), given);
+        return show_graph(cluster, std::move(found), args);
     }
-    print(given.json ? graph_json(seen, {}) + "\n" : members_text(seen.views.front()));
+    print(args.json ? graph_json(cluster, {}) + "\n" : members_text(cluster.views.front()));
     return exit_code::holds;
 }
 
 }  // namespace
 
-void add_members(declaration& to, session& in) {
+void add_members(declaration& parser, session& invocation) {
     using namespace std::chrono_literals;
-    const auto given = std::make_shared<members_arguments>();
+    const auto args = std::make_shared<members_arguments>();
     declaration command =
-        to.sub("members", "Say who belongs to a cluster that runs, and who sees whom",
-               in.program + " members 127.0.0.1:9001 --graph");
+        parser.sub("members", "Show the members and connections of a running cluster",
+                   invocation.program + " members 127.0.0.1:9001 --graph");
     command.words(
-        {"HOST:PORT", "", "A node; with --graph maybe several, where one does not see all", true},
-        given->addresses);
+        {"HOST:PORT", "", "A node; with --graph, several if one cannot reach all others", true},
+        args->addresses);
     command.toggle("--graph",
-                   "Ask all nodes through that one, and name those that are isolated, one-sided or "
-                   "silent; exit code 1 if there are any",
-                   given->graph);
-    command.toggle("--dot", "The same as a graph for Graphviz", given->dot);
+                   "Query all nodes through this one; report isolated, one-sided or silent nodes "
+                   "and exit 1 if there are any",
+                   args->graph);
+    command.toggle("--dot", "Like --graph, in Graphviz format", args->dot);
     command.duration({"--timeout", "DURATION", "How long to wait for the answers (10s)"}, 1ms, 24h,
-                     given->timeout);
-    command.word({"--name", "NAME", "Whom the certificate names, with TLS (guest)"}, given->name);
-    given->security.declare(command);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [given] { return show_members(*given); }; });
+                     args->timeout);
+    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
+    args->security.declare(command);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen(
+        [&invocation, args] { invocation.chosen = [args] { return show_members(*args); }; });
 }
 
 }  // namespace partita::cli

@@ -69,14 +69,15 @@ int create_project(const std::string& path) {
 
 }  // namespace
 
-void add_new(declaration& to, session& in) {
+void add_new(declaration& parser, session& invocation) {
     const auto path = std::make_shared<std::string>();
     declaration command =
-        to.sub("new", "Create a project with an application, a property and a test",
-               in.program + " new my-app");
+        parser.sub("new", "Create a project with an application, a property and a test",
+                   invocation.program + " new my-app");
     command.word({"DIR", "", "The directory to create; its name is the application's", true},
                  *path);
-    command.chosen([&in, path] { in.chosen = [path] { return create_project(*path); }; });
+    command.chosen(
+        [&invocation, path] { invocation.chosen = [path] { return create_project(*path); }; });
 }
 
 }  // namespace partita::cli

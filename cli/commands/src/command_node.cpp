@@ -59,12 +59,12 @@ struct node_arguments {
 };
 
 template <typename T>
-T fine(tl::expected<T, std::string> from) {
-    if (!from) throw failure(from.error());
-    return std::move(*from);
+T fine(tl::expected<T, std::string> value) {
+    if (!value) throw failure(value.error());
+    return std::move(*value);
 }
 
-// ---- what the flags come to --------------------------------------------------------------------
+// ---- options -----------------------------------------------------------------------------------
 
 /// Changes how many connections a channel has, declared or not.
 void take_parallelism(const std::string& text, std::vector<channel_options>& channels) {
@@ -98,93 +98,93 @@ parameter_values values_in(const std::vector<std::string>& parameters) {
     return values;
 }
 
-overlay_options overlay_in(const application& application, const node_arguments& given) {
-    overlay_options made = fine(parse_overlay(given.overlay, application.overlays));
-    if (row_of(made).takes_all) {
-        throw failure("--overlay " + given.overlay +
+overlay_options overlay_in(const application& application, const node_arguments& args) {
+    overlay_options options = fine(parse_overlay(args.overlay, application.overlays));
+    if (row_of(options).takes_all) {
+        throw failure("--overlay " + args.overlay +
                       ": expected one that can be joined; this one needs the names of all members");
     }
-    for (const std::string& each : given.contacts) {
+    for (const std::string& each : args.contacts) {
         if (const auto read = parse_address(each); !read) throw failure("--join: " + read.error());
-        made.contacts.push_back(contact_at(each));
+        options.contacts.push_back(contact_at(each));
     }
-    const peer_spec self{node_id(given.name), given.name, {}, {}};
-    if (given.first && !make_overlay(made, self, 1)->knows_all())
+    const peer_spec self{node_id(args.name), args.name, {}, {}};
+    if (args.first && !make_overlay(options, self, 1)->knows_all())
         throw failure("--first: expected an overlay where each node knows all, such as full-mesh");
-    return made;
+    return options;
 }
 
-socket_node_options options_in(const application& application, const node_arguments& given,
+socket_node_options options_in(const application& application, const node_arguments& args,
                                const overlay_options& overlay) {
-    socket_node_options made;
-    made.channels = application.channels;
-    made.name = given.name;
-    made.cluster = given.security.cluster;
-    made.listen = given.listen;
-    made.advertise = given.advertise;
-    if (!given.contacts.empty()) made.towards = given.contacts.front();
-    made.role = role_text(overlay);
-    for (const std::string& each : given.parallelism) take_parallelism(each, made.channels);
-    made.overlay_with = [overlay](const peer_spec& self, std::uint64_t incarnation) {
+    socket_node_options options;
+    options.channels = application.channels;
+    options.name = args.name;
+    options.cluster = args.security.cluster;
+    options.listen = args.listen;
+    options.advertise = args.advertise;
+    if (!args.contacts.empty()) options.towards = args.contacts.front();
+    options.role = role_text(overlay);
+    for (const std::string& each : args.parallelism) take_parallelism(each, options.channels);
+    options.overlay_with = [overlay](const peer_spec& self, std::uint64_t incarnation) {
         return make_overlay(overlay, self, incarnation);
     };
-    made.threads = given.threads;
-    if (given.busy_poll) made.busy_poll = *given.busy_poll;
-    made.security = given.security.read();
-    made.storage_directory = given.data;
-    if (given.connections_max) made.limits.connections_max = *given.connections_max;
-    if (given.frame_bytes_max) made.limits.frame_bytes_max = *given.frame_bytes_max;
-    if (given.queue_bytes_max) made.limits.queue_bytes_max = *given.queue_bytes_max;
-    return made;
+    options.threads = args.threads;
+    if (args.busy_poll) options.busy_poll = *args.busy_poll;
+    options.security = args.security.read();
+    options.storage_directory = args.data;
+    if (args.connections_max) options.limits.connections_max = *args.connections_max;
+    if (args.frame_bytes_max) options.limits.frame_bytes_max = *args.frame_bytes_max;
+    if (args.queue_bytes_max) options.limits.queue_bytes_max = *args.queue_bytes_max;
+    return options;
 }
 
-// ---- what is told while it runs ----------------------------------------------------------------
+// ---- logging and startup -----------------------------------------------------------------------
 
-/// Says on standard error who comes and goes.
+/// Logs connection and membership changes to standard error.
 class newsreader {
    public:
     using accepts = messages<node_up, node_down, member_joined, member_left>;
     explicit newsreader(node& here) : here_(&here) {}
     void on_start(context& self) { self.monitor_nodes(); }
-    void on_message(context& self, const node_up& it) { say(self, it.node.name() + " up"); }
-    void on_message(context& self, const node_down& it) {
-        say(self, it.node.name() + " down: " + it.reason);
+    void on_message(context& self, const node_up& event) { say(self, event.node.name() + " up"); }
+    void on_message(context& self, const node_down& event) {
+        say(self, event.node.name() + " down: " + event.reason);
     }
-    void on_message(context& self, const member_joined& it) {
-        say(self, it.node.name() + (knows_all() ? " joined" : " is to be a neighbour"));
+    void on_message(context& self, const member_joined& event) {
+        say(self, event.node.name() + (knows_all() ? " joined" : " is to be a neighbour"));
     }
-    void on_message(context& self, const member_left& it) {
-        say(self, it.node.name() + (knows_all() ? " left" : " is to be a neighbour no longer"));
+    void on_message(context& self, const member_left& event) {
+        say(self, event.node.name() + (knows_all() ? " left" : " is to be a neighbour no longer"));
     }
 
    private:
-    /// Where a node knows some, whom it wants as neighbours says nothing about who belongs.
+    /// With partial views, the events concern neighbours, not membership.
     [[nodiscard]] bool knows_all() const { return here_->overlay().knows_all(); }
-    static void say(const context& self, const std::string& what) {
-        complain(self.self().node.name() + ": " + what);
+    static void say(const context& self, const std::string& message) {
+        complain(self.self().node.name() + ": " + message);
     }
 
     node* here_;
 };
 
-/// Starts the application, at once or when it is known who its first nodes are.
+/// Starts the application, immediately or once its first nodes are known.
 class starter {
    public:
-    starter(const application& of, const node_arguments& given)
-        : of_(of), first_(given.first), values_(values_in(given.parameters)) {
+    starter(const application& app, const node_arguments& args)
+        : app_(app), first_(args.first), values_(values_in(args.parameters)) {
         if (!first_) {
-            const settings parameters = need(deployed_settings_of(of, values_));
-            set_status({parameters, naming_problem(given.name, parameters)});
+            const settings parameters = need(deployed_settings_of(app, values_));
+            set_status({parameters, naming_problem(args.name, parameters)});
             return;
         }
         const std::string flag = "--first " + std::to_string(*first_) + ": ";
         if (values_.contains("nodes")) throw failure(flag + "nodes=... says who they are");
-        if (given.data.empty())
+        if (args.data.empty())
             throw failure(flag + "expected --data DIR, too: no node may forget whom it has chosen");
         parameter_values counted = values_;
         counted["nodes"] = std::to_string(*first_);
-        set_status({need(deployed_settings_of(of, counted)),
-                    of.name + " waits until the first " + counted["nodes"] +
+        set_status({need(deployed_settings_of(app, counted)),
+                    app.name + " waits until the first " + counted["nodes"] +
                         " nodes have met (--join, --discover)"});
     }
 
@@ -194,21 +194,22 @@ class starter {
     }
 
     void start(node& here) {
-        if (!of_.start) return;
+        if (!app_.start) return;
         const std::string name = here.id().name();
         if (!first_ && !status()->obstacle.empty()) complain(name + ": " + status()->obstacle);
-        if (!first_) return of_.start(here, status()->parameters);
+        if (!first_) return app_.start(here, status()->parameters);
         here.spawn<founder>(
             "partita.founder",
-            founding_options{*first_,
-                             [this, &here, name](const std::vector<std::string>& names) {
-                                 complain(name + ": the first nodes are " + joined(names));
-                                 parameter_values known = values_;
-                                 known["nodes"] = joined(names, ",");
-                                 set_status({need(deployed_settings_of(of_, known)), ""});
-                                 of_.start(here, status()->parameters);
-                             },
-                             [name](const std::string& why) { complain(name + ": " + why); }});
+            founding_options{
+                *first_,
+                [this, &here, name](const std::vector<std::string>& names) {
+                    complain(name + ": the first nodes are " + joined(names));
+                    parameter_values values = values_;
+                    values["nodes"] = joined(names, ",");
+                    set_status({need(deployed_settings_of(app_, values)), ""});
+                    app_.start(here, status()->parameters);
+                },
+                [name](const std::string& reason) { complain(name + ": " + reason); }});
     }
 
    private:
@@ -220,27 +221,27 @@ class starter {
     [[nodiscard]] std::string naming_problem(const std::string& name,
                                              const settings& parameters) const {
         const bool follows_overlay =
-            std::ranges::count(of_.parameters, "members", &parameter::name) != 0 &&
+            std::ranges::count(app_.parameters, "members", &parameter::name) != 0 &&
             parameters.is("members", "overlay");
         const std::vector<node_id> nodes = nodes_of(parameters);
         if (follows_overlay || !parse_number(parameters.value("nodes")) ||
             std::ranges::count(nodes, node_id(name)) != 0)
             return {};
-        return of_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
+        return app_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
                ", and this one is " + name + ": start each node with nodes=" + name +
                ",... or with --first " + parameters.value("nodes") + " --data DIR";
     }
 
-    const application& of_;
+    const application& app_;
     std::optional<std::uint64_t> first_;
     parameter_values values_;
     std::mutex mutex_;
     std::shared_ptr<const application_status> status_;
 };
 
-// ---- its life ----------------------------------------------------------------------------------
+// ---- lifecycle ---------------------------------------------------------------------------------
 
-/// Each peer takes some, and the usual soft limit is for programs that use select().
+/// Each peer needs descriptors, and the default soft limit is meant for select().
 void open_as_many_files_as_may_be() {
     rlimit files{};
     if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
@@ -256,56 +257,55 @@ sigset_t end_signals() {
     return set;
 }
 
-/// Until one of the signals; says meanwhile how the node is, if that is wanted.
-void await_end(const sigset_t& signals, socket_node& here, node_watch& seen,
-               std::optional<duration> every) {
+/// Waits for one of the signals, printing health lines if requested.
+void await_end(const sigset_t& signals, socket_node& here, node_watch& watch,
+               std::optional<duration> interval) {
     health_line health;
-    const duration pause = every.value_or(std::chrono::hours(24));
+    const duration pause = interval.value_or(std::chrono::hours(24));
     timespec most{};
     most.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(pause).count();
     most.tv_nsec = (pause % std::chrono::seconds(1)).count();
     for (;;) {
         if (sigtimedwait(&signals, nullptr, &most) > 0) return;
-        if (errno == EAGAIN && every)
-            complain(here.self().name + ": " + health.next(here, seen, pause));
+        if (errno == EAGAIN && interval)
+            complain(here.self().name + ": " + health.next(here, watch, pause));
     }
 }
 
-/// Commands that run are answered, new ones refused, and what still waits to be sent leaves before
-/// the node does.
+/// Refuses new commands, then waits for running commands and queued messages.
 void drain(socket_node& here, open_commands& open, duration most) {
-    const time_point until = steady_now() + most;
-    const auto wait_while = [until](const auto& holds) {
-        while (steady_now() < until && holds())
+    const time_point deadline = steady_now() + most;
+    const auto wait_while = [deadline](const auto& holds) {
+        while (steady_now() < deadline && holds())
             std::this_thread::sleep_for(std::chrono::milliseconds(10));
     };
     open.take_no_more();
     wait_while([&] { return open.count() != 0; });
-    // Commands are on their way from guests who were just answered: they are to hear that this one
-    // takes no more, and not to wonder whether it was run.
-    const time_point heard = steady_now() + std::chrono::milliseconds(250);
-    wait_while([heard] { return steady_now() < heard; });
+    // Clients that were just answered may have another command in flight. Give them a definite
+    // refusal instead of an unknown outcome.
+    const time_point grace_end = steady_now() + std::chrono::milliseconds(250);
+    wait_while([grace_end] { return steady_now() < grace_end; });
     wait_while([&] { return here.count().queued_bytes != 0; });
 }
 
-/// Ends the node when its disk refuses: actors die of that, and whoever runs it is to notice.
+/// Stops the node on a disk error, which kills actors, so that the operator notices.
 class disk_alarm {
    public:
-    void raise(const std::string& why) {
+    void raise(const std::string& reason) {
         {
             const std::lock_guard guard(mutex_);
-            why_ = why;
+            reason_ = reason;
         }
         ::kill(::getpid(), SIGTERM);
     }
     [[nodiscard]] std::string why() {
         const std::lock_guard guard(mutex_);
-        return why_;
+        return reason_;
     }
 
    private:
     std::mutex mutex_;
-    std::string why_;  // empty: all is well
+    std::string reason_;  // empty if there was no error
 };
 
 std::string name_of_this_host() {
@@ -315,108 +315,115 @@ std::string name_of_this_host() {
     return name.data();
 }
 
-int be_node(const session& in, node_arguments given) {
-    if (given.name.empty()) given.name = name_of_this_host();
-    const application of = *need(find_application(in, given.application));
-    starter begins(of, given);
-    const overlay_options overlay = overlay_in(of, given);
+int be_node(const session& invocation, node_arguments args) {
+    if (args.name.empty()) args.name = name_of_this_host();
+    const application app = *need(find_application(invocation, args.application));
+    starter launcher(app, args);
+    const overlay_options overlay = overlay_in(app, args);
     open_commands open;
     disk_alarm disk;
-    socket_node_options options = options_in(of, given, overlay);
-    options.serve = command_service(of, open, [&begins] { return begins.status(); });
-    options.disk_failed = [&disk](const std::string& why) { disk.raise(why); };
-    if (given.discovery && in.discovery == nullptr)
+    socket_node_options options = options_in(app, args, overlay);
+    options.serve = command_service(app, open, [&launcher] { return launcher.status(); });
+    options.disk_failed = [&disk](const std::string& reason) { disk.raise(reason); };
+    if (args.discovery && invocation.discovery == nullptr)
         throw failure("--discover: this program must link partita::cli, not partita::main");
-    const discovery_starter discovery = given.discovery ? in.discovery(*given.discovery) : nullptr;
-    if (given.trace) write_file(*given.trace, "");
-    node_watch seen(given.trace.has_value(), given.metrics || given.health);
-    options.events = &seen;
+    const discovery_starter discovery =
+        args.discovery ? invocation.discovery(*args.discovery) : nullptr;
+    if (args.trace) write_file(*args.trace, "");
+    node_watch watch(args.trace.has_value(), args.metrics || args.health);
+    options.events = &watch;
     options.log = complain;
 
     open_as_many_files_as_may_be();
     const sigset_t signals = end_signals();
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before there are threads
-    auto here = fine(socket_node::open(options, [&](node& fresh) {
-        know_overlays(fresh, of.overlays);
-        begins.start(fresh);
-        fresh.spawn<newsreader>("", fresh);
-        tell_what_it_sees(fresh);
+    auto here = fine(socket_node::open(options, [&](node& local) {
+        know_overlays(local, app.overlays);
+        launcher.start(local);
+        local.spawn<newsreader>("", local);
+        tell_what_it_sees(local);
     }));
-    print(given.name + " listening on " + here->self().address + "\n");
+    print(args.name + " listening on " + here->self().address + "\n");
     finish_output();
     std::shared_ptr<void> agent = discovery ? discovery(*here) : nullptr;
     std::optional<metrics_server> metrics;
-    if (given.metrics) metrics.emplace(*given.metrics, *here, seen);
-    await_end(signals, *here, seen, given.health);
+    if (args.metrics) metrics.emplace(*args.metrics, *here, watch);
+    await_end(signals, *here, watch, args.health);
     agent.reset();
     const bool is_well = disk.why().empty();
-    if (is_well) drain(*here, open, given.drain.value_or(std::chrono::seconds(5)));
+    if (is_well) drain(*here, open, args.drain.value_or(std::chrono::seconds(5)));
     metrics.reset();
     here.reset();
-    if (given.trace) write_file(*given.trace, seen.text());
-    if (!is_well) throw failure(given.name + " ends: its disk refused: " + disk.why());
+    if (args.trace) write_file(*args.trace, watch.text());
+    if (!is_well) throw failure(args.name + " ends: its disk refused: " + disk.why());
     return exit_code::holds;
 }
 
-void declare(declaration& to, node_arguments& into) {
+void declare(declaration& parser, node_arguments& args) {
     using namespace std::chrono_literals;
-    to.word({"--app", "APP", "An application (see list)", true}, into.application);
-    to.word({"--name", "NAME", "Of this node: n1 (the name of this host)"}, into.name);
-    to.word({"--listen", "HOST:PORT", "Where others connect to it; port 0: any (127.0.0.1:0)"},
-            into.listen);
-    to.word({"--advertise", "HOST:PORT", "What others dial, if that is not where it listens"},
-            into.advertise);
-    to.word({"--overlay", "KIND",
-             "full-mesh (the default), client-server:server or :client, static, hyparview, cyclon, "
-             "scamp, ..., with options: hyparview:active=4"},
-            into.overlay);
-    to.words({"--join", "HOST:PORT", "A node to join; may be repeated"}, into.contacts);
-    to.word({"--discover", "SOURCE",
-             "Where to find nodes to join: list:HOST:PORT,..., dns:a:NAME:PORT, dns:srv:NAME, "
-             "kubernetes:LABELS:PORT, marathon:/APP@URL"},
-            into.discovery);
-    into.security.declare(to);
-    to.number({"--threads", "N", "1 to 64 (1)"}, {1, 64}, into.threads);
-    to.duration({"--busy-poll", "DURATION",
-                 "How long a thread asks for work before it sleeps (50us); 0: not at all"},
-                0ns, 1s, into.busy_poll);
-    to.word({"--data", "DIR", "Where its storage is kept; none: in memory"}, into.data);
-    to.words({"--parallelism", "CHANNEL=N",
-              "Connections to each peer for a channel, 1 to 64; may be repeated"},
-             into.parallelism);
-    to.number({"--connections-max", "N", "Connections accepted"}, {1, 1'000'000},
-              into.connections_max);
-    to.number({"--frame-bytes-max", "N", "Bytes of one message"}, {1024, 1u << 30},
-              into.frame_bytes_max);
-    to.number({"--queue-bytes-max", "N", "Bytes that wait for one connection"},
-              {1024, std::uint64_t{1} << 40}, into.queue_bytes_max);
-    to.word({"--trace", "FILE", "Where to write all that happened, when the node ends"},
-            into.trace);
-    to.word({"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},
-            into.metrics);
-    to.duration({"--health", "DURATION", "Say on standard error how it is, that often"}, 1s, 24h,
-                into.health);
-    to.duration(
-        {"--drain", "DURATION",
-         "When it is to end, how long commands that run, and what waits to be sent, may take (5s)"},
-        0ns, 1h, into.drain);
-    to.number({"--first", "N",
-               "Waits for the first N nodes, whoever they are, and tells the application"},
-              {1, 1'000}, into.first);
-    to.words({"PARAM", "",
-              "Parameters of the application, NAME=VALUE; nodes=kv-0,kv-1,kv-2 names its nodes"},
-             into.parameters);
+    parser.word({"--app", "APP", "An application (see list)", true}, args.application);
+    parser.word({"--name", "NAME", "Node name, such as n1 (the host name)"}, args.name);
+    parser.word({"--listen", "HOST:PORT", "Listen address; port 0 picks any (127.0.0.1:0)"},
+                args.listen);
+    parser.word(
+        {"--advertise", "HOST:PORT", "Address that peers connect to, if it differs from --listen"},
+        args.advertise);
+    parser.word(
+        {"--overlay", "KIND",
+         "full-mesh (the default), client-server:server or :client, static, hyparview, cyclon, "
+         "scamp, ..., with options: hyparview:active=4"},
+        args.overlay);
+    parser.words({"--join", "HOST:PORT", "A node to join; may be repeated"}, args.contacts);
+    parser.word({"--discover", "SOURCE",
+                 "Where to find nodes to join: list:HOST:PORT,..., dns:a:NAME:PORT, dns:srv:NAME, "
+                 "kubernetes:LABELS:PORT, marathon:/APP@URL"},
+                args.discovery);
+    args.security.declare(parser);
+    parser.number({"--threads", "N", "Number of threads, 1 to 64 (1)"}, {1, 64}, args.threads);
+    parser.duration(
+        {"--busy-poll", "DURATION",
+         "How long a thread polls for work before it sleeps (50us); 0 disables polling"},
+        0ns, 1s, args.busy_poll);
+    parser.word({"--data", "DIR", "Storage directory (none: storage is in memory)"}, args.data);
+    parser.words({"--parallelism", "CHANNEL=N",
+                  "Connections to each peer for a channel, 1 to 64; may be repeated"},
+                 args.parallelism);
+    parser.number({"--connections-max", "N", "Maximum accepted connections"}, {1, 1'000'000},
+                  args.connections_max);
+    parser.number({"--frame-bytes-max", "N", "Maximum bytes per message"}, {1024, 1u << 30},
+                  args.frame_bytes_max);
+    parser.number({"--queue-bytes-max", "N", "Maximum queued bytes per connection"},
+                  {1024, std::uint64_t{1} << 40}, args.queue_bytes_max);
+    parser.word({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
+    parser.word(
+        {"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},
+        args.metrics);
+    parser.duration(
+        {"--health", "DURATION", "Print a health line to standard error at this interval"}, 1s, 24h,
+        args.health);
+    parser.duration({"--drain", "DURATION",
+                     "Time allowed at shutdown for running commands and queued messages (5s)"},
+                    0ns, 1h, args.drain);
+    parser.number(
+        {"--first", "N", "Wait for the first N nodes and pass their names to the application"},
+        {1, 1'000}, args.first);
+    parser.words(
+        {"PARAM", "",
+         "Parameters of the application, NAME=VALUE; nodes=kv-0,kv-1,kv-2 names its nodes"},
+        args.parameters);
 }
 
 }  // namespace
 
-void add_node(declaration& to, session& in) {
-    const auto given = std::make_shared<node_arguments>();
-    declaration command =
-        to.sub("node", "Run one node of an application on real sockets, until SIGTERM",
-               in.program + " node --app lampson-2pc --name n1 --listen 127.0.0.1:9001");
-    declare(command, *given);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return be_node(in, *given); }; });
+void add_node(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<node_arguments>();
+    declaration command = parser.sub(
+        "node", "Run one node of an application on real sockets, until SIGTERM",
+        invocation.program + " node --app lampson-2pc --name n1 --listen 127.0.0.1:9001");
+    declare(command, *args);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return be_node(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

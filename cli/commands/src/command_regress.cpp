@@ -36,11 +36,11 @@ struct regress_arguments {
     bool json = false;
 };
 
-/// A counterexample, and what became of it.
+/// A counterexample and its replay.
 struct regression {
     stored_schedule from;
-    std::string name;     ///< that `replay` takes: digits of the id, or the file
-    std::string program;  ///< that replayed it; empty: this one
+    std::string name;     ///< argument for `replay`: id prefix or file
+    std::string program;  ///< the replaying program; empty for this one
     replayed done;
     double seconds = 0;
 };
@@ -52,16 +52,16 @@ std::vector<regression> read_one(const std::string& target, const std::string& c
     return all;
 }
 
-std::vector<regression> read_corpus(const corpus& in, std::size_t& damaged) {
+std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
     std::vector<regression> all;
-    for (counterexample& each : readable(in, &damaged)) {
-        regression made;
-        made.name = short_id(in, each.id);
-        made.from.schedule = each.schedule;
-        made.from.name = made.name;
-        made.from.in_corpus = true;
-        made.from.finding = std::move(each);
-        all.push_back(std::move(made));
+    for (counterexample& each : readable(store, &damaged)) {
+        regression entry;
+        entry.name = short_id(store, each.id);
+        entry.from.schedule = each.schedule;
+        entry.from.name = entry.name;
+        entry.from.in_corpus = true;
+        entry.from.finding = std::move(each);
+        all.push_back(std::move(entry));
     }
     return all;
 }
@@ -69,10 +69,10 @@ std::vector<regression> read_corpus(const corpus& in, std::size_t& damaged) {
 std::vector<regression> read_directory(const std::string& directory) {
     std::vector<regression> all;
     for (const auto& file : schedule_files_in(directory)) {
-        regression made;
-        made.name = file.string();
-        made.from = read_schedule(file);
-        all.push_back(std::move(made));
+        regression entry;
+        entry.name = file.string();
+        entry.from = read_schedule(file);
+        all.push_back(std::move(entry));
     }
     return all;
 }
@@ -88,80 +88,80 @@ std::string line_of(const regression& regression) {
 }
 
 std::string entry_json(const regression& regression) {
-    json_object made;
-    if (!regression.program.empty()) made.text("program", regression.program);
-    if (regression.from.finding) made.text("id", regression.from.finding->id);
-    made.text("name", regression.name)
+    json_object json;
+    if (!regression.program.empty()) json.text("program", regression.program);
+    if (regression.from.finding) json.text("id", regression.from.finding->id);
+    json.text("name", regression.name)
         .text("application", regression.from.schedule.application.name);
-    made.text("replay", to_text(regression.done.outcome.fit))
+    json.text("replay", to_text(regression.done.outcome.fit))
         .raw("edits", json_texts(regression.done.outcome.edits))
         .number("neighbours", regression.done.outcome.neighbours);
-    made.text("verdict", to_text(regression.done.outcome.report.verdict));
-    made.raw("violation", json_of(regression.done.outcome.report.violation));
-    made.text("status", to_text(status_of(regression.done)));
-    return made.done();
+    json.text("verdict", to_text(regression.done.outcome.report.verdict));
+    json.raw("violation", json_of(regression.done.outcome.report.violation));
+    json.text("status", to_text(status_of(regression.done)));
+    return json.done();
 }
 
-std::string replay_line(session in, const regression& regression, const std::string& corpus_file) {
-    if (!regression.program.empty()) in.program = regression.program;
-    return replay_line(in, regression.name, corpus_file);
-}
-
-junit_case test_case_of(const session& in, const regression& regression,
+std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
-    junit_case made;
-    made.name = regression.name + (regression.program.empty() ? "" : " in " + regression.program);
-    made.application = regression.from.schedule.application.name;
-    made.seconds = regression.seconds;
-    if (regression.done.is_stale()) {
-        made.ended = junit_case::result::skipped;
-        made.message = "stale: " + joined(regression.done.outcome.edits);
-    } else if (regression.done.outcome.report.verdict != verdict::holds) {
-        made.ended = junit_case::result::failed;
-        const auto& wrong = regression.done.outcome.report.violation;
-        made.message = wrong ? wrong->property + ": " + wrong->kind : "inconclusive";
-        made.details = (wrong ? wrong->explanation + "\n" : "") +
-                       to_text(regression.done.outcome.replayed) +
-                       replay_line(in, regression, corpus_file);
-    }
-    return made;
+    if (!regression.program.empty()) invocation.program = regression.program;
+    return replay_line(invocation, regression.name, corpus_file);
 }
 
-/// Replays them one after the other. Those that an interruption left out are taken away and
-/// returned.
-std::vector<regression> replay_all(const session& in, std::vector<regression>& all,
-                                   const regress_arguments& given) {
-    progress_bar bar(given.progress);
-    progress at{.trials_total = all.size()};
+junit_case test_case_of(const session& invocation, const regression& regression,
+                        const std::string& corpus_file) {
+    junit_case entry;
+    entry.name = regression.name + (regression.program.empty() ? "" : " in " + regression.program);
+    entry.application = regression.from.schedule.application.name;
+    entry.seconds = regression.seconds;
+    if (regression.done.is_stale()) {
+        entry.ended = junit_case::result::skipped;
+        entry.message = "stale: " + joined(regression.done.outcome.edits);
+    } else if (regression.done.outcome.report.verdict != verdict::holds) {
+        entry.ended = junit_case::result::failed;
+        const auto& problem = regression.done.outcome.report.violation;
+        entry.message = problem ? problem->property + ": " + problem->kind : "inconclusive";
+        entry.details = (problem ? problem->explanation + "\n" : "") +
+                        to_text(regression.done.outcome.replayed) +
+                        replay_line(invocation, regression, corpus_file);
+    }
+    return entry;
+}
+
+/// Replays the entries in order. Removes and returns those skipped after an interruption.
+std::vector<regression> replay_all(const session& invocation, std::vector<regression>& all,
+                                   const regress_arguments& args) {
+    progress_bar bar(args.progress);
+    progress status{.trials_total = all.size()};
     for (regression& each : all) {
-        const double begun = bar.seconds();
+        const double start = bar.seconds();
         try {
-            each.done = replay_stored(in, each.from, isolation_of(given.workers));
+            each.done = replay_stored(invocation, each.from, isolation_of(args.workers));
         } catch (const interrupted&) {
             break;
         }
-        each.seconds = bar.seconds() - begun;
-        ++at.trials;
-        at.failing += each.done.reproduces() ? 1 : 0;
-        bar.show(at);
+        each.seconds = bar.seconds() - start;
+        ++status.trials;
+        status.failing += each.done.reproduces() ? 1 : 0;
+        bar.show(status);
     }
-    const auto left = all.begin() + static_cast<std::ptrdiff_t>(at.trials);
+    const auto left = all.begin() + static_cast<std::ptrdiff_t>(status.trials);
     std::vector<regression> out(std::make_move_iterator(left), std::make_move_iterator(all.end()));
     all.erase(left, all.end());
     return out;
 }
 
-/// Has each program replay them all.
+/// Replays all entries in each program.
 void replay_all_in(const std::vector<std::string>& programs, std::vector<regression>& all) {
-    std::vector<stored_schedule> asked;
-    for (const regression& each : all) asked.push_back(each.from);
+    std::vector<stored_schedule> inputs;
+    for (const regression& each : all) inputs.push_back(each.from);
     std::vector<regression> done;
     for (const std::string& program : programs) {
-        std::vector<replayed> told = replay_in(program, asked);
-        for (std::size_t at = 0; at < all.size(); ++at) {
-            done.push_back(all[at]);
+        std::vector<replayed> replays = replay_in(program, inputs);
+        for (std::size_t index = 0; index < all.size(); ++index) {
+            done.push_back(all[index]);
             done.back().program = program;
-            done.back().done = std::move(told[at]);
+            done.back().done = std::move(replays[index]);
         }
     }
     all = std::move(done);
@@ -177,7 +177,7 @@ int exit_code_for(const std::vector<regression>& all) {
     return exit_code::holds;
 }
 
-void print_text(const session& in, const std::vector<regression>& all,
+void print_text(const session& invocation, const std::vector<regression>& all,
                 const std::string& corpus_file) {
     for (const regression& each : all) print(line_of(each));
     const auto count = [&](auto is) {
@@ -192,13 +192,14 @@ void print_text(const session& in, const std::vector<regression>& all,
           " stale\n");
     for (const regression& each : all) {
         if (exit_code_of(each.done) != exit_code_for(all)) continue;
-        if (exit_code_for(all) != exit_code::holds) print(replay_line(in, each, corpus_file));
+        if (exit_code_for(all) != exit_code::holds)
+            print(replay_line(invocation, each, corpus_file));
         return;
     }
 }
 
-/// Keeps what the replays came to; says how many traces were those of another build. (Only what
-/// still fails, with nothing repaired, is the same counterexample.)
+/// Stores the statuses and returns the number of updated trace hashes. A hash is updated only if
+/// the counterexample reproduces without repairs.
 std::size_t update(corpus& store, const std::vector<regression>& all) {
     std::size_t moved = 0;
     for (const regression& each : all) {
@@ -213,45 +214,47 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
     return moved;
 }
 
-int regress(const session& in, const regress_arguments& given) {
-    if (given.from && given.corpus) throw failure("--from, --corpus: expected one of the two");
-    if (given.from && given.target) throw failure("--from, ID: expected one of the two");
-    const std::string corpus_file = given.corpus.value_or(corpus_usual);
-    const bool elsewhere = !given.programs.empty();
+int regress(const session& invocation, const regress_arguments& args) {
+    if (args.from && args.corpus) throw failure("--from, --corpus: expected one of the two");
+    if (args.from && args.target) throw failure("--from, ID: expected one of the two");
+    const std::string corpus_file = args.corpus.value_or(corpus_usual);
+    const bool elsewhere = !args.programs.empty();
     std::optional<corpus> store;
-    if (!given.from && !(given.target && is_file(*given.target))) {
-        // Read first: a corpus that is not there must not be made by a regression run.
+    if (!args.from && !(args.target && is_file(*args.target))) {
+        // Open read-only first: a regression run must not create a corpus.
         store = need(corpus::open(corpus_file, corpus::access::read));
     }
     std::size_t damaged = 0;
-    std::vector<regression> all = given.target ? read_one(*given.target, corpus_file)
-                                  : store      ? read_corpus(*store, damaged)
-                                               : read_directory(*given.from);
-    const interruptions taken_down;
+    std::vector<regression> all = args.target ? read_one(*args.target, corpus_file)
+                                  : store     ? read_corpus(*store, damaged)
+                                              : read_directory(*args.from);
+    const interruptions signal_guard;
     std::vector<regression> left_out;
-    elsewhere ? replay_all_in(given.programs, all) : void(left_out = replay_all(in, all, given));
-    if (given.junit) {
+    elsewhere ? replay_all_in(args.programs, all)
+              : void(left_out = replay_all(invocation, all, args));
+    if (args.junit) {
         std::vector<junit_case> cases;
-        for (const regression& each : all) cases.push_back(test_case_of(in, each, corpus_file));
+        for (const regression& each : all)
+            cases.push_back(test_case_of(invocation, each, corpus_file));
         for (const regression& each : left_out) {
             cases.push_back({each.name, each.from.schedule.application.name,
                              junit_case::result::skipped, "interrupted", "", 0});
         }
-        write_file(*given.junit, junit_report(cases));
+        write_file(*args.junit, junit_report(cases));
     }
-    if (given.json) {
+    if (args.json) {
         std::vector<std::string> entries;
         for (const regression& each : all) entries.push_back(entry_json(each));
         print(json_array(entries) + "\n");
     } else {
-        print_text(in, all, corpus_file);
+        print_text(invocation, all, corpus_file);
     }
     if (store && !elsewhere) {
         store.reset();
         try {
             corpus writable = need(corpus::open(corpus_file, corpus::access::write));
             const std::size_t moved = update(writable, all);
-            if (moved != 0 && !given.json)
+            if (moved != 0 && !args.json)
                 print(counted(moved, "stored trace") +
                       " replaced: this build writes them otherwise\n");
         } catch (const failure& error) {
@@ -268,20 +271,23 @@ int regress(const session& in, const regress_arguments& given) {
 
 }  // namespace
 
-void add_regress(declaration& to, session& in) {
-    const auto given = std::make_shared<regress_arguments>();
-    declaration command = to.sub("regress", "Replay all counterexamples; fail when one reproduces",
-                                 in.program + " regress --from regressions --junit report.xml");
-    command.word({"ID|FILE", "", "Only that one"}, given->target);
-    command.words({"--programs", "", "Have these replay them: other builds of the application"},
-                  given->programs);
-    command.word({"--from", "DIR", "Exported files instead of a corpus"}, given->from);
-    command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, given->corpus);
-    command.word({"--junit", "FILE", "Write a JUnit report, too"}, given->junit);
-    declare(command, given->workers, false);
-    declare_progress(command, given->progress);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return regress(in, *given); }; });
+void add_regress(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<regress_arguments>();
+    declaration command =
+        parser.sub("regress", "Replay all counterexamples; fail when one reproduces",
+                   invocation.program + " regress --from regressions --junit report.xml");
+    command.word({"ID|FILE", "", "Replay only this counterexample"}, args->target);
+    command.words({"--programs", "", "Replay with these builds of the application"},
+                  args->programs);
+    command.word({"--from", "DIR", "Exported files instead of a corpus"}, args->from);
+    command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args->corpus);
+    command.word({"--junit", "FILE", "Also write a JUnit report"}, args->junit);
+    declare(command, args->workers, false);
+    declare_progress(command, args->progress);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return regress(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

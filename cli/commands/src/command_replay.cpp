@@ -31,7 +31,7 @@ struct replay_arguments {
     bool no_color = false;
 };
 
-/// What a replay is told with: the trial it ended with, once more with its whole trace.
+/// A replay and its final trial, run again with a full trace.
 struct told {
     const stored_schedule& from;
     const replayed& done;
@@ -40,32 +40,32 @@ struct told {
 };
 
 std::string json_text(const told& answer, bool with_trace) {
-    const replay_outcome& done = answer.done.outcome;
-    json_object made;
-    if (answer.from.finding) made.text("id", answer.from.finding->id);
-    made.text("application", answer.from.schedule.application.name);
-    made.text("replay", to_text(done.fit)).raw("edits", json_texts(done.edits));
-    made.text("verdict", to_text(done.report.verdict))
-        .raw("violation", json_of(done.report.violation));
-    made.text("trace_hash", to_hex(done.report.trace_hash));
+    const replay_outcome& result = answer.done.outcome;
+    json_object json;
+    if (answer.from.finding) json.text("id", answer.from.finding->id);
+    json.text("application", answer.from.schedule.application.name);
+    json.text("replay", to_text(result.fit)).raw("edits", json_texts(result.edits));
+    json.text("verdict", to_text(result.report.verdict))
+        .raw("violation", json_of(result.report.violation));
+    json.text("trace_hash", to_hex(result.report.trace_hash));
     if (answer.from.finding) {
-        made.text("stored_trace_hash", to_hex(answer.from.finding->trace_hash));
-        made.flag("same_trace", answer.from.finding->trace_hash == done.report.trace_hash);
+        json.text("stored_trace_hash", to_hex(answer.from.finding->trace_hash));
+        json.flag("same_trace", answer.from.finding->trace_hash == result.report.trace_hash);
     }
-    made.number("neighbours", done.neighbours)
-        .number("trials", done.trials)
-        .raw("schedule", to_json(done.replayed));
-    if (answer.leak) made.raw("nondeterminism", json_of(*answer.leak));
-    if (with_trace && answer.whole) made.raw("trace", json_of(answer.whole->trace));
-    return made.done() + "\n";
+    json.number("neighbours", result.neighbours)
+        .number("trials", result.trials)
+        .raw("schedule", to_json(result.replayed));
+    if (answer.leak) json.raw("nondeterminism", json_of(*answer.leak));
+    if (with_trace && answer.whole) json.raw("trace", json_of(answer.whole->trace));
+    return json.done() + "\n";
 }
 
-std::string text_of(const told& answer, const replay_arguments& given) {
+std::string text_of(const told& answer, const replay_arguments& args) {
     std::string text = indented(answer.done.outcome.replayed);
-    if (answer.whole && (given.trace || given.all || given.here.until)) {
-        table_options options = table_for_output(given.no_color);
-        options.all = given.all;
-        end_at(given.here, options);
+    if (answer.whole && (args.trace || args.all || args.here.until)) {
+        table_options options = table_for_output(args.no_color);
+        options.all = args.all;
+        end_at(args.here, options);
         text += table_of(*answer.done.of, answer.done.outcome.replayed, *answer.whole, options);
     }
     text += in_words(answer.done);
@@ -80,16 +80,17 @@ std::string text_of(const told& answer, const replay_arguments& given) {
     return answer.leak ? text + in_words(*answer.leak) : text;
 }
 
-void look_closer(told& answer, const isolation_options& with) {
+void look_closer(told& answer, const isolation_options& isolation) {
     if (!answer.done.of) return;
-    answer.whole = run_isolated(*answer.done.of, answer.done.outcome.replayed, with);
+    answer.whole = run_isolated(*answer.done.of, answer.done.outcome.replayed, isolation);
     if (answer.whole->violation && answer.whole->violation->property == "no failures") return;
-    if (auto where = isolated_determinism(*answer.done.of, answer.done.outcome.replayed, with)) {
-        answer.leak = nondeterminism{answer.done.outcome.replayed, std::move(*where)};
+    if (auto difference =
+            isolated_determinism(*answer.done.of, answer.done.outcome.replayed, isolation)) {
+        answer.leak = nondeterminism{answer.done.outcome.replayed, std::move(*difference)};
     }
 }
 
-/// A file that is a recording of real nodes, and no schedule.
+/// Returns the text of the file if it is a recording.
 std::optional<std::string> recording_in(const std::string& target) {
     std::error_code ignored;
     if (!std::filesystem::is_regular_file(target, ignored)) return std::nullopt;
@@ -97,65 +98,67 @@ std::optional<std::string> recording_in(const std::string& target) {
     return is_recording(text) ? std::optional(std::move(text)) : std::nullopt;
 }
 
-/// The schedule as it is stored, once.
-told replay_here(const session& in, const stored_schedule& from, replayed& done,
+/// Runs the schedule once, without repairs.
+told replay_here(const session& invocation, const stored_schedule& input, replayed& result,
                  const here_options& options) {
-    const application& of = *need(find_application(in, from.schedule.application.name));
-    need(check_schedule(of, from.schedule));
-    done.of = from.finding ? focused(of, from.finding->violation.property).value_or(of) : of;
-    done.outcome.replayed = meant_by(of, from);
-    done.note = note_on_steps(of, from);
-    outcome made = run_here(*done.of, done.outcome.replayed, options);
-    done.outcome.report = made;
-    done.outcome.trials = 1;
-    const bool fits = std::find(made.met.begin(), made.met.end(), false) == made.met.end();
-    done.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
+    const application& app = *need(find_application(invocation, input.schedule.application.name));
+    need(check_schedule(app, input.schedule));
+    result.of = input.finding ? focused(app, input.finding->violation.property).value_or(app) : app;
+    result.outcome.replayed = meant_by(app, input);
+    result.note = note_on_steps(app, input);
+    outcome trial = run_here(*result.of, result.outcome.replayed, options);
+    result.outcome.report = trial;
+    result.outcome.trials = 1;
+    const bool fits = std::find(trial.met.begin(), trial.met.end(), false) == trial.met.end();
+    result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
     if (!fits)
-        done.outcome.edits = {
+        result.outcome.edits = {
             "not all of its deviations were met; without --here it may be repaired"};
-    return {from, done, std::move(made), {}};
+    return {input, result, std::move(trial), {}};
 }
 
-int replay_one(const session& in, const replay_arguments& given) {
-    if (const auto text = recording_in(given.target)) {
-        if (given.here.wanted())
-            throw failure("--here, --until: expected a schedule, no recording");
-        const auto watchdog = isolation_of(given.workers).watchdog;
-        return replay_recording(in, *text, given.target,
-                                {watchdog, given.trace, given.json, given.no_color});
+int replay_one(const session& invocation, const replay_arguments& args) {
+    if (const auto text = recording_in(args.target)) {
+        if (args.here.wanted()) throw failure("--here, --until: expected a schedule, no recording");
+        const auto watchdog = isolation_of(args.workers).watchdog;
+        return replay_recording(invocation, *text, args.target,
+                                {watchdog, args.trace, args.json, args.no_color});
     }
-    const stored_schedule from = find_schedule(given.target, given.corpus);
-    const isolation_options with = isolation_of(given.workers);
-    replayed done;
-    if (!given.here.wanted()) done = replay_stored(in, from, with);
-    told result =
-        given.here.wanted() ? replay_here(in, from, done, given.here) : told{from, done, {}, {}};
-    if (!given.here.wanted()) look_closer(result, with);
-    print(given.json ? json_text(result, given.trace) : text_of(result, given));
-    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(done);
-    if (code != exit_code::holds && !given.json) print(replay_line(in, given.target, given.corpus));
+    const stored_schedule input = find_schedule(args.target, args.corpus);
+    const isolation_options isolation = isolation_of(args.workers);
+    replayed trial;
+    if (!args.here.wanted()) trial = replay_stored(invocation, input, isolation);
+    told result = args.here.wanted() ? replay_here(invocation, input, trial, args.here)
+                                     : told{input, trial, {}, {}};
+    if (!args.here.wanted()) look_closer(result, isolation);
+    print(args.json ? json_text(result, args.trace) : text_of(result, args));
+    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(trial);
+    if (code != exit_code::holds && !args.json)
+        print(replay_line(invocation, args.target, args.corpus));
     return code;
 }
 
 }  // namespace
 
-void add_replay(declaration& to, session& in) {
-    const auto given = std::make_shared<replay_arguments>();
-    declaration command =
-        to.sub("replay", "Run a stored counterexample again", in.program + " replay 3f9c --trace");
+void add_replay(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<replay_arguments>();
+    declaration command = parser.sub("replay", "Run a stored counterexample again",
+                                     invocation.program + " replay 3f9c --trace");
     command.word(
         {"ID|FILE", "",
          "First digits of a counterexample's id, a schedule file, or a recording (see cluster)",
          true},
-        given->target);
-    declare(command, given->workers, false);
-    declare_corpus(command, given->corpus);
-    declare(command, given->here);
-    command.toggle("--trace", "Print what happened as a table with a column a node", given->trace);
-    declare_all_events(command, given->all);
-    command.toggle("--json", "Print JSON", given->json);
-    command.toggle("--no-color", "No colours on a terminal either", given->no_color);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return replay_one(in, *given); }; });
+        args->target);
+    declare(command, args->workers, false);
+    declare_corpus(command, args->corpus);
+    declare(command, args->here);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
+    declare_all_events(command, args->all);
+    command.toggle("--json", "Print JSON", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return replay_one(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

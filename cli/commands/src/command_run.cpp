@@ -33,30 +33,30 @@ struct run_arguments {
     bool no_color = false;
 };
 
-std::string json_text(const subject& what, const outcome& done,
+std::string json_text(const subject& target, const outcome& result,
                       const std::optional<nondeterminism>& leak, bool with_trace) {
     std::vector<std::string> unmet;
-    for (std::size_t at = 0; at < done.met.size(); ++at) {
-        if (!done.met[at]) unmet.push_back(to_text(what.base.deviations.at(at)));
+    for (std::size_t index = 0; index < result.met.size(); ++index) {
+        if (!result.met[index]) unmet.push_back(to_text(target.base.deviations.at(index)));
     }
-    json_object made;
-    made.text("application", what.of.name).text("verdict", to_text(done.verdict));
-    made.raw("violation", json_of(done.violation)).text("trace_hash", to_hex(done.trace_hash));
-    made.raw("history", json_of(done.history)).number("events", done.counters.events);
-    made.signed_number("virtual_time_ns", done.counters.virtual_time.count());
-    made.raw("not_met", json_texts(unmet)).raw("schedule", to_json(what.base));
-    if (what.story && what.story->has_expectations())
-        made.flag("as_expected", !mismatch(*what.story, done));
-    if (leak) made.raw("nondeterminism", json_of(*leak));
-    if (with_trace) made.raw("trace", json_of(done.trace));
-    return made.done() + "\n";
+    json_object json;
+    json.text("application", target.of.name).text("verdict", to_text(result.verdict));
+    json.raw("violation", json_of(result.violation)).text("trace_hash", to_hex(result.trace_hash));
+    json.raw("history", json_of(result.history)).number("events", result.counters.events);
+    json.signed_number("virtual_time_ns", result.counters.virtual_time.count());
+    json.raw("not_met", json_texts(unmet)).raw("schedule", to_json(target.base));
+    if (target.story && target.story->has_expectations())
+        json.flag("as_expected", !mismatch(*target.story, result));
+    if (leak) json.raw("nondeterminism", json_of(*leak));
+    if (with_trace) json.raw("trace", json_of(result.trace));
+    return json.done() + "\n";
 }
 
-/// What a trial came to, without its trace.
+/// The outcome of a trial without its trace.
 struct course {
     trial_report report;
     trial_course taken;
-    bool refused = false;  ///< an actor did not accept a message, which is told from the trace
+    bool refused = false;  ///< an actor refused a message; reporting that needs the trace
 };
 PARTITA_MESSAGE(course, report, taken, refused)
 
@@ -71,121 +71,123 @@ class refusal_watch final : public observer {
     bool seen = false;
 };
 
-/// Where nobody looks at the trace, millions of events need not come here one by one. Nothing when
-/// one has to look after all.
-std::optional<outcome> run_briefly(const subject& what, const isolation_options& with) {
+/// Runs a trial without transferring its trace, which may have millions of events. Returns nullopt
+/// if the trace turns out to be needed.
+std::optional<outcome> run_briefly(const subject& target, const isolation_options& isolation) {
     const auto done = call_in_worker<course>(
         [&] {
             refusal_watch refusals;
-            // Which sites there were is told of deviations that met none.
-            const outcome made = run(what.of, what.base,
-                                     {.detail = trace_detail::notes,
-                                      .record_sites = !what.base.deviations.empty(),
-                                      .listener = &refusals});
-            return course{made, made, refusals.seen};
+            // Sites are needed to explain unmet deviations.
+            const outcome result = run(target.of, target.base,
+                                       {.detail = trace_detail::notes,
+                                        .record_sites = !target.base.deviations.empty(),
+                                        .listener = &refusals});
+            return course{result, result, refusals.seen};
         },
-        with.watchdog);
+        isolation.watchdog);
     if (!done || done->refused) return std::nullopt;
-    outcome made;
-    static_cast<trial_report&>(made) = done->report;
-    static_cast<trial_course&>(made) = done->taken;
-    return made;
+    outcome result;
+    static_cast<trial_report&>(result) = done->report;
+    static_cast<trial_course&>(result) = done->taken;
+    return result;
 }
 
-outcome trial_of(const subject& what, const run_arguments& given) {
-    if (given.here.wanted()) return run_here(what.of, what.base, given.here);
-    const isolation_options with = isolation_of(given.workers);
+outcome trial_of(const subject& target, const run_arguments& args) {
+    if (args.here.wanted()) return run_here(target.of, target.base, args.here);
+    const isolation_options isolation = isolation_of(args.workers);
     std::optional<outcome> brief;
-    const bool tells = !what.of.told.empty();  // of what only a trace has
-    if (!what.story && !given.trace && !given.all && !tells) brief = run_briefly(what, with);
-    outcome done = brief ? std::move(*brief) : run_isolated(what.of, what.base, with);
-    process_runner trials(what.of, {}, with);
-    need(check_message_types(what.of, what.base, done, trials));
-    return done;
+    const bool tells = !target.of.told.empty();  // notes need the trace
+    if (!target.story && !args.trace && !args.all && !tells) brief = run_briefly(target, isolation);
+    outcome result = brief ? std::move(*brief) : run_isolated(target.of, target.base, isolation);
+    process_runner trials(target.of, {}, isolation);
+    need(check_message_types(target.of, target.base, result, trials));
+    return result;
 }
 
-/// A trial whose worker died is told as it is; running it twice more would only take its time.
-std::optional<nondeterminism> leak_in(const subject& what, const outcome& done,
-                                      const isolation_options& with) {
-    if (done.violation && done.violation->property == "no failures") return std::nullopt;
-    auto where = isolated_determinism(what.of, what.base, with);
-    if (!where) return std::nullopt;
-    return nondeterminism{what.base, std::move(*where)};
+/// Skips a trial whose worker died: two more runs would only waste time.
+std::optional<nondeterminism> leak_in(const subject& target, const outcome& result,
+                                      const isolation_options& isolation) {
+    if (result.violation && result.violation->property == "no failures") return std::nullopt;
+    auto difference = isolated_determinism(target.of, target.base, isolation);
+    if (!difference) return std::nullopt;
+    return nondeterminism{target.base, std::move(*difference)};
 }
 
-int rewrite(const scenario& story, const outcome& done, const std::optional<nondeterminism>& leak) {
+int rewrite(const scenario& story, const outcome& result,
+            const std::optional<nondeterminism>& leak) {
     if (leak) {
         print(in_words(*leak));
         return exit_code::nondeterministic;
     }
-    const std::string text = rewritten(story, done);
+    const std::string text = rewritten(story, result);
     if (text != story.text) write_file(story.source, text);
     print(story.source + (text != story.text ? ": rewritten\n" : ": as it was\n"));
     return exit_code::holds;
 }
 
-int run(const session& in, const run_arguments& given) {
-    const subject what = subject_of(in, given.trial);
-    const bool compares = what.story && what.story->has_expectations();
-    const outcome done = trial_of(what, given);
-    if (done.violation && done.violation->kind == "bad argument")
-        throw failure(done.violation->explanation);
+int run(const session& invocation, const run_arguments& args) {
+    const subject target = subject_of(invocation, args.trial);
+    const bool compares = target.story && target.story->has_expectations();
+    const outcome result = trial_of(target, args);
+    if (result.violation && result.violation->kind == "bad argument")
+        throw failure(result.violation->explanation);
     std::optional<nondeterminism> leak;
-    if ((compares && !given.here.wanted()) || given.twice || given.rewrite)
-        leak = leak_in(what, done, isolation_of(given.workers));
-    if (given.rewrite) {
-        if (!what.story || !is_unaltered(given.trial))
+    if ((compares && !args.here.wanted()) || args.twice || args.rewrite)
+        leak = leak_in(target, result, isolation_of(args.workers));
+    if (args.rewrite) {
+        if (!target.story || !is_unaltered(args.trial))
             throw failure("--rewrite: expected a scenario file, and no options");
-        return rewrite(*what.story, done, leak);
+        return rewrite(*target.story, result, leak);
     }
-    int code = exit_code_of(done.verdict);
-    if (compares) code = mismatch(*what.story, done) ? exit_code::violated : exit_code::holds;
+    int code = exit_code_of(result.verdict);
+    if (compares) code = mismatch(*target.story, result) ? exit_code::violated : exit_code::holds;
     if (leak) code = exit_code::nondeterministic;
-    if (given.json) {
-        print(json_text(what, done, leak, given.trace));
+    if (args.json) {
+        print(json_text(target, result, leak, args.trace));
         return code;
     }
-    print(what.note);
-    if (given.trace || given.all || given.here.until) {
-        table_options table = table_for_output(given.no_color);
-        table.all = given.all;
-        end_at(given.here, table);
-        print(table_of(what.of, what.base, done, table));
+    print(target.note);
+    if (args.trace || args.all || args.here.until) {
+        table_options table = table_for_output(args.no_color);
+        table.all = args.all;
+        end_at(args.here, table);
+        print(table_of(target.of, target.base, result, table));
     }
     if (compares) {
-        (void)tell(*what.story, done);
+        (void)tell(*target.story, result);
     } else {
-        print(in_words(what.of, done, what.base));
+        print(in_words(target.of, result, target.base));
     }
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds) {
-        std::vector<std::string> again = what.words;
+        std::vector<std::string> again = target.words;
         if (leak) again.emplace_back("--twice");
-        print(run_line(in, again, {}));
+        print(run_line(invocation, again, {}));
     }
     return code;
 }
 
 }  // namespace
 
-void add_run(declaration& to, session& in) {
-    const auto given = std::make_shared<run_arguments>();
-    given->trial.files = true;
-    declaration command =
-        to.sub("run", "Run one trial, or a scenario beside what it expects",
-               in.program + " run lampson-2pc --with 'omit n1 -> n2 commit #1' --trace");
-    declare(command, given->trial);
-    declare(command, given->workers, false);
-    command.toggle("--rewrite", "Put what a scenario shows in place of what it expects",
-                   given->rewrite);
-    declare(command, given->here);
-    command.toggle("--twice", "Run it again and compare: exit 3 when it went otherwise",
-                   given->twice);
-    command.toggle("--trace", "Print what happened as a table with a column a node", given->trace);
-    declare_all_events(command, given->all);
-    command.toggle("--json", "Print JSON", given->json);
-    command.toggle("--no-color", "No colours on a terminal either", given->no_color);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return run(in, *given); }; });
+void add_run(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<run_arguments>();
+    args->trial.files = true;
+    declaration command = parser.sub(
+        "run", "Run one trial, or check a scenario's expected output",
+        invocation.program + " run lampson-2pc --with 'omit n1 -> n2 commit #1' --trace");
+    declare(command, args->trial);
+    declare(command, args->workers, false);
+    command.toggle("--rewrite", "Replace a scenario's expected output with the actual output",
+                   args->rewrite);
+    declare(command, args->here);
+    command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args->twice);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
+    declare_all_events(command, args->all);
+    command.toggle("--json", "Print JSON", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return run(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

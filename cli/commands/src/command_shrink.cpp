@@ -35,83 +35,87 @@ std::string counts(const schedule& schedule) {
            counted(schedule.steps.size() + schedule.deviations.size() - faults, "other step");
 }
 
-std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& done) {
+std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& result) {
     return "before: " + counts(before) + "\n" + indented(before) + replay.note +
            (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
-           "after: " + counts(done.smallest) + ", in " + std::to_string(done.trials) + " trials" +
-           (interruptions::came() != 0 ? ", interrupted" : "") +
-           (done.minimal ? "" : ", not minimal yet") + "\n" + indented(done.smallest) +
-           in_words(done.report.verdict, done.report.violation);
+           "after: " + counts(result.smallest) + ", in " + std::to_string(result.trials) +
+           " trials" + (interruptions::came() != 0 ? ", interrupted" : "") +
+           (result.minimal ? "" : ", not minimal yet") + "\n" + indented(result.smallest) +
+           in_words(result.report.verdict, result.report.violation);
 }
 
-std::string json_text(const schedule& before, const replayed& replay, const shrink_outcome& done,
+std::string json_text(const schedule& before, const replayed& replay, const shrink_outcome& result,
                       const std::string& id) {
-    json_object made;
-    made.raw("before", to_json(before)).raw("after", to_json(done.smallest));
-    made.number("faults_before", fault_count(before))
-        .number("faults_after", fault_count(done.smallest));
-    made.number("trials", done.trials).flag("minimal", done.minimal);
-    made.text("verdict", to_text(done.report.verdict))
-        .raw("violation", json_of(done.report.violation));
-    made.text("trace_hash", to_hex(done.report.trace_hash));
-    made.raw("edits", json_texts(replay.outcome.edits));
-    if (!id.empty()) made.text("id", id);
-    return made.done() + "\n";
+    json_object json;
+    json.raw("before", to_json(before)).raw("after", to_json(result.smallest));
+    json.number("faults_before", fault_count(before))
+        .number("faults_after", fault_count(result.smallest));
+    json.number("trials", result.trials).flag("minimal", result.minimal);
+    json.text("verdict", to_text(result.report.verdict))
+        .raw("violation", json_of(result.report.violation));
+    json.text("trace_hash", to_hex(result.report.trace_hash));
+    json.raw("edits", json_texts(replay.outcome.edits));
+    if (!id.empty()) json.text("id", id);
+    return json.done() + "\n";
 }
 
-int shrink_one(const session& in, const shrink_arguments& given) {
-    const stored_schedule from = find_schedule(given.target, given.corpus);
-    const isolation_options with = isolation_of(given.workers);
-    const interruptions taken_down;  // what it has by then is told and kept
-    const replayed again = replay_stored(in, from, with);
-    if (again.is_stale()) throw failure(from.name + ": stale: " + joined(again.outcome.edits));
-    const schedule& before = from.schedule;
-    if (again.outcome.report.verdict == verdict::holds) {
-        throw failure(from.name + ": the schedule holds, there is nothing to shrink");
+int shrink_one(const session& invocation, const shrink_arguments& args) {
+    const stored_schedule input = find_schedule(args.target, args.corpus);
+    const isolation_options isolation = isolation_of(args.workers);
+    const interruptions signal_guard;  // a partial result is still printed and saved
+    const replayed baseline = replay_stored(invocation, input, isolation);
+    if (baseline.is_stale())
+        throw failure(input.name + ": stale: " + joined(baseline.outcome.edits));
+    const schedule& before = input.schedule;
+    if (baseline.outcome.report.verdict == verdict::holds) {
+        throw failure(input.name + ": the schedule holds, there is nothing to shrink");
     }
     shrink_options options;
-    if (given.trials) options.trials_max = *given.trials;
-    // Weakening runs a trial in this process to see which messages were lost; what kills its worker
-    // would kill the program.
-    const bool survives = again.outcome.report.violation->property != "no failures";
-    if (survives) options.weaken = weakenings(*again.of);
+    if (args.trials) options.trials_max = *args.trials;
+    // Weakening runs a trial in this process to find the lost messages. A trial that kills its
+    // worker would kill the program.
+    const bool survives = baseline.outcome.report.violation->property != "no failures";
+    if (survives) options.weaken = weakenings(*baseline.of);
     options.last_resort = less_in_other_worlds;
-    process_runner trials(*again.of, {}, with);
-    const shrink_outcome done = shrink(again.outcome.replayed, trials, options);
+    process_runner trials(*baseline.of, {}, isolation);
+    const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
     std::string id;
     std::string name;
-    findings kept(*again.of, with, {given.corpus, given.save, 1, "shrink", {}});
-    if (given.save) {
-        const counterexample& saved = kept.add(done.smallest, done.report);
-        kept.warn_if_unsaved();
-        name = kept.name_of(saved).value_or("");
+    findings store(*baseline.of, isolation, {args.corpus, args.save, 1, "shrink", {}});
+    if (args.save) {
+        const counterexample& saved = store.add(result.smallest, result.report);
+        store.warn_if_unsaved();
+        name = store.name_of(saved).value_or("");
         if (!name.empty()) id = saved.id;
     }
-    if (given.json) {
-        print(json_text(before, again, done, id));
+    if (args.json) {
+        print(json_text(before, baseline, result, id));
     } else {
-        print(text_of(before, again, done));
-        print(name.empty() ? "replay: " + run_document(in, done.smallest)
-                           : replay_line(in, name, given.corpus));
+        print(text_of(before, baseline, result));
+        print(name.empty() ? "replay: " + run_document(invocation, result.smallest)
+                           : replay_line(invocation, name, args.corpus));
     }
-    return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(done.report.verdict);
+    return interruptions::came() != 0 ? exit_code::inconclusive
+                                      : exit_code_of(result.report.verdict);
 }
 
 }  // namespace
 
-void add_shrink(declaration& to, session& in) {
-    const auto given = std::make_shared<shrink_arguments>();
-    declaration command = to.sub("shrink", "Make a counterexample as small as it gets",
-                                 in.program + " shrink 3f9c --save");
+void add_shrink(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<shrink_arguments>();
+    declaration command = parser.sub("shrink", "Make a counterexample as small as possible",
+                                     invocation.program + " shrink 3f9c --save");
     command.word({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
-                 given->target);
-    command.toggle("--save", "Add the result to the corpus", given->save);
+                 args->target);
+    command.toggle("--save", "Add the result to the corpus", args->save);
     command.number({"--trials", "N", "Give up after N trials (100000)"}, {1, UINT64_MAX},
-                   given->trials);
-    declare(command, given->workers, false);
-    declare_corpus(command, given->corpus);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return shrink_one(in, *given); }; });
+                   args->trials);
+    declare(command, args->workers, false);
+    declare_corpus(command, args->corpus);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return shrink_one(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

@@ -26,48 +26,49 @@ struct switch_arguments {
 
 constexpr duration answer_max = std::chrono::seconds(10);
 
-overlay_answer asked(client& node, const overlay_request& what) {
-    const auto answer = node.ask<overlay_answer>(what, answer_max);
+overlay_answer asked(client& node, const overlay_request& request) {
+    const auto answer = node.ask<overlay_answer>(request, answer_max);
     if (!answer) throw failure(answer.error());
     if (!answer->refused.empty()) throw failure(answer->refused);
     return *answer;
 }
 
-int switch_cluster(const switch_arguments& given) {
+int switch_cluster(const switch_arguments& args) {
     using clock = std::chrono::steady_clock;
-    const auto node = client::open(given.security.for_client(given.address, given.name));
+    const auto node = client::open(args.security.for_client(args.address, args.name));
     if (!node) throw failure(node.error());
-    const clock::time_point until = clock::now() + given.wait.value_or(duration{0});
-    overlay_answer state = asked(**node, {given.overlay, given.servers});
-    while (state.is_moving && clock::now() < until) {
+    const clock::time_point deadline = clock::now() + args.wait.value_or(duration{0});
+    overlay_answer state = asked(**node, {args.overlay, args.servers});
+    while (state.is_moving && clock::now() < deadline) {
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
         state = asked(**node, {});
     }
     print((state.is_moving ? "moving to " : "") +
           (state.overlay.empty() ? "as it was started" : state.overlay) + "\n");
-    const bool is_done = !state.is_moving || (!given.wait && !given.overlay.empty());
+    const bool is_done = !state.is_moving || (!args.wait && !args.overlay.empty());
     return is_done ? exit_code::holds : exit_code::inconclusive;
 }
 
 }  // namespace
 
-void add_switch(declaration& to, session& in) {
+void add_switch(declaration& parser, session& invocation) {
     using namespace std::chrono_literals;
-    const auto given = std::make_shared<switch_arguments>();
+    const auto args = std::make_shared<switch_arguments>();
     declaration command =
-        to.sub("switch", "Move the running nodes of a cluster to another overlay",
-               in.program + " switch 127.0.0.1:9001 hyparview:active=4 --wait 1m");
-    command.word({"HOST:PORT", "", "Any node: it tells all others", true}, given->address);
-    command.word({"OVERLAY", "", "As `node --overlay` has it; none: say which they have"},
-                 given->overlay);
-    command.words(
-        {"--server", "HOST:PORT", "Who serves, of client-server (the node asked); may be repeated"},
-        given->servers);
-    command.duration({"--wait", "DURATION", "Until the old overlay is gone, so long at most"}, 1ms,
-                     24h, given->wait);
-    command.word({"--name", "NAME", "Whom the certificate names, with TLS (guest)"}, given->name);
-    given->security.declare(command);
-    command.chosen([&in, given] { in.chosen = [given] { return switch_cluster(*given); }; });
+        parser.sub("switch", "Move the running nodes of a cluster to another overlay",
+                   invocation.program + " switch 127.0.0.1:9001 hyparview:active=4 --wait 1m");
+    command.word({"HOST:PORT", "", "Any node; it notifies the others", true}, args->address);
+    command.word({"OVERLAY", "", "As for `node --overlay`; omit it to print the current overlay"},
+                 args->overlay);
+    command.words({"--server", "HOST:PORT",
+                   "A server for client-server (the contacted node); may be repeated"},
+                  args->servers);
+    command.duration({"--wait", "DURATION", "Wait up to this long for the switch to complete"}, 1ms,
+                     24h, args->wait);
+    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
+    args->security.declare(command);
+    command.chosen(
+        [&invocation, args] { invocation.chosen = [args] { return switch_cluster(*args); }; });
 }
 
 }  // namespace partita::cli

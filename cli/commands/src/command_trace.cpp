@@ -22,13 +22,15 @@ struct trace_arguments {
 };
 
 /// An application or a file, or else the id of a counterexample.
-subject find_subject(const session& in, const trace_arguments& given) {
-    const std::string& target = given.trial.target;
-    if (find_application(in, target) || is_file(target)) return subject_of(in, given.trial);
-    const stored_schedule from = find_schedule(target, given.corpus);
-    const application* const of = need(find_application(in, from.schedule.application.name));
-    need(check_schedule(*of, from.schedule));
-    return {*of, from.schedule, {}};
+subject find_subject(const session& invocation, const trace_arguments& args) {
+    const std::string& target = args.trial.target;
+    if (find_application(invocation, target) || is_file(target))
+        return subject_of(invocation, args.trial);
+    const stored_schedule input = find_schedule(target, args.corpus);
+    const application* const app =
+        need(find_application(invocation, input.schedule.application.name));
+    need(check_schedule(*app, input.schedule));
+    return {*app, input.schedule, {}};
 }
 
 std::string lines_of(const trace& trace) {
@@ -37,37 +39,39 @@ std::string lines_of(const trace& trace) {
     return text;
 }
 
-int show_trace(const session& in, const trace_arguments& given) {
-    const subject what = find_subject(in, given);
-    const outcome done = run_isolated(what.of, what.base, isolation_of(given.workers));
-    if (given.json) {
-        print(json_of(done.trace) + "\n");
-    } else if (given.lines) {
-        print(lines_of(done.trace));
+int show_trace(const session& invocation, const trace_arguments& args) {
+    const subject target = find_subject(invocation, args);
+    const outcome result = run_isolated(target.of, target.base, isolation_of(args.workers));
+    if (args.json) {
+        print(json_of(result.trace) + "\n");
+    } else if (args.lines) {
+        print(lines_of(result.trace));
     } else {
-        table_options options = table_for_output(given.no_color);
-        options.all = given.all;
-        print(table_of(what.of, what.base, done, options));
+        table_options options = table_for_output(args.no_color);
+        options.all = args.all;
+        print(table_of(target.of, target.base, result, options));
     }
-    return exit_code_of(done.verdict);
+    return exit_code_of(result.verdict);
 }
 
 }  // namespace
 
-void add_trace(declaration& to, session& in) {
-    const auto given = std::make_shared<trace_arguments>();
-    given->trial.files = true;
+void add_trace(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<trace_arguments>();
+    args->trial.files = true;
     declaration command =
-        to.sub("trace", "Show what happens in a trial, a column a node",
-               in.program + " trace lampson-2pc --with 'omit n1 -> n2 commit #1'");
-    declare(command, given->trial);
-    declare(command, given->workers, false);
-    declare_corpus(command, given->corpus);
-    command.toggle("--lines", "One event a line, all of them", given->lines);
-    declare_all_events(command, given->all);
-    command.toggle("--json", "Print JSON: an array of events", given->json);
-    command.toggle("--no-color", "No colours on a terminal either", given->no_color);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return show_trace(in, *given); }; });
+        parser.sub("trace", "Print the trace of a trial with one column per node",
+                   invocation.program + " trace lampson-2pc --with 'omit n1 -> n2 commit #1'");
+    declare(command, args->trial);
+    declare(command, args->workers, false);
+    declare_corpus(command, args->corpus);
+    command.toggle("--lines", "Print all events, one per line", args->lines);
+    declare_all_events(command, args->all);
+    command.toggle("--json", "Print JSON: an array of events", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return show_trace(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

@@ -3,8 +3,8 @@
 #include <partita/options/declaration.hpp>
 #include <partita/report/session.hpp>
 
-/// The sub-commands, one a file (command_NAME.cpp). Each adds itself to the program and, when
-/// chosen, leaves in the session what is to be done.
+/// The sub-commands, one per file (command_NAME.cpp). Each declares itself and, if selected, stores
+/// its action in the session.
 namespace partita::cli {
 
 void add_list(declaration&, session&);

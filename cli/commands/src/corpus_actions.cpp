@@ -23,36 +23,37 @@ namespace {
 
 namespace fs = std::filesystem;
 
-corpus open(const corpus_action& with, corpus::access how) {
-    return need(corpus::open(with.file, how));
+corpus open(const corpus_action& action, corpus::access mode) {
+    return need(corpus::open(action.file, mode));
 }
 
-std::string line_of(const corpus& in, const counterexample& each) {
+std::string line_of(const corpus& store, const counterexample& each) {
     const std::string parameters = to_text(schedule{each.schedule.application, {}, {}});
     const std::size_t begin = parameters.find("app ") + 4;
     const std::string application = parameters.substr(begin, parameters.find('\n', begin) - begin);
-    return short_id(in, each.id) + "  " + std::string(to_text(each.status)) + "  " + application +
-           "  " + each.violation.property + ": " + each.violation.kind + "  (" +
+    return short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
+           application + "  " + each.violation.property + ": " + each.violation.kind + "  (" +
            counted(fault_count(each.schedule), "fault") + ", " + each.provenance.strategy +
            (each.provenance.found_at.empty() ? "" : ", ") + each.provenance.found_at + ")\n";
 }
 
 void check(const corpus_filter& filter) {
-    const auto is_digit = [](char letter) { return letter >= '0' && letter <= '9'; };
+    const auto is_digit = [](char character) { return character >= '0' && character <= '9'; };
     const std::string day = filter.before.value_or("2026-12-01").substr(0, 10);
     const bool is_day = day.size() == 10 && day[4] == '-' && day[7] == '-' &&
                         std::count_if(day.begin(), day.end(), is_digit) == 8;
     if (!is_day)
         throw failure("--before " + *filter.before + ": expected a day such as 2026-12-01");
-    const std::array known{"open", "reproduces", "fixed", "stale"};
-    if (filter.status && std::find(known.begin(), known.end(), *filter.status) == known.end())
+    const std::array statuses{"open", "reproduces", "fixed", "stale"};
+    if (filter.status &&
+        std::find(statuses.begin(), statuses.end(), *filter.status) == statuses.end())
         throw failure("--status " + *filter.status +
                       ": expected one of open, reproduces, fixed, stale");
 }
 
-std::vector<counterexample> chosen(const corpus& from, const corpus_filter& filter) {
+std::vector<counterexample> chosen(const corpus& store, const corpus_filter& filter) {
     check(filter);
-    std::vector<counterexample> all = readable(from);
+    std::vector<counterexample> all = readable(store);
     std::erase_if(all, [&](const counterexample& each) {
         const auto differs = [](const std::optional<std::string>& wanted, std::string_view is) {
             return wanted && *wanted != is;
@@ -65,13 +66,14 @@ std::vector<counterexample> chosen(const corpus& from, const corpus_filter& filt
     return all;
 }
 
-/// A file name made of an application's name, which may hold anything.
+/// Sanitises the application's name, which may contain any character.
 std::string file_name_of(const counterexample& counterexample) {
     std::string name = counterexample.schedule.application.name;
-    for (char& letter : name) {
-        const bool plain = (letter >= '0' && letter <= '9') || (letter >= 'a' && letter <= 'z') ||
-                           (letter >= 'A' && letter <= 'Z') || letter == '-' || letter == '_';
-        if (!plain) letter = '_';
+    for (char& character : name) {
+        const bool plain =
+            (character >= '0' && character <= '9') || (character >= 'a' && character <= 'z') ||
+            (character >= 'A' && character <= 'Z') || character == '-' || character == '_';
+        if (!plain) character = '_';
     }
     return name + "-" + counterexample.id.substr(0, 12) + ".schedule";
 }
@@ -86,37 +88,38 @@ void make_directory(const fs::path& directory) {
 
 }  // namespace
 
-std::vector<counterexample> readable(const corpus& from, std::size_t* damaged) {
+std::vector<counterexample> readable(const corpus& store, std::size_t* damaged) {
     std::vector<error> errors;
-    std::vector<counterexample> all = need(from.list(&errors));
+    std::vector<counterexample> all = need(store.list(&errors));
     for (const error& each : errors) complain(each.message + " (left out)");
     if (damaged != nullptr) *damaged = errors.size();
     return all;
 }
 
-int list_corpus(const corpus_action& with, const corpus_filter& filter) {
-    const corpus from = open(with, corpus::access::read);
-    const std::vector<counterexample> all = chosen(from, filter);
-    if (with.json) {
+int list_corpus(const corpus_action& action, const corpus_filter& filter) {
+    const corpus store = open(action, corpus::access::read);
+    const std::vector<counterexample> all = chosen(store, filter);
+    if (action.json) {
         std::vector<std::string> entries;
         for (const counterexample& each : all) entries.push_back(to_json(each));
         print(json_array(entries) + "\n");
         return exit_code::holds;
     }
-    for (const counterexample& each : all) print(line_of(from, each));
+    for (const counterexample& each : all) print(line_of(store, each));
     if (all.empty()) print("no counterexamples\n");
     return exit_code::holds;
 }
 
-int show_entry(const corpus_action& with, const std::string& id) {
-    const counterexample found = need(open(with, corpus::access::read).find(id));
-    print(with.json ? to_json(found) + "\n" : to_text(found));
+int show_entry(const corpus_action& action, const std::string& id) {
+    const counterexample found = need(open(action, corpus::access::read).find(id));
+    print(action.json ? to_json(found) + "\n" : to_text(found));
     return exit_code::holds;
 }
 
-int export_entries(const corpus_action& with, const std::string& id, const std::string& directory) {
-    const corpus from = open(with, corpus::access::read);
-    const auto chosen = id.empty() ? readable(from) : std::vector{need(from.find(id))};
+int export_entries(const corpus_action& action, const std::string& id,
+                   const std::string& directory) {
+    const corpus store = open(action, corpus::access::read);
+    const auto chosen = id.empty() ? readable(store) : std::vector{need(store.find(id))};
     make_directory(directory);
     std::vector<std::string> written;
     for (const counterexample& each : chosen) {
@@ -124,7 +127,7 @@ int export_entries(const corpus_action& with, const std::string& id, const std::
         write_file(file, to_text(each));
         written.push_back(file.string());
     }
-    if (with.json) {
+    if (action.json) {
         print(json_object{}.raw("files", json_texts(written)).done() + "\n");
     } else {
         for (const std::string& file : written) print(file + "\n");
@@ -132,71 +135,74 @@ int export_entries(const corpus_action& with, const std::string& id, const std::
     return exit_code::holds;
 }
 
-int add_file(const session& in, const corpus_action& with, const std::string& file,
+int add_file(const session& invocation, const corpus_action& action, const std::string& file,
              const isolation_options& isolation) {
     const stored_schedule read = read_schedule(file);
-    const application& of = application_of(in, file, read.schedule);
-    check_file(of, file, read.schedule);
-    const schedule from = meant_by(of, read);
-    const outcome done = run_isolated(of, from, isolation);
-    process_runner trials(of, {}, isolation);
-    need(check_message_types(of, from, done, trials));
-    if (!with.json) print(note_on_steps(of, read));
-    if (done.verdict == verdict::holds || !done.violation) {
-        print(with.json ? json_object{}.flag("added", false).text("verdict", "holds").done() + "\n"
-                        : "holds: nothing to keep\n");
+    const application& app = application_of(invocation, file, read.schedule);
+    check_file(app, file, read.schedule);
+    const schedule input = meant_by(app, read);
+    const outcome result = run_isolated(app, input, isolation);
+    process_runner trials(app, {}, isolation);
+    need(check_message_types(app, input, result, trials));
+    if (!action.json) print(note_on_steps(app, read));
+    if (result.verdict == verdict::holds || !result.violation) {
+        print(action.json
+                  ? json_object{}.flag("added", false).text("verdict", "holds").done() + "\n"
+                  : "holds: nothing to keep\n");
         return exit_code::holds;
     }
-    const counterexample found = make_counterexample(from, done.verdict, *done.violation,
-                                                     done.trace_hash, provenance_of("scenario"));
-    corpus to = open(with, corpus::access::write);
-    const bool fresh = need(to.add(found));
-    if (with.json) {
+    const counterexample found = make_counterexample(input, result.verdict, *result.violation,
+                                                     result.trace_hash, provenance_of("scenario"));
+    corpus store = open(action, corpus::access::write);
+    const bool fresh = need(store.add(found));
+    if (action.json) {
         print(json_object{}
                   .flag("added", fresh)
                   .text("id", found.id)
-                  .text("verdict", to_text(done.verdict))
+                  .text("verdict", to_text(result.verdict))
                   .done() +
               "\n");
     } else {
-        print(in_words(of, done, from) + (fresh ? "added " : "already there: ") +
-              short_id(to, found.id) + "\n" + replay_line(in, short_id(to, found.id), with.file));
+        print(in_words(app, result, input) + (fresh ? "added " : "already there: ") +
+              short_id(store, found.id) + "\n" +
+              replay_line(invocation, short_id(store, found.id), action.file));
     }
     return exit_code::holds;
 }
 
-int remove_entries(const corpus_action& with, const std::string& id, const corpus_filter& filter) {
+int remove_entries(const corpus_action& action, const std::string& id,
+                   const corpus_filter& filter) {
     constexpr std::size_t whole_id = 64;
     if (id.empty() == filter.empty())
         throw failure("corpus remove: expected an ID, or which to remove (--application, ...)");
-    corpus from = open(with, corpus::access::write);
+    corpus store = open(action, corpus::access::write);
     std::vector<std::string> ids;
     if (id.size() == whole_id) {
-        ids.push_back(id);  // one that cannot be read, perhaps
+        ids.push_back(id);  // the entry may be unreadable
     } else if (!id.empty()) {
-        ids.push_back(need(from.find(id)).id);
+        ids.push_back(need(store.find(id)).id);
     } else {
-        for (const counterexample& each : chosen(from, filter)) ids.push_back(each.id);
+        for (const counterexample& each : chosen(store, filter)) ids.push_back(each.id);
     }
     for (const std::string& each : ids) {
-        need(from.remove(each));
-        if (!with.json) print("removed " + each + "\n");
+        need(store.remove(each));
+        if (!action.json) print("removed " + each + "\n");
     }
-    if (with.json) print(json_object{}.raw("removed", json_texts(ids)).done() + "\n");
-    if (ids.empty() && !with.json) print("no such counterexamples\n");
+    if (action.json) print(json_object{}.raw("removed", json_texts(ids)).done() + "\n");
+    if (ids.empty() && !action.json) print("no such counterexamples\n");
     return exit_code::holds;
 }
 
-int import_files(const corpus_action& with, const std::vector<std::string>& files) {
+int import_files(const corpus_action& action, const std::vector<std::string>& files) {
     std::vector<counterexample> read;
     for (const std::string& file : files)
         read.push_back(need(parse_counterexample(read_text_file(file).text, file)));
-    corpus to = open(with, corpus::access::write);
+    corpus store = open(action, corpus::access::write);
     std::vector<std::string> fresh;
     for (const counterexample& each : read) {
-        if (need(to.add(each))) fresh.push_back(each.id);
+        if (need(store.add(each))) fresh.push_back(each.id);
     }
-    if (with.json) {
+    if (action.json) {
         print(json_object{}.number("read", read.size()).raw("added", json_texts(fresh)).done() +
               "\n");
     } else {
@@ -205,11 +211,11 @@ int import_files(const corpus_action& with, const std::vector<std::string>& file
     return exit_code::holds;
 }
 
-int merge_corpus(const corpus_action& with, const std::string& other) {
-    corpus to = open(with, corpus::access::write);
-    const std::size_t fresh = need(to.merge(other));
-    print(with.json ? json_object{}.number("added", fresh).done() + "\n"
-                    : counted(fresh, "new counterexample") + "\n");
+int merge_corpus(const corpus_action& action, const std::string& other) {
+    corpus store = open(action, corpus::access::write);
+    const std::size_t fresh = need(store.merge(other));
+    print(action.json ? json_object{}.number("added", fresh).done() + "\n"
+                      : counted(fresh, "new counterexample") + "\n");
     return exit_code::holds;
 }
 

@@ -9,7 +9,7 @@
 #include <partita/report/session.hpp>
 #include <partita/workers/isolation.hpp>
 
-/// What `partita corpus ...` does. Each prints, returns the exit code, and throws failure.
+/// The actions of `partita corpus`. Each prints, returns the exit code, and may throw failure.
 namespace partita::cli {
 
 struct corpus_action {
@@ -17,7 +17,7 @@ struct corpus_action {
     bool json = false;
 };
 
-/// Which counterexamples are meant: those of which all that is given is true.
+/// Selects the counterexamples that match every field that is set.
 struct corpus_filter {
     std::optional<std::string> application;
     std::optional<std::string> property;
@@ -26,19 +26,19 @@ struct corpus_filter {
     [[nodiscard]] bool empty() const { return !application && !property && !status && !before; }
 };
 
-/// All that can be read; a complaint for each that is damaged, and their number.
+/// Returns the readable entries. Warns about damaged ones and counts them.
 [[nodiscard]] std::vector<counterexample> readable(const corpus&, std::size_t* damaged = nullptr);
 
 [[nodiscard]] int list_corpus(const corpus_action&, const corpus_filter&);
 [[nodiscard]] int show_entry(const corpus_action&, const std::string& id);
-/// All when `id` is empty. An entry is written to `APPLICATION-DIGITS.schedule`.
+/// Exports all entries if `id` is empty. Each goes to `APPLICATION-DIGITS.schedule`.
 [[nodiscard]] int export_entries(const corpus_action&, const std::string& id,
                                  const std::string& directory);
 [[nodiscard]] int add_file(const session&, const corpus_action&, const std::string& file,
                            const isolation_options&);
-/// The one of that id, damaged or not, or all that a filter lets through.
+/// Removes entry `id`, even if damaged, or all entries that match the filter.
 [[nodiscard]] int remove_entries(const corpus_action&, const std::string& id, const corpus_filter&);
-/// All of them or, when one is wrong, none.
+/// Imports nothing if any file is invalid.
 [[nodiscard]] int import_files(const corpus_action&, const std::vector<std::string>& files);
 [[nodiscard]] int merge_corpus(const corpus_action&, const std::string& other);
 

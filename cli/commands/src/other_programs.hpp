@@ -7,9 +7,9 @@
 
 namespace partita::cli {
 
-/// What another program makes of these, in their order: another build of an application, also made
-/// with run_program, asked by its own command line. Throws failure when it cannot be asked, and
-/// interrupted.
+/// Replays the schedules through the command line of another build, which must also use
+/// run_program. Returns the results in order. Throws failure if that is not possible, and
+/// interrupted after a signal.
 [[nodiscard]] std::vector<replayed> replay_in(const std::string& program,
                                               const std::vector<stored_schedule>&);
 

@@ -34,24 +34,25 @@ class stop_at final : public observer {
 
 }  // namespace
 
-void declare(declaration& to, here_options& into) {
-    to.toggle("--here", "Once, in this process and without a watchdog: for a debugger", into.here);
-    to.number({"--until", "EVENT",
-               "The same, and stop there: the number of a row of the table. Without a debugger the "
-               "table ends there"},
-              {1, UINT64_MAX}, into.until);
+void declare(declaration& parser, here_options& options) {
+    parser.toggle("--here", "Run once in this process without a watchdog, for debugging",
+                  options.here);
+    parser.number({"--until", "EVENT",
+                   "Like --here, and break at this row of the table; without a debugger, end the "
+                   "table there"},
+                  {1, UINT64_MAX}, options.until);
 }
 
 outcome run_here(const application& application, const schedule& schedule,
                  const here_options& options) {
     const bool stops = options.until && is_debugged();
     stop_at stop(stops ? *options.until : 0);
-    outcome made = run(application, schedule, {.listener = stops ? &stop : nullptr});
-    if (options.until && *options.until > made.trace.size()) {
+    outcome result = run(application, schedule, {.listener = stops ? &stop : nullptr});
+    if (options.until && *options.until > result.trace.size()) {
         throw failure("--until " + std::to_string(*options.until) + ": the trial has " +
-                      std::to_string(made.trace.size()) + " events");
+                      std::to_string(result.trace.size()) + " events");
     }
-    return made;
+    return result;
 }
 
 void end_at(const here_options& options, table_options& table) {

@@ -18,12 +18,11 @@ struct here_options {
 };
 void declare(declaration&, here_options&);
 
-/// Runs it once. With a debugger attached, the program stops (SIGTRAP) when the event `until` has
-/// just been taken down: a message that is delivered is handled next. What ends the trial ends the
-/// program.
+/// Runs the trial once. Under a debugger, raises SIGTRAP right after event `until` is recorded,
+/// before a delivered message is handled. A crash in the trial ends the program.
 [[nodiscard]] outcome run_here(const application&, const schedule&, const here_options&);
 
-/// Ends a table at `until`, which no debugger could stop at, and says so.
+/// Without a debugger, ends the table at `until` and prints a notice.
 void end_at(const here_options&, table_options&);
 
 }  // namespace partita::cli

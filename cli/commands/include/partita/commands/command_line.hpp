@@ -7,7 +7,7 @@
 
 namespace partita::cli {
 
-/// What partita::cli links and partita::main does not.
+/// The parts that partita::cli links and partita::main does not.
 struct optional_parts {
     std::vector<void (*)(declaration&, session&)> commands;
     discovery_parser discovery = nullptr;
