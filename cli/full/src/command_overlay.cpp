@@ -32,12 +32,12 @@ struct overlay_arguments {
     std::string out = "overlay.html";
 };
 
-/// One moment, and a broadcast then, over the tree that those before have left.
+/// The overlay at one moment, and a broadcast over the tree left by earlier ones.
 struct snapshot {
     std::string label;
     time_point at;
     std::vector<bool> there;  ///< joined, and up
-    view_graph views;         ///< without those that are not there
+    view_graph views;         ///< without absent nodes
     overlay_study::broadcast_result broadcast;
 };
 
@@ -48,12 +48,12 @@ std::string numbers_as_json(const Numbers& numbers) {
     return text + "]";
 }
 
-void count(std::vector<std::uint64_t>& by, std::size_t value) {
-    if (by.size() <= value) by.resize(value + 1);
-    ++by[value];
+void count(std::vector<std::uint64_t>& histogram, std::size_t value) {
+    if (histogram.size() <= value) histogram.resize(value + 1);
+    ++histogram[value];
 }
 
-/// How many nodes have so many neighbours, and how many pairs are so many steps apart.
+/// Histograms of node degrees and path lengths.
 std::string shape_as_json(const snapshot& now, random_source random) {
     constexpr int sources = 30;
     std::vector<view_graph::place> there;
@@ -65,7 +65,7 @@ std::string shape_as_json(const snapshot& now, random_source random) {
     }
     const view_graph both = now.views.undirected();
     std::vector<std::uint64_t> paths;
-    std::uint64_t largest = 0;  // part in which all reach each other
+    std::uint64_t largest = 0;  // connected component
     for (int left = sources; left > 0; --left) {
         std::uint64_t reached = 0;
         for (const std::uint32_t steps : both.distances(there[random.below(there.size())])) {
@@ -84,9 +84,9 @@ std::string shape_as_json(const snapshot& now, random_source random) {
         .done();
 }
 
-/// Nodes at random with all between them and the sender, so that their tree is whole.
-std::vector<view_graph::place> drawn_of(const snapshot& from, random_source random) {
-    std::vector<view_graph::place> order(from.there.size());
+/// Samples nodes with their ancestors, so that the drawn broadcast tree is connected.
+std::vector<view_graph::place> drawn_of(const snapshot& state, random_source random) {
+    std::vector<view_graph::place> order(state.there.size());
     std::iota(order.begin(), order.end(), view_graph::place{0});
     if (order.size() <= drawn_most) return order;
     random.shuffle(order);
@@ -96,8 +96,8 @@ std::vector<view_graph::place> drawn_of(const snapshot& from, random_source rand
         while (drawn.size() < drawn_most && !taken[each]) {
             taken[each] = true;
             drawn.push_back(each);
-            if (from.broadcast.parents[each] != view_graph::unreached)
-                each = from.broadcast.parents[each];
+            if (state.broadcast.parents[each] != view_graph::unreached)
+                each = state.broadcast.parents[each];
         }
     }
     std::sort(drawn.begin(), drawn.end());
@@ -127,13 +127,13 @@ std::string as_json(const snapshot& now, const std::vector<view_graph::place>& d
         .done();
 }
 
-/// While nodes join, while the overlay goes on, and after the crash.
+/// Takes snapshots during joins, in steady state and after the crash.
 class observation {
    public:
     /// `silence`: longer than a message takes.
-    observation(overlay_study& study, const overlay_arguments& given,
-                overlay_study::contact through, duration silence)
-        : study_(study), given_(given), through_(through), silence_(silence) {}
+    observation(overlay_study& study, const overlay_arguments& args, overlay_study::contact through,
+                duration silence)
+        : study_(study), args_(args), through_(through), silence_(silence) {}
 
     std::vector<snapshot> take() {
         const std::size_t nodes = study_.names().size();
@@ -142,31 +142,31 @@ class observation {
             study_.join_up_to(joined_, through_);
             add(std::to_string(joined_) + " nodes joined");
         }
-        go_on({1, 5, 20, given_.cycles}, "after joining");
-        healthy_ = taken_.size() - 1;
-        if (given_.crash == 0) return std::move(taken_);
-        study_.crash(static_cast<double>(given_.crash) / 100);
-        const std::string crash = std::to_string(given_.crash) + " % crash";
-        take_down(crash, silence_);  // who has it before anybody asks for it
+        go_on({1, 5, 20, args_.cycles}, "after joining");
+        healthy_ = snapshots_.size() - 1;
+        if (args_.crash == 0) return std::move(snapshots_);
+        study_.crash(static_cast<double>(args_.crash) / 100);
+        const std::string crash = std::to_string(args_.crash) + " % crash";
+        take_down(crash, silence_);  // coverage before any node requests the message
         study_.run_for(std::chrono::seconds(1));
         add("1 s after " + crash);
         go_on({1, 5, 20}, "after " + crash);
-        return std::move(taken_);
+        return std::move(snapshots_);
     }
-    /// The last one before the crash.
+    /// Index of the last snapshot before the crash.
     [[nodiscard]] std::size_t healthy() const { return healthy_; }
 
    private:
     void go_on(std::vector<std::uint64_t> cycles, const std::string& after) {
         std::uint64_t done = 0;
         for (const std::uint64_t each : cycles) {
-            if (each <= done || each > given_.cycles) continue;
+            if (each <= done || each > args_.cycles) continue;
             study_.run(each - done);
             done = each;
             add(std::to_string(each) + (each == 1 ? " cycle " : " cycles ") + after);
         }
     }
-    /// The first broadcast mends the tree where links have changed, the second one goes over it.
+    /// The first broadcast repairs the tree where links changed; the second is measured.
     void add(std::string label) {
         (void)study_.broadcast(first());
         take_down(std::move(label), study_.patience());
@@ -174,30 +174,30 @@ class observation {
     void take_down(std::string label, duration silence) {
         std::vector<bool> there(study_.names().size());
         for (view_graph::place each = 0; each < joined_; ++each) there[each] = is_up(each);
-        const time_point at = study_.nodes().now();
+        const time_point time = study_.nodes().now();
         std::vector<bool> gone = there;
         gone.flip();
         view_graph views = study_.views().without(gone);
-        taken_.push_back({std::move(label), at, std::move(there), std::move(views),
-                          study_.broadcast(first(), silence)});
+        snapshots_.push_back({std::move(label), time, std::move(there), std::move(views),
+                              study_.broadcast(first(), silence)});
     }
     [[nodiscard]] bool is_up(view_graph::place node) {
         return study_.nodes().find(study_.names()[node]) != nullptr;
     }
-    /// Who broadcasts.
+    /// The node that broadcasts.
     [[nodiscard]] view_graph::place first() {
-        view_graph::place at = 0;
-        while (!is_up(at)) ++at;
-        return at;
+        view_graph::place index = 0;
+        while (!is_up(index)) ++index;
+        return index;
     }
 
     overlay_study& study_;
-    const overlay_arguments& given_;
+    const overlay_arguments& args_;
     overlay_study::contact through_;
     duration silence_;
     std::size_t joined_ = 1;
     std::size_t healthy_ = 0;
-    std::vector<snapshot> taken_;
+    std::vector<snapshot> snapshots_;
 };
 
 /// Longer than nearly every message takes.
@@ -208,43 +208,43 @@ duration silence_of(const latency_model& latency) {
     return 4 * most;
 }
 
-int draw(session in, const overlay_arguments& given) {
-    // What limits an application to a few nodes is its workload, which does not run here.
-    for (application& each : in.applications) each.nodes_most = nodes_most;
-    const subject what = subject_of(in, given.trial);
-    const settings with = need(settings_of(what.of, what.base.application));
-    const bool is_usual = !what.base.application.parameters.contains("overlay");
+int draw(session invocation, const overlay_arguments& args) {
+    // Only the workload limits an application's node count, and it does not run here.
+    for (application& each : invocation.applications) each.nodes_most = nodes_most;
+    const subject target = subject_of(invocation, args.trial);
+    const settings config = need(settings_of(target.of, target.base.application));
+    const bool is_usual = !target.base.application.parameters.contains("overlay");
     const std::string name =
-        is_usual && with.is("overlay", "none") ? "hyparview" : with.value("overlay");
-    // Who is what there is said below, node by node.
+        is_usual && config.is("overlay", "none") ? "hyparview" : config.value("overlay");
+    // Roles are assigned per node below.
     const auto chosen =
-        parse_overlay(name == "client-server" ? name + ":client" : name, what.of.overlays);
+        parse_overlay(name == "client-server" ? name + ":client" : name, target.of.overlays);
     if (!chosen) throw failure("--set overlay=" + name + ": " + chosen.error());
     if (row_of(*chosen).takes_all)
         throw failure("--set overlay=" + name + ": expected one that can be joined");
-    if (with.number("nodes") < 2) throw failure("--nodes: expected 2 or more");
-    const latency_model latency = *parse_latency(with.value("latency"));
+    if (config.number("nodes") < 2) throw failure("--nodes: expected 2 or more");
+    const latency_model latency = *parse_latency(config.value("latency"));
     const duration silence = silence_of(latency);
-    overlay_study study({.nodes = with.number("nodes"),
+    overlay_study study({.nodes = config.number("nodes"),
                          .overlay =
                              [&](const peer_spec& self, std::uint64_t incarnation) {
-                                 overlay_options mine = *chosen;
-                                 if (row_of(mine).has_roles)
-                                     mine.role = self.id.name() == "n1"
-                                                     ? overlay_role::server
-                                                     : client_among(with.number("nodes"));
-                                 return make_overlay(mine, self, incarnation);
+                                 overlay_options options = *chosen;
+                                 if (row_of(options).has_roles)
+                                     options.role = self.id.name() == "n1"
+                                                        ? overlay_role::server
+                                                        : client_among(config.number("nodes"));
+                                 return make_overlay(options, self, incarnation);
                              },
-                         .seed = with.number("seed"),
+                         .seed = config.number("seed"),
                          .latency = latency,
                          .silence = silence,
                          .start =
-                             [&](node& fresh) {
-                                 if (what.of.start) what.of.start(fresh, with);
+                             [&](node& local) {
+                                 if (target.of.start) target.of.start(local, config);
                              }});
-    // Where there is a server, it is the one to join at.
+    // If there is a server, nodes join through it.
     observation observed(
-        study, given,
+        study, args,
         row_of(*chosen).has_roles ? overlay_study::contact::first : overlay_study::contact::any,
         silence);
     const std::vector<snapshot> all = observed.take();
@@ -256,43 +256,46 @@ int draw(session in, const overlay_arguments& given) {
     std::string page;
     for (const std::string_view each : overlay_page_head) page += each;
     page += json_object{}
-                .text("application", what.of.name)
+                .text("application", target.of.name)
                 .text("overlay", name)
-                .text("latency", with.value("latency"))
-                .text("seed", with.value("seed"))
+                .text("latency", config.value("latency"))
+                .text("seed", config.value("seed"))
                 .number("healthy", observed.healthy())
                 .raw("drawn", numbers_as_json(drawn))
                 .raw("snapshots", json_array(snapshots))
                 .done();
     for (const std::string_view each : overlay_page_tail) page += each;
-    write_file(given.out, page);
-    print(given.out + ": " + name + ", " + with.value("nodes") + " nodes, " +
+    write_file(args.out, page);
+    print(args.out + ": " + name + ", " + config.value("nodes") + " nodes, " +
           std::to_string(all.size()) + " snapshots\n");
     return exit_code::holds;
 }
 
 }  // namespace
 
-void add_overlay(declaration& to, session& in) {
-    const auto given = std::make_shared<overlay_arguments>();
-    declaration command =
-        to.sub("overlay", "Draw how an overlay forms, carries broadcasts and heals: one HTML page",
-               in.program + " overlay gossip --nodes 2000 --crash 50 --out overlay.html");
+void add_overlay(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<overlay_arguments>();
+    declaration command = parser.sub(
+        "overlay", "Draw how an overlay forms, carries broadcasts and heals: one HTML page",
+        invocation.program + " overlay gossip --nodes 2000 --crash 50 --out overlay.html");
     command.word(
         {"APP", "", "An application (see list): its actors run, its workload does not", true},
-        given->trial.target);
-    command.word({"--nodes", "N", "How many nodes, n1 to nN"}, given->trial.nodes);
-    command.words({"--set", "NAME=VALUE", "A parameter; overlay=hyparview if none is said"},
-                  given->trial.set);
+        args->trial.target);
+    command.word({"--nodes", "N", "Number of nodes, n1 to nN"}, args->trial.nodes);
+    command.words({"--set", "NAME=VALUE", "A parameter; the default overlay is hyparview"},
+                  args->trial.set);
     command.word({"--latency", "MODEL", "Per link: 1ms, uniform:1ms..5ms, ..."},
-                 given->trial.latency);
-    command.word({"--world-seed", "S", "Of all randomness in the world"}, given->trial.world_seed);
-    command.number({"--cycles", "N", "Of 10 s each, once all have joined"}, {1, 10'000},
-                   given->cycles);
-    command.number({"--crash", "PERCENT", "Of the nodes, at once, after these cycles"}, {0, 99},
-                   given->crash);
-    command.word({"--out", "FILE", "The page (overlay.html)"}, given->out);
-    command.chosen([&in, given] { in.chosen = [&in, given] { return draw(in, *given); }; });
+                 args->trial.latency);
+    command.word({"--world-seed", "S", "Random seed of the simulated world"},
+                 args->trial.world_seed);
+    command.number({"--cycles", "N", "Cycles of 10 s to run after all nodes have joined"},
+                   {1, 10'000}, args->cycles);
+    command.number({"--crash", "PERCENT", "Share of nodes that crash together after the cycles"},
+                   {0, 99}, args->crash);
+    command.word({"--out", "FILE", "Output file (overlay.html)"}, args->out);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return draw(invocation, *args); };
+    });
 }
 
 }  // namespace partita::cli

@@ -58,38 +58,38 @@ std::string row_as_json(const study_row& row) {
 
 std::vector<const published_table*> chosen(const std::vector<std::string>& names) {
     std::vector<const published_table*> all;
-    std::vector<std::string> known;
+    std::vector<std::string> choices;
     for (const published_table& each : published_tables()) {
-        known.emplace_back(each.name);
+        choices.emplace_back(each.name);
         if (names.empty()) all.push_back(&each);
     }
     for (const std::string& name : names) {
-        const auto place = std::find(known.begin(), known.end(), name);
-        if (place == known.end())
-            throw failure("unknown table '" + name + "': expected one of " + joined(known));
-        all.push_back(&published_tables()[static_cast<std::size_t>(place - known.begin())]);
+        const auto place = std::find(choices.begin(), choices.end(), name);
+        if (place == choices.end())
+            throw failure("unknown table '" + name + "': expected one of " + joined(choices));
+        all.push_back(&published_tables()[static_cast<std::size_t>(place - choices.begin())]);
     }
     return all;
 }
 
-int print_tables(const tables_arguments& given) {
+int print_tables(const tables_arguments& args) {
     std::size_t missed = 0;
     std::vector<std::string> objects;
-    for (const published_table* const each : chosen(given.names)) {
-        if (!given.json) {
-            const std::string part = given.scale == 100
+    for (const published_table* const each : chosen(args.names)) {
+        if (!args.json) {
+            const std::string part = args.scale == 100
                                          ? ""
-                                         : "  here " + std::to_string(given.scale) +
+                                         : "  here " + std::to_string(args.scale) +
                                                " % of the nodes; the bands are for all of them\n";
             print(std::string(each->name) + ": " + std::string(each->about) + "\n  (" +
                   std::string(each->source) + ")\n" + part);
         }
-        if (given.list) continue;
+        if (args.list) continue;
         std::vector<std::string> rows;
-        each->make({given.seed, static_cast<double>(given.scale) / 100, [&](const study_row& row) {
+        each->make({args.seed, static_cast<double>(args.scale) / 100, [&](const study_row& row) {
                         missed += row.holds() ? 0 : 1;
                         rows.push_back(row_as_json(row));
-                        if (!given.json) print(printed_row(row));
+                        if (!args.json) print(printed_row(row));
                     }});
         objects.push_back(json_object{}
                               .text("table", each->name)
@@ -97,24 +97,24 @@ int print_tables(const tables_arguments& given) {
                               .raw("rows", json_array(rows))
                               .done());
     }
-    if (given.json) print(json_array(objects) + "\n");
+    if (args.json) print(json_array(objects) + "\n");
     return missed == 0 ? exit_code::holds : exit_code::violated;
 }
 
 }  // namespace
 
-void add_tables(declaration& to, session& in) {
-    const auto given = std::make_shared<tables_arguments>();
-    declaration command = to.sub("tables", "Published tables of overlays, and what comes out here",
-                                 in.program + " tables hyparview");
-    command.words({"TABLE", "", "Which; all, if none is named"}, given->names);
-    command.number({"--seed", "N", "Of all randomness"}, {}, given->seed);
-    command.number(
-        {"--scale", "PERCENT", "Of the nodes, for a quick look: the bands are for all of them"},
-        {1, 100}, given->scale);
-    command.toggle("--list", "Only name them", given->list);
-    command.toggle("--json", "Print JSON", given->json);
-    command.chosen([&in, given] { in.chosen = [given] { return print_tables(*given); }; });
+void add_tables(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<tables_arguments>();
+    declaration command = parser.sub("tables", "Compare overlays with their published results",
+                                     invocation.program + " tables hyparview");
+    command.words({"TABLE", "", "Tables to compute (all)"}, args->names);
+    command.number({"--seed", "N", "Random seed"}, {}, args->seed);
+    command.number({"--scale", "PERCENT", "Use this share of the nodes; the bands assume 100"},
+                   {1, 100}, args->scale);
+    command.toggle("--list", "Only list the tables", args->list);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen(
+        [&invocation, args] { invocation.chosen = [args] { return print_tables(*args); }; });
 }
 
 }  // namespace partita::cli

@@ -25,7 +25,7 @@ cli::discovery_starter prepare_discovery(const std::string& source) {
                 }
             });
         };
-        calls.failed = [](const std::string& why) { cli::complain("discovery: " + why); };
+        calls.failed = [](const std::string& reason) { cli::complain("discovery: " + reason); };
         return std::make_shared<discovery_agent>(*options, std::move(calls));
     };
 }

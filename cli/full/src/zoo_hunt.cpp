@@ -10,8 +10,9 @@
 namespace partita::cli {
 namespace {
 
-bool is_named(const std::vector<std::string>& names, std::initializer_list<std::string_view> by) {
-    return names.empty() || std::any_of(by.begin(), by.end(), [&](std::string_view each) {
+bool is_named(const std::vector<std::string>& names,
+              std::initializer_list<std::string_view> aliases) {
+    return names.empty() || std::any_of(aliases.begin(), aliases.end(), [&](std::string_view each) {
                return std::find(names.begin(), names.end(), each) != names.end();
            });
 }
@@ -23,13 +24,13 @@ std::string line_of(const planted_bug& bug) {
 
 void check_names(const std::vector<std::string>& names) {
     for (const std::string& name : names) {
-        const bool known = std::any_of(zoo().begin(), zoo().end(), [&](const bug_family& family) {
+        const bool exists = std::any_of(zoo().begin(), zoo().end(), [&](const bug_family& family) {
             return family.application.name == name ||
                    std::any_of(family.bugs.begin(), family.bugs.end(), [&](const planted_bug& bug) {
                        return bug.id == name || bug.name == name;
                    });
         });
-        if (known) continue;
+        if (exists) continue;
         throw failure("zoo " + name +
                       ": no such bug: expected an application, an id or a name of `zoo --list`");
     }
@@ -52,21 +53,21 @@ std::vector<hunt> hunts_of(const std::vector<std::string>& names) {
     return all;
 }
 
-exploration run(const hunt& what, const zoo_arguments& given) {
-    const schedule base = need(parse_schedule("app " + what.line + "\n", "zoo"));
-    const fault_plan plan = plan_of(*what.family, base.application);
+exploration run(const hunt& target, const zoo_arguments& args) {
+    const schedule base = need(parse_schedule("app " + target.line + "\n", "zoo"));
+    const fault_plan plan = plan_of(*target.family, base.application);
     explore_options options;
-    options.seed = given.seed;
-    options.trials_max = given.trials_max();
+    options.seed = args.seed;
+    options.trials_max = args.trials_max();
     return explore_isolated(
-        {what.family->application, base.application, plan, options, true, given.progress},
-        isolation_of(given.workers));
+        {target.family->application, base.application, plan, options, true, args.progress},
+        isolation_of(args.workers));
 }
 
 std::string padded(std::string_view text, std::size_t columns) {
-    std::string made(text);
-    made.resize(std::max(text.size() + 1, columns), ' ');
-    return made;
+    std::string result(text);
+    result.resize(std::max(text.size() + 1, columns), ' ');
+    return result;
 }
 
 std::string tenths(double value) {

@@ -25,16 +25,16 @@ struct zoo_arguments {
     bool show = false;
     bool json = false;
 
-    /// At most so many a hunt: of one under each overlay there are many.
+    /// Trials per hunt. The default is lower with --overlays, which runs many hunts.
     [[nodiscard]] std::uint64_t trials_max() const {
         return trials.value_or(overlays ? 1'000 : 10'000);
     }
 };
 
-/// One hunt, for a bug or in an application that has none.
+/// One search, for a planted bug or in a correct variant.
 struct hunt {
     const bug_family* family = nullptr;
-    const planted_bug* bug = nullptr;  ///< null: nothing ought to be found
+    const planted_bug* bug = nullptr;  ///< null for a correct variant
     std::string line;                  ///< `raft nodes=3 bug=vote-in-memory`
     exploration done{};
 
@@ -43,7 +43,7 @@ struct hunt {
     }
     [[nodiscard]] std::size_t size() const { return size_of(done.smallest->smallest); }
     [[nodiscard]] std::size_t known() const { return size_of(least_schedule(*bug)); }
-    /// Where nothing has to happen for it, no step counts as one.
+    /// Found size over known size. A size of 0 counts as 1.
     [[nodiscard]] double ratio() const {
         const auto counted = [](std::size_t steps) {
             return steps == 0 ? 1.0 : static_cast<double>(steps);
@@ -52,19 +52,18 @@ struct hunt {
     }
 };
 
-/// All whose application, bug or id is named; with a bug alone, no correct variant. Throws failure
-/// for a name that means nothing.
+/// Selects hunts by application, bug name or id. Naming only a bug selects no correct variant.
+/// Throws failure for an unknown name.
 [[nodiscard]] std::vector<hunt> hunts_of(const std::vector<std::string>& names);
 
-/// The same hunt under each overlay, as one table; the exit code.
+/// Runs the hunts under each overlay, prints a table and returns the exit code.
 [[nodiscard]] int hunt_under_overlays(const zoo_arguments&);
 
-/// What that hunt finds.
 [[nodiscard]] exploration run(const hunt&, const zoo_arguments&);
 
-/// Filled up with blanks, at least one.
+/// Pads with at least one space.
 [[nodiscard]] std::string padded(std::string_view text, std::size_t columns);
-/// With one digit behind the point.
+/// Formats with one decimal place.
 [[nodiscard]] std::string tenths(double value);
 
 }  // namespace partita::cli

@@ -25,27 +25,27 @@ ending ending_of(const hunt& hunt) {
     return hunt.bug == nullptr ? ending::silent : ending::missed;
 }
 
-std::string_view word_of(ending how) {
+std::string_view word_of(ending kind) {
     constexpr std::array<std::string_view, 6> words{"silent", "ALARM", "found",
                                                     "MISSED", "bound", "LEAK"};
-    return words.at(static_cast<std::size_t>(how));
+    return words.at(static_cast<std::size_t>(kind));
 }
 
-/// One application, or one bug, under every overlay that there is.
+/// One application or bug under every overlay.
 struct table_row {
     std::string line;  ///< without the overlay
     std::vector<hunt> cells;
 };
 
-/// Correct variants, and bugs that are named themselves; but not where an overlay is what is
-/// tested, and part of the line. Throws failure when nothing is left.
-std::vector<table_row> rows_of(const zoo_arguments& given) {
+/// Selects correct variants and explicitly named bugs, except those that specify an overlay. Throws
+/// failure if none remain.
+std::vector<table_row> rows_of(const zoo_arguments& args) {
     std::vector<table_row> rows;
-    const auto asked = [&](std::string_view name) {
-        return std::find(given.names.begin(), given.names.end(), name) != given.names.end();
+    const auto is_named = [&](std::string_view name) {
+        return std::find(args.names.begin(), args.names.end(), name) != args.names.end();
     };
-    for (const hunt& each : hunts_of(given.names)) {
-        if (each.bug != nullptr && !asked(each.bug->id) && !asked(each.bug->name)) continue;
+    for (const hunt& each : hunts_of(args.names)) {
+        if (each.bug != nullptr && !is_named(each.bug->id) && !is_named(each.bug->name)) continue;
         if (each.line.find(" overlay=") != std::string::npos) continue;
         table_row& row = rows.emplace_back(table_row{each.line, {}});
         for (const std::string& overlay : overlay_names()) {
@@ -61,7 +61,7 @@ std::vector<table_row> rows_of(const zoo_arguments& given) {
     return rows;
 }
 
-// ---- for people --------------------------------------------------------------------------------
+// ---- text output -------------------------------------------------------------------------------
 
 constexpr std::size_t cell_columns = 14;
 
@@ -75,77 +75,77 @@ std::string text_of(const table_row& row, std::size_t name_columns) {
     return text + "\n";
 }
 
-std::string heading(const zoo_arguments& given, std::size_t name_columns) {
-    std::string text = "at most " + counted(given.trials_max(), "trial") + " each, seed " +
-                       std::to_string(given.seed) + "; times in seconds\n" +
+std::string heading(const zoo_arguments& args, std::size_t name_columns) {
+    std::string text = "at most " + counted(args.trials_max(), "trial") + " each, seed " +
+                       std::to_string(args.seed) + "; times in seconds\n" +
                        padded("", name_columns);
     for (const std::string& each : overlay_names()) text += padded(each, cell_columns);
     text.erase(text.find_last_not_of(' ') + 1);
     return text + "\n";
 }
 
-/// What is to be looked at, below the table.
+/// Details printed below the table.
 std::string details_of(const hunt& hunt) {
-    const exploration& done = hunt.done;
-    const ending how = ending_of(hunt);
-    if (how == ending::leak) return "\n" + hunt.line + ":\n" + in_words(*done.leak);
-    if (how != ending::alarm && how != ending::cut_short) return "";
-    return "\n" + std::string(how == ending::alarm ? "FALSE ALARM" : "bound hit") + " after " +
-           counted(done.outcome.trials, "trial") + ":\n" + indented(done.smallest->smallest) +
-           in_words(done.smallest->report.verdict, done.smallest->report.violation);
+    const exploration& result = hunt.done;
+    const ending kind = ending_of(hunt);
+    if (kind == ending::leak) return "\n" + hunt.line + ":\n" + in_words(*result.leak);
+    if (kind != ending::alarm && kind != ending::cut_short) return "";
+    return "\n" + std::string(kind == ending::alarm ? "FALSE ALARM" : "bound hit") + " after " +
+           counted(result.outcome.trials, "trial") + ":\n" + indented(result.smallest->smallest) +
+           in_words(result.smallest->report.verdict, result.smallest->report.violation);
 }
 
-// ---- for programs ------------------------------------------------------------------------------
+// ---- JSON output -------------------------------------------------------------------------------
 
 std::string json_of(const hunt& hunt, const std::string& overlay) {
-    json_object made;
-    made.text("overlay", overlay).text("ending", word_of(ending_of(hunt)));
-    made.number("trials", hunt.done.outcome.trials).real("seconds", hunt.done.seconds);
+    json_object json;
+    json.text("overlay", overlay).text("ending", word_of(ending_of(hunt)));
+    json.number("trials", hunt.done.outcome.trials).real("seconds", hunt.done.seconds);
     if (hunt.done.smallest) {
-        made.text("schedule", to_text(hunt.done.smallest->smallest));
-        made.raw("violation", cli::json_of(hunt.done.smallest->report.violation));
+        json.text("schedule", to_text(hunt.done.smallest->smallest));
+        json.raw("violation", cli::json_of(hunt.done.smallest->report.violation));
     }
-    return made.done();
+    return json.done();
 }
 
 std::string json_of(const table_row& row) {
     std::vector<std::string> cells;
     const std::vector<std::string> overlays = overlay_names();
-    for (std::size_t at = 0; at < row.cells.size(); ++at)
-        cells.push_back(json_of(row.cells[at], overlays[at]));
-    json_object made;
-    made.text("application", row.line).raw("overlays", json_array(cells));
-    return made.done();
+    for (std::size_t index = 0; index < row.cells.size(); ++index)
+        cells.push_back(json_of(row.cells[index], overlays[index]));
+    json_object json;
+    json.text("application", row.line).raw("overlays", json_array(cells));
+    return json.done();
 }
 
 }  // namespace
 
-int hunt_under_overlays(const zoo_arguments& given) {
-    std::vector<table_row> rows = rows_of(given);
+int hunt_under_overlays(const zoo_arguments& args) {
+    std::vector<table_row> rows = rows_of(args);
     std::size_t name_columns = 0;
     for (const table_row& each : rows) name_columns = std::max(name_columns, each.line.size() + 2);
-    if (!given.json) print(heading(given, name_columns));
-    std::array<std::size_t, 6> how_many{};
+    if (!args.json) print(heading(args, name_columns));
+    std::array<std::size_t, 6> counts{};
     std::string details;
-    std::vector<std::string> told;
-    const interruptions taken_down;
+    std::vector<std::string> objects;
+    const interruptions signal_guard;
     for (table_row& row : rows) {
         for (hunt& each : row.cells) {
-            each.done = run(each, given);
+            each.done = run(each, args);
             if (interruptions::came() != 0) break;
-            ++how_many.at(static_cast<std::size_t>(ending_of(each)));
+            ++counts.at(static_cast<std::size_t>(ending_of(each)));
             details += details_of(each);
         }
         if (interruptions::came() != 0) break;
-        given.json ? told.push_back(json_of(row)) : print(text_of(row, name_columns));
+        args.json ? objects.push_back(json_of(row)) : print(text_of(row, name_columns));
     }
-    const auto count = [&](ending how) { return how_many.at(static_cast<std::size_t>(how)); };
+    const auto count = [&](ending kind) { return counts.at(static_cast<std::size_t>(kind)); };
     const bool interrupted = interruptions::came() != 0;
-    if (given.json) {
-        json_object made;
-        made.number("seed", given.seed).number("trials_max", given.trials_max());
-        made.number("false_alarms", count(ending::alarm)).flag("interrupted", interrupted);
-        print(made.raw("rows", json_array(told)).done() + "\n");
+    if (args.json) {
+        json_object json;
+        json.number("seed", args.seed).number("trials_max", args.trials_max());
+        json.number("false_alarms", count(ending::alarm)).flag("interrupted", interrupted);
+        print(json.raw("rows", json_array(objects)).done() + "\n");
     } else {
         print(details + (interrupted ? "interrupted; " : "") +
               "false alarms: " + std::to_string(count(ending::alarm)) + "\n");
