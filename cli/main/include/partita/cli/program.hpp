@@ -10,9 +10,9 @@
 
 namespace partita {
 
-/// The partita program over these applications: list, run, explore, exhaust, replay, shrink,
-/// corpus, regress, trace, node, cluster, completion. Returns the exit code: 0 holds, 1 violated, 2
-/// bad input, 3 nondeterminism, 4 inconclusive. A user's own program is
+/// Runs the partita command line (list, run, explore, exhaust, replay, ...) for these applications.
+/// Returns the exit code: 0 holds, 1 violated, 2 bad input, 3 nondeterminism, 4 inconclusive.
+/// Example:
 ///
 ///     int main(int argc, char** argv) {
 ///         return partita::run_program(argc, argv, {lock_service()});
