@@ -12,7 +12,7 @@
 
 namespace partita::cli {
 
-// ---- what is counted ---------------------------------------------------------------------------
+// ---- counters ----------------------------------------------------------------------------------
 
 node_watch::node_watch(bool keeps, bool counts) : keeps_(keeps), counts_(counts) {}
 
@@ -24,39 +24,39 @@ event_id node_watch::record(const trace_event& event) {
     const std::lock_guard guard(mutex_);
     if (counts_) count(event);
     if (!keeps_) return {};
-    if (kept_.size() >= events_max) {
+    if (trace_.size() >= events_max) {
         ++lost_;
         return {};
     }
     if (!begin_) begin_ = event.at;
     trace_event since = event;
     since.at = time_point(event.at - *begin_);
-    return kept_.append(since);
+    return trace_.append(since);
 }
 
 void node_watch::count(const trace_event& event) {
     if (event.kind == event_kind::drop) {
-        // What peers say of themselves may stand in a reason: not without end.
+        // A reason may contain text from a peer, so bound their number.
         const std::string reason(event.text);
-        const bool known = totals_.drops.contains(reason) || totals_.drops.size() < reasons_max;
-        ++totals_.drops[known ? reason : "other"];
+        const bool has_slot = totals_.drops.contains(reason) || totals_.drops.size() < reasons_max;
+        ++totals_.drops[has_slot ? reason : "other"];
         return;
     }
-    const bool out = event.kind == event_kind::send;
-    const bool in = event.kind == event_kind::deliver && event.message != nullptr &&
-                    event.message->link_from != node_id{};
-    if (!out && !in) return;
+    const bool outbound = event.kind == event_kind::send;
+    const bool inbound = event.kind == event_kind::deliver && event.message != nullptr &&
+                         event.message->link_from != node_id{};
+    if (!outbound && !inbound) return;
     const std::string_view name = event.message->channel.name;
-    auto& by_channel = out ? totals_.sent : totals_.received;
-    traffic& counted = by_channel[name.empty() ? "default" : std::string(name)];
-    ++counted.messages;
-    counted.bytes += event.message->payload.size();
+    auto& by_channel = outbound ? totals_.sent : totals_.received;
+    traffic& counts = by_channel[name.empty() ? "default" : std::string(name)];
+    ++counts.messages;
+    counts.bytes += event.message->payload.size();
 }
 
 std::string node_watch::text() {
     const std::lock_guard guard(mutex_);
     std::string lines;
-    for (const traced_event& each : kept_.events()) lines += kept_.line(each) + "\n";
+    for (const traced_event& each : trace_.events()) lines += trace_.line(each) + "\n";
     if (lost_ != 0) lines += std::to_string(lost_) + " more events were not kept\n";
     return lines;
 }
@@ -66,30 +66,29 @@ node_watch::totals node_watch::so_far() {
     return totals_;
 }
 
-node_view view_of(socket_node& of) {
-    node_view seen;
-    (void)of.run([&](node& here) { seen = {here.members().size(), here.connected().size()}; });
-    return seen;
+node_view view_of(socket_node& local) {
+    node_view view;
+    (void)local.run([&](node& here) { view = {here.members().size(), here.connected().size()}; });
+    return view;
 }
 
-// ---- one line ----------------------------------------------------------------------------------
+// ---- health line -------------------------------------------------------------------------------
 
-std::string health_line::next(socket_node& of, node_watch& seen, duration since_last) {
-    const node_view now = view_of(of);
-    const socket_node::counters counted = of.count();
+std::string health_line::next(socket_node& local, node_watch& watch, duration since_last) {
+    const node_view now = view_of(local);
+    const socket_node::counters counts = local.count();
     std::uint64_t dropped = 0;
-    for (const auto& [reason, count] : seen.so_far().drops) dropped += count;
+    for (const auto& [reason, count] : watch.so_far().drops) dropped += count;
     const double seconds = std::chrono::duration<double>(since_last).count();
     const auto rate = [&](std::uint64_t all, std::uint64_t before) {
         return std::to_string(std::llround(static_cast<double>(all - before) / seconds));
     };
-    const std::string line = std::to_string(now.members) + " members, " +
-                             std::to_string(now.connected) + " connected, " +
-                             rate(counted.messages_received, last_.messages_received) +
-                             " messages/s in, " + rate(counted.messages_sent, last_.messages_sent) +
-                             " out, " + std::to_string(counted.queued_bytes) + " B waiting, " +
-                             std::to_string(dropped) + " dropped";
-    last_ = counted;
+    const std::string line =
+        std::to_string(now.members) + " members, " + std::to_string(now.connected) +
+        " connected, " + rate(counts.messages_received, last_.messages_received) +
+        " messages/s in, " + rate(counts.messages_sent, last_.messages_sent) + " out, " +
+        std::to_string(counts.queued_bytes) + " B waiting, " + std::to_string(dropped) + " dropped";
+    last_ = counts;
     return line;
 }
 
@@ -101,15 +100,15 @@ using prometheus::ClientMetric;
 using prometheus::MetricFamily;
 using prometheus::MetricType;
 
-/// Asks anew whenever somebody looks.
+/// Queries the node on each scrape.
 class node_metrics final : public prometheus::Collectable {
    public:
-    node_metrics(socket_node& of, node_watch& seen) : of_(of), seen_(seen) {}
+    node_metrics(socket_node& local, node_watch& watch) : node_(local), watch_(watch) {}
 
     [[nodiscard]] std::vector<MetricFamily> Collect() const override {
         std::vector<MetricFamily> all;
-        const node_view view = view_of(of_);
-        const socket_node::counters now = of_.count();
+        const node_view view = view_of(node_);
+        const socket_node::counters now = node_.count();
         const auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
             add(family(all, name, help, MetricType::Gauge), {}, value);
         };
@@ -124,7 +123,7 @@ class node_metrics final : public prometheus::Collectable {
         counter("partita_connections_refused_total", "Refused, by the handshake or a limit",
                 now.refused);
         counter("partita_connections_malformed_total", "Ended by a bad frame", now.malformed);
-        const node_watch::totals totals = seen_.so_far();
+        const node_watch::totals totals = watch_.so_far();
         traffic(all, "sent", totals.sent);
         traffic(all, "received", totals.received);
         MetricFamily& drops = family(all, "partita_messages_dropped_total",
@@ -140,10 +139,10 @@ class node_metrics final : public prometheus::Collectable {
                                 MetricType type) {
         return all.emplace_back(MetricFamily{std::move(name), std::move(help), type, {}});
     }
-    static void add(MetricFamily& to, labels with, std::uint64_t value) {
-        ClientMetric& made = to.metric.emplace_back();
-        made.label = std::move(with);
-        made.gauge.value = made.counter.value = static_cast<double>(value);
+    static void add(MetricFamily& metrics, labels tags, std::uint64_t value) {
+        ClientMetric& metric = metrics.metric.emplace_back();
+        metric.label = std::move(tags);
+        metric.gauge.value = metric.counter.value = static_cast<double>(value);
     }
     static void traffic(std::vector<MetricFamily>& all, const std::string& way,
                         const std::map<std::string, node_watch::traffic>& by_channel) {
@@ -155,25 +154,25 @@ class node_metrics final : public prometheus::Collectable {
                            "Bytes of messages " + way + ", by channel",
                            MetricType::Counter,
                            {}};
-        for (const auto& [channel, counted] : by_channel) {
-            add(messages, {{"channel", channel}}, counted.messages);
-            add(bytes, {{"channel", channel}}, counted.bytes);
+        for (const auto& [channel, counts] : by_channel) {
+            add(messages, {{"channel", channel}}, counts.messages);
+            add(bytes, {{"channel", channel}}, counts.bytes);
         }
         all.push_back(std::move(messages));
         all.push_back(std::move(bytes));
     }
 
-    socket_node& of_;
-    node_watch& seen_;
+    socket_node& node_;
+    node_watch& watch_;
 };
 
 }  // namespace
 
 struct metrics_server::inside {
-    // Whoever connects and says nothing holds a thread for that long, and must not keep the others
-    // from an answer: by these metrics nodes are taken for dead.
-    inside(const std::string& address, socket_node& of, node_watch& seen)
-        : metrics(std::make_shared<node_metrics>(of, seen)),
+    // An idle client holds a thread until the timeout. It must not block other clients, which use
+    // these metrics as a liveness check.
+    inside(const std::string& address, socket_node& local, node_watch& watch)
+        : metrics(std::make_shared<node_metrics>(local, watch)),
           server(std::vector<std::string>{"listening_ports", address, "num_threads", "8",
                                           "request_timeout_ms", "1000"}) {
         server.RegisterCollectable(metrics);
@@ -182,9 +181,9 @@ struct metrics_server::inside {
     prometheus::Exposer server;
 };
 
-metrics_server::metrics_server(const std::string& address, socket_node& of, node_watch& seen) {
+metrics_server::metrics_server(const std::string& address, socket_node& local, node_watch& watch) {
     try {
-        inside_ = std::make_unique<inside>(address, of, seen);
+        inside_ = std::make_unique<inside>(address, local, watch);
     } catch (const std::exception&) {
         throw failure("--metrics " + shown(address) + ": cannot listen there (HOST:PORT, free)");
     }

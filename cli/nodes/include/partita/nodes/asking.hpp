@@ -13,10 +13,10 @@
 
 #include <partita/nodes/member_graph.hpp>
 
-/// What `partita ask`, `switch` and `node` say to each other: a command, and this.
+/// Messages between `partita node` and its clients, in addition to commands.
 namespace partita::cli {
 
-/// What `partita switch` says: the overlay that all are to move to; empty: none, it only asks.
+/// Sent by `partita switch`. An empty `overlay` only queries the state.
 struct overlay_request {
     std::string overlay;
     std::vector<std::string> servers;  ///< `host:port`
@@ -29,24 +29,23 @@ struct overlay_answer {
 };
 PARTITA_MESSAGE(overlay_answer, refused, overlay, is_moving)
 
-/// What `partita members` says, and is answered with a cluster_view: what the node itself sees, or
-/// what all see that it can reach over others.
+/// Sent by `partita members`. The reply is a cluster_view of the node itself or, with `of_all`, of
+/// all nodes it can reach directly or indirectly.
 struct members_request {
     bool of_all = false;
-    duration patience{0};  ///< how long it may ask others
+    duration patience{0};  ///< time limit for querying other nodes
 };
 PARTITA_MESSAGE(members_request, of_all, patience)
 
-/// Tells other nodes what this one sees, so that one that is asked can say it of all. Every node
-/// that `partita node` runs has it.
+/// Spawns the actor that reports this node's view to other nodes. `partita node` always runs it.
 void tell_what_it_sees(node&);
 
-/// The commands of guests that a node has begun and not answered. May be used on any thread.
+/// Counts the client commands in progress on a node. Thread-safe.
 class open_commands {
    public:
-    /// Counts one for as long as it lives.
+    /// Counts one command until destroyed.
     using ticket = std::shared_ptr<void>;
-    /// Null: no more are taken.
+    /// Returns null after take_no_more().
     [[nodiscard]] ticket begin();
     void take_no_more() { closed_ = true; }
     [[nodiscard]] std::size_t count() const { return count_; }
@@ -62,8 +61,8 @@ struct application_status {
 };
 using status_function = std::function<std::shared_ptr<const application_status>()>;
 
-/// Runs the application's commands for guests, each in an actor of its own, changes the overlay for
-/// them, and says who belongs. Requires: the application and `open` outlive the node.
+/// Serves clients: runs each command in its own actor and handles overlay and membership requests.
+/// Requires: the application and `open` outlive the node.
 [[nodiscard]] std::function<void(node&, const envelope&, answer_function)> command_service(
     const application&, open_commands& open, status_function);
 

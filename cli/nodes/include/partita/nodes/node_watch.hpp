@@ -13,15 +13,15 @@
 
 namespace partita::cli {
 
-/// What is known of a node that runs: the trace, when it is wanted, and counts of what passes and
-/// of what is lost. Says at once what goes wrong inside the application. Told on every thread.
+/// Observes a running node. Optionally stores its trace and counts traffic and drops. Prints
+/// application failures immediately. Thread-safe.
 class node_watch final : public observer {
    public:
-    /// Costs as good as nothing without either.
+    /// The overhead is negligible if both are false.
     node_watch(bool keeps, bool counts);
 
     event_id record(const trace_event&) override;
-    /// What was kept of the trace.
+    /// Returns the stored trace.
     [[nodiscard]] std::string text();
 
     struct traffic {
@@ -29,14 +29,14 @@ class node_watch final : public observer {
         std::uint64_t bytes = 0;  ///< of their payloads
     };
     struct totals {
-        std::map<std::string, traffic> sent;         ///< by channel; `default` is the nameless one
+        std::map<std::string, traffic> sent;         ///< by channel; the unnamed one is `default`
         std::map<std::string, traffic> received;     ///< by channel
         std::map<std::string, std::uint64_t> drops;  ///< by reason
     };
     [[nodiscard]] totals so_far();
 
    private:
-    /// What a node that runs for days may keep in memory.
+    /// Bounds on the memory of a long-running node.
     static constexpr std::uint64_t events_max = 1'000'000;
     static constexpr std::size_t reasons_max = 100;
 
@@ -45,8 +45,8 @@ class node_watch final : public observer {
     const bool keeps_;
     const bool counts_;
     std::mutex mutex_;
-    std::optional<time_point> begin_;  // when the first event was
-    trace kept_;
+    std::optional<time_point> begin_;  // time of the first event
+    trace trace_;
     std::uint64_t lost_ = 0;
     totals totals_;
 };
@@ -59,8 +59,8 @@ struct node_view {
 /// Empty once the node has stopped.
 [[nodiscard]] node_view view_of(socket_node&);
 
-/// One line: `3 members, 2 connected, 120 messages/s in, 118 out, 0 B waiting, 4 dropped`; rates
-/// are those since the last.
+/// Formats `3 members, 2 connected, 120 messages/s in, 118 out, 0 B waiting, 4 dropped`. Rates
+/// cover the time since the previous line.
 class health_line {
    public:
     [[nodiscard]] std::string next(socket_node&, node_watch&, duration since_last);
@@ -69,8 +69,8 @@ class health_line {
     socket_node::counters last_;
 };
 
-/// Serves the same as metrics in Prometheus' text format, at http://HOST:PORT/metrics, for as long
-/// as it lives. The node and the watch outlive it. Throws failure when it cannot listen there.
+/// Serves metrics in Prometheus text format at http://HOST:PORT/metrics until destroyed. The node
+/// and the watch must outlive it. Throws failure if it cannot listen.
 class metrics_server {
    public:
     metrics_server(const std::string& address, socket_node&, node_watch&);
