@@ -15,9 +15,9 @@ struct place {
     const command_tree* tree;
 };
 
-void collect(const std::string& path, const command_tree& tree, std::vector<place>& to) {
-    to.push_back({path, &tree});
-    for (const command_tree& sub : tree.subs) collect(path + " " + sub.name, sub, to);
+void collect(const std::string& path, const command_tree& tree, std::vector<place>& out) {
+    out.push_back({path, &tree});
+    for (const command_tree& sub : tree.subs) collect(path + " " + sub.name, sub, out);
 }
 
 std::vector<place> places_in(const command_tree& tree) {
@@ -26,28 +26,29 @@ std::vector<place> places_in(const command_tree& tree) {
     return all;
 }
 
-/// What may stand at a place.
-std::string words_at(const place& at, const names& applications) {
+/// Returns the completion candidates.
+std::string words_at(const place& position, const names& applications) {
     std::string words;
     const auto add = [&](const std::string& word) {
         words.append(words.empty() ? "" : " ").append(word);
     };
-    for (const command_tree& sub : at.tree->subs) add(sub.name);
-    if (at.tree->name == "completion") add("bash zsh fish");
-    if (at.tree->takes_application) {
+    for (const command_tree& sub : position.tree->subs) add(sub.name);
+    if (position.tree->name == "completion") add("bash zsh fish");
+    if (position.tree->takes_application) {
         for (const std::string& name : applications) add(name);
     }
-    for (const command_tree::flag& flag : at.tree->flags) add(flag.name);
+    for (const command_tree::flag& flag : position.tree->flags) add(flag.name);
     return words;
 }
 
-/// A name for a shell function: what a program's file is called may hold anything.
+/// Derives a shell function name from a file name, which may contain anything.
 std::string function_name(const std::string& program) {
     std::string name = "_" + program;
-    for (char& letter : name) {
-        const bool plain = (letter >= '0' && letter <= '9') || (letter >= 'a' && letter <= 'z') ||
-                           (letter >= 'A' && letter <= 'Z');
-        if (!plain) letter = '_';
+    for (char& character : name) {
+        const bool plain = (character >= '0' && character <= '9') ||
+                           (character >= 'a' && character <= 'z') ||
+                           (character >= 'A' && character <= 'Z');
+        if (!plain) character = '_';
     }
     return name;
 }
@@ -71,12 +72,12 @@ std::string branches(const std::vector<place>& all, const names& applications) {
     return text;
 }
 
-/// Text in single quotes for fish, which knows other escapes than the other shells.
+/// Single-quotes text for fish, whose escapes differ from other shells.
 std::string fish_quoted(const std::string& text) {
     std::string quoted = "'";
-    for (const char letter : text) {
-        if (letter == '\'' || letter == '\\') quoted += '\\';
-        quoted += letter;
+    for (const char character : text) {
+        if (character == '\'' || character == '\\') quoted += '\\';
+        quoted += character;
     }
     return quoted + "'";
 }
@@ -87,19 +88,19 @@ std::string subs_of(const command_tree& tree) {
     return all;
 }
 
-/// When a place is the one that is being typed, in fish's words.
-std::string fish_condition(const place& at) {
+/// Returns the fish condition under which this sub-command is being typed.
+std::string fish_condition(const place& position) {
     std::string condition;
-    std::string rest = at.path;
+    std::string rest = position.path;
     while (!rest.empty()) {
         const std::size_t end = std::min(rest.find(' ', 1), rest.size());
         condition += (condition.empty() ? "" : "; and ") +
                      ("__fish_seen_subcommand_from" + rest.substr(0, end));
         rest.erase(0, end);
     }
-    if (at.tree->subs.empty()) return condition;
+    if (position.tree->subs.empty()) return condition;
     return condition + (condition.empty() ? "" : "; and ") + "not __fish_seen_subcommand_from" +
-           subs_of(*at.tree);
+           subs_of(*position.tree);
 }
 
 }  // namespace

@@ -33,79 +33,81 @@ std::uint64_t number_in(const std::string& flag, const std::string& text,
 
 }  // namespace
 
-declaration declaration::sub(const std::string& name, const std::string& about,
+declaration declaration::sub(const std::string& name, const std::string& help,
                              const std::string& example) {
-    CLI::App* const made = command_->add_subcommand(name, about);
-    made->footer("\nExample: " + example);
-    return declaration(*made);
+    CLI::App* const command = command_->add_subcommand(name, help);
+    command->footer("\nExample: " + example);
+    return declaration(*command);
 }
 
 void declaration::needs_sub() { command_->require_subcommand(1); }
 
-void declaration::chosen(std::function<void()> then) { command_->callback(std::move(then)); }
-
-void declaration::take(const value& declared, const std::function<void(const std::string&)>& read) {
-    CLI::Option* const made =
-        command_->add_option_function<std::string>(declared.name, read, declared.about);
-    made->required(declared.required);
-    if (!declared.shown.empty()) made->option_text(declared.shown);
-    // The same flag twice is a slip, and which of the two counts would be a guess.
-    made->multi_option_policy(CLI::MultiOptionPolicy::Throw);
+void declaration::chosen(std::function<void()> callback) {
+    command_->callback(std::move(callback));
 }
 
-void declaration::word(const value& declared, std::string& into) {
-    take(declared, [&into](const std::string& text) { into = text; });
+void declaration::take(const value& argument, const std::function<void(const std::string&)>& read) {
+    CLI::Option* const option =
+        command_->add_option_function<std::string>(argument.name, read, argument.about);
+    option->required(argument.required);
+    if (!argument.shown.empty()) option->option_text(argument.shown);
+    // A repeated flag is ambiguous and probably a mistake.
+    option->multi_option_policy(CLI::MultiOptionPolicy::Throw);
 }
 
-void declaration::word(const value& declared, std::optional<std::string>& into) {
-    take(declared, [&into](const std::string& text) { into = text; });
+void declaration::word(const value& argument, std::string& target) {
+    take(argument, [&target](const std::string& text) { target = text; });
 }
 
-void declaration::words(const value& declared, std::vector<std::string>& into) {
-    CLI::Option* const made = command_->add_option(declared.name, into, declared.about);
-    made->required(declared.required);
-    if (declared.shown.empty()) return;
-    // One value a flag: the word behind it is an argument of its own.
-    made->option_text(declared.shown)->allow_extra_args(false);
+void declaration::word(const value& argument, std::optional<std::string>& target) {
+    take(argument, [&target](const std::string& text) { target = text; });
 }
 
-void declaration::choice(const value& declared, const std::vector<std::string>& choices,
-                         std::string& into) {
-    take(declared, [name = declared.name, choices, &into](const std::string& text) {
+void declaration::words(const value& argument, std::vector<std::string>& target) {
+    CLI::Option* const option = command_->add_option(argument.name, target, argument.about);
+    option->required(argument.required);
+    if (argument.shown.empty()) return;
+    // One value per flag: the next word is a separate argument.
+    option->option_text(argument.shown)->allow_extra_args(false);
+}
+
+void declaration::choice(const value& argument, const std::vector<std::string>& choices,
+                         std::string& target) {
+    take(argument, [name = argument.name, choices, &target](const std::string& text) {
         if (std::find(choices.begin(), choices.end(), text) == choices.end()) {
             refuse(name, text, "one of " + joined(choices));
         }
-        into = text;
+        target = text;
     });
 }
 
-void declaration::number(const value& declared, const number_range& range,
-                         std::optional<std::uint64_t>& into) {
-    take(declared, [name = declared.name, range, &into](const std::string& text) {
-        into = number_in(name, text, range);
+void declaration::number(const value& argument, const number_range& range,
+                         std::optional<std::uint64_t>& target) {
+    take(argument, [name = argument.name, range, &target](const std::string& text) {
+        target = number_in(name, text, range);
     });
 }
 
-void declaration::number(const value& declared, const number_range& range, std::uint64_t& into) {
-    take(declared, [name = declared.name, range, &into](const std::string& text) {
-        into = number_in(name, text, range);
+void declaration::number(const value& argument, const number_range& range, std::uint64_t& target) {
+    take(argument, [name = argument.name, range, &target](const std::string& text) {
+        target = number_in(name, text, range);
     });
 }
 
-void declaration::duration(const value& declared, std::chrono::nanoseconds least,
+void declaration::duration(const value& argument, std::chrono::nanoseconds least,
                            std::chrono::nanoseconds most,
-                           std::optional<std::chrono::nanoseconds>& into) {
-    take(declared, [name = declared.name, least, most, &into](const std::string& text) {
+                           std::optional<std::chrono::nanoseconds>& target) {
+    take(argument, [name = argument.name, least, most, &target](const std::string& text) {
         const auto read = parse_duration(text);
         if (!read || *read < least || *read > most) {
             refuse(name, text, "a duration from " + to_text(least) + " to " + to_text(most));
         }
-        into = *read;
+        target = *read;
     });
 }
 
-void declaration::toggle(const std::string& name, const std::string& about, bool& into) {
-    command_->add_flag(name, into, about);
+void declaration::toggle(const std::string& name, const std::string& help, bool& target) {
+    command_->add_flag(name, target, help);
 }
 
 command_tree tree_of(const CLI::App& command) {

@@ -20,11 +20,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-[[noreturn]] void refuse(const fs::path& file, const std::string& what, int number) {
-    throw failure(file.string() + ": " + what + ": " + std::generic_category().message(number));
+[[noreturn]] void refuse(const fs::path& file, const std::string& message, int number) {
+    throw failure(file.string() + ": " + message + ": " + std::generic_category().message(number));
 }
 
-/// A temporary file that is gone unless it was given its name.
+/// A temporary file that is removed unless committed.
 class temporary_file {
    public:
     explicit temporary_file(const fs::path& wanted)
@@ -47,7 +47,7 @@ class temporary_file {
         }
     }
     void commit() {
-        // mkstemp makes it for its owner alone; what is exported is meant to be shared.
+        // mkstemp uses mode 0600, but exported files are meant to be shared.
         const mode_t mask = ::umask(0);
         ::umask(mask);
         const bool done = ::fchmod(handle_, 0666 & ~mask) == 0 && ::fsync(handle_) == 0 &&
@@ -62,15 +62,16 @@ class temporary_file {
     int handle_;
 };
 
-std::string read_all(std::istream& in, const fs::path& file, std::size_t bytes_max,
+std::string read_all(std::istream& input, const fs::path& file, std::size_t bytes_max,
                      std::uintmax_t size = 0) {
     std::string bytes;
     if (size <= bytes_max) bytes.reserve(size);
     char block[65'536];
-    while (std::max(size, bytes.size()) <= bytes_max && in.read(block, sizeof block).gcount() > 0) {
-        bytes.append(block, static_cast<std::size_t>(in.gcount()));
+    while (std::max(size, bytes.size()) <= bytes_max &&
+           input.read(block, sizeof block).gcount() > 0) {
+        bytes.append(block, static_cast<std::size_t>(input.gcount()));
     }
-    if (in.bad()) refuse(file, "cannot be read", errno);
+    if (input.bad()) refuse(file, "cannot be read", errno);
     if (std::max(size, bytes.size()) > bytes_max) {
         throw failure(file.string() + ": expected at most " + std::to_string(bytes_max) + " bytes");
     }
@@ -86,17 +87,17 @@ bool is_file(const std::string& name) {
 
 std::string read_file(const fs::path& file, std::size_t bytes_max) {
     if (file == "-") {
-        // Whoever finds fault with what it says wants to read it once more.
+        // Cached, because error reporting reads the input again.
         static const std::string bytes = read_all(std::cin, "standard input", bytes_max);
         return bytes;
     }
     std::error_code status;
     if (fs::is_directory(file, status))
         throw failure(file.string() + ": a directory, expected a file");
-    std::ifstream in(file, std::ios::binary);
-    if (!in) refuse(file, "cannot be read", errno);
+    std::ifstream input(file, std::ios::binary);
+    if (!input) refuse(file, "cannot be read", errno);
     const std::uintmax_t size = fs::file_size(file, status);
-    return read_all(in, file, bytes_max, status ? 0 : size);
+    return read_all(input, file, bytes_max, status ? 0 : size);
 }
 
 decoded_text read_text_file(const fs::path& file, std::size_t bytes_max) {

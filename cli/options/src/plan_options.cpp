@@ -15,7 +15,7 @@ namespace {
 /// One part of --kinds: `delay=2:500ms+3s`.
 struct kind_part {
     std::string name;
-    std::string most;   ///< without `=`; empty: not said
+    std::string most;   ///< without `=`; empty if absent
     std::string sizes;  ///< without `:`
 };
 
@@ -25,13 +25,13 @@ std::vector<kind_part> parts_of(const std::string& list) {
     for (std::string each; std::getline(parts, each, ',');) {
         const std::size_t colon = std::min(each.find(':'), each.size());
         const std::size_t bound = std::min(each.find('='), colon);
-        kind_part& made = all.emplace_back();
-        made.name = each.substr(0, bound);
-        if (bound != colon) made.most = each.substr(bound + 1, colon - bound - 1);
-        if (colon != each.size()) made.sizes = each.substr(colon + 1);
-        // `omission=` and `delay:` say something, and say it wrong.
-        if (bound != colon && made.most.empty()) made.most = "?";
-        if (colon != each.size() && made.sizes.empty()) made.sizes = "?";
+        kind_part& part = all.emplace_back();
+        part.name = each.substr(0, bound);
+        if (bound != colon) part.most = each.substr(bound + 1, colon - bound - 1);
+        if (colon != each.size()) part.sizes = each.substr(colon + 1);
+        // Make `omission=` and `delay:` fail to parse.
+        if (bound != colon && part.most.empty()) part.most = "?";
+        if (colon != each.size() && part.sizes.empty()) part.sizes = "?";
     }
     return all;
 }
@@ -46,8 +46,8 @@ std::optional<duration> size_in(const std::string& word) {
 
 /// Allows the kinds of a list such as `omission=2,delay:500ms` or `all,crash=1`.
 void allow_kinds(fault_plan& plan, const std::string& list) {
-    const auto refuse = [&](const std::string& why) {
-        throw failure("--kinds " + list + ": " + why);
+    const auto refuse = [&](const std::string& reason) {
+        throw failure("--kinds " + list + ": " + reason);
     };
     if (list.empty() || list.back() == ',') refuse("expected a kind of fault after each comma");
     for (const kind_part& each : parts_of(list)) {
@@ -62,9 +62,9 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
         }
         const auto kind = parse_fault_kind(each.name);
         if (!kind) {
-            std::vector<std::string> known{"all"};
-            for (const fault_kind one : all_fault_kinds()) known.emplace_back(to_text(one));
-            refuse("unknown fault '" + each.name + "': expected one or more of " + joined(known) +
+            std::vector<std::string> choices{"all"};
+            for (const fault_kind one : all_fault_kinds()) choices.emplace_back(to_text(one));
+            refuse("unknown fault '" + each.name + "': expected one or more of " + joined(choices) +
                    ", separated by commas, each with a bound if you like: omission=2");
         }
         (void)plan.allow(*kind, *most);
@@ -96,54 +96,56 @@ void limit(fault_plan& plan, fault_kind kind, const std::optional<std::uint64_t>
 
 }  // namespace
 
-void declare(declaration& to, plan_options& into) {
+void declare(declaration& parser, plan_options& options) {
     constexpr number_range count{0, 1'000'000};
-    to.word({"--kinds", "LIST",
-             "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
-            into.kinds);
-    to.number(
-        {"--omissions", "K", "At most K omissions in one schedule; one that lasts counts once"},
-        count, into.omissions);
-    to.number({"--crashes", "F", "At most F crashes in one schedule"}, count, into.crashes);
-    to.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"}, {0, 1'000},
-              into.tolerance);
-    to.toggle("--membership", "Let an overlay's own messages suffer, too", into.membership);
+    parser.word({"--kinds", "LIST",
+                 "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
+                options.kinds);
+    parser.number(
+        {"--omissions", "K", "At most K omissions per schedule; a lasting one counts once"}, count,
+        options.omissions);
+    parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
+    parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
+                  {0, 1'000}, options.tolerance);
+    parser.toggle("--membership", "Also inject faults into the overlay's messages",
+                  options.membership);
 }
 
-fault_plan plan_of(const plan_options& given, const std::vector<fault_kind>& usual) {
+fault_plan plan_of(const plan_options& options, const std::vector<fault_kind>& usual) {
     fault_plan plan;
-    if (given.kinds) {
-        allow_kinds(plan, *given.kinds);
+    if (options.kinds) {
+        allow_kinds(plan, *options.kinds);
     } else {
         for (const fault_kind kind : usual) (void)plan.allow(kind);
     }
-    limit(plan, fault_kind::omission, given.omissions);
-    limit(plan, fault_kind::crash, given.crashes);
+    limit(plan, fault_kind::omission, options.omissions);
+    limit(plan, fault_kind::crash, options.crashes);
     const std::uint32_t crashes = plan.most_of(fault_kind::crash);
     if (crashes != fault_plan::unbounded) plan.tolerance = std::max<std::uint32_t>(1, crashes);
-    if (given.tolerance) plan.tolerance = static_cast<std::uint32_t>(*given.tolerance);
-    plan.membership = given.membership;
+    if (options.tolerance) plan.tolerance = static_cast<std::uint32_t>(*options.tolerance);
+    plan.membership = options.membership;
     return plan;
 }
 
-fault_plan with_custom(fault_plan plan, const application& application, const plan_options& given) {
+fault_plan with_custom(fault_plan plan, const application& application,
+                       const plan_options& options) {
     const auto& own = application.custom_faults;
     const bool any = std::any_of(own.begin(), own.end(),
                                  [](const custom_fault& each) { return bool(each.words); });
     if (any || !plan.allows(fault_kind::custom)) return plan;
-    if (cli::names(given, fault_kind::custom)) {
-        throw failure("--kinds " + *given.kinds + ": application " + application.name +
+    if (cli::names(options, fault_kind::custom)) {
+        throw failure("--kinds " + *options.kinds + ": application " + application.name +
                       " has no faults of its own with words to draw (custom_fault)");
     }
     return plan.allow(fault_kind::custom, 0);
 }
 
 fault_plan with_overlay(fault_plan plan, const application& application,
-                        const application_reference& with, const plan_options& given) {
-    const auto known = need(settings_of(application, with));
-    if (!plan.allows(fault_kind::overlay_change) || !known.is("overlay", "none")) return plan;
-    if (cli::names(given, fault_kind::overlay_change)) {
-        throw failure("--kinds " + *given.kinds +
+                        const application_reference& reference, const plan_options& options) {
+    const auto config = need(settings_of(application, reference));
+    if (!plan.allows(fault_kind::overlay_change) || !config.is("overlay", "none")) return plan;
+    if (cli::names(options, fault_kind::overlay_change)) {
+        throw failure("--kinds " + *options.kinds +
                       ": the nodes have no overlay to change: expected --set overlay=full-mesh or "
                       "another");
     }
@@ -152,12 +154,12 @@ fault_plan with_overlay(fault_plan plan, const application& application,
 
 namespace {
 
-/// Without the kinds that strike between steps only, where no search looks. Asked for by name they
-/// are a slip.
-fault_plan at_sites(fault_plan plan, const plan_options& given) {
+/// Removes kinds that occur only between steps, which exhaustive search does not try. Naming one
+/// explicitly is an error.
+fault_plan at_sites(fault_plan plan, const plan_options& options) {
     for (const fault_kind kind : kinds_of(plan)) {
         if (!row_of(kind).sites.empty()) continue;
-        if (cli::names(given, kind)) {
+        if (cli::names(options, kind)) {
             throw failure("--kinds " + std::string(to_text(kind)) +
                           ": expected faults that strike at a message or an event of a node; those "
                           "between steps are for 'explore'");
@@ -167,8 +169,8 @@ fault_plan at_sites(fault_plan plan, const plan_options& given) {
     return plan;
 }
 
-/// A node that comes back may crash again, and one that is healed be cut off again, without end;
-/// and of much that was not synced anything may be left. Unless told otherwise, few times.
+/// Crashes and partitions can repeat indefinitely, and any subset of unsynced writes can survive,
+/// so these kinds get a small default bound.
 fault_plan with_usual_bounds(fault_plan plan) {
     constexpr std::uint32_t few = 2;
     const std::uint32_t most =
@@ -182,10 +184,10 @@ fault_plan with_usual_bounds(fault_plan plan) {
 
 }  // namespace
 
-fault_plan exhaustive_plan_of(const plan_options& given, const application& application) {
-    fault_plan plan = plan_of(given, {fault_kind::omission});
+fault_plan exhaustive_plan_of(const plan_options& options, const application& application) {
+    fault_plan plan = plan_of(options, {fault_kind::omission});
     plan.skips_unobservable = true;
-    return with_usual_bounds(at_sites(with_custom(plan, application, given), given));
+    return with_usual_bounds(at_sites(with_custom(plan, application, options), options));
 }
 
 std::uint32_t decisions_most(const fault_plan& plan) {
@@ -218,15 +220,15 @@ std::string json_of(const fault_plan& plan, const trial_frame& frame) {
         if (!sizes.empty()) one.raw("sizes", json_texts(sizes));
         kinds.raw(to_text(kind), one.done());
     }
-    json_object made;
-    made.raw("kinds", kinds.done()).number("nodes", frame.nodes).text("commands", frame.commands);
-    plan.tolerance == fault_plan::unbounded ? made.raw("tolerance", "null")
-                                            : made.number("tolerance", plan.tolerance);
-    return made.flag("membership", !frame.overlay || frame.membership).done();
+    json_object json;
+    json.raw("kinds", kinds.done()).number("nodes", frame.nodes).text("commands", frame.commands);
+    plan.tolerance == fault_plan::unbounded ? json.raw("tolerance", "null")
+                                            : json.number("tolerance", plan.tolerance);
+    return json.flag("membership", !frame.overlay || frame.membership).done();
 }
 
-bool names(const plan_options& given, fault_kind kind) {
-    const std::vector<kind_part> parts = parts_of(given.kinds.value_or(""));
+bool names(const plan_options& options, fault_kind kind) {
+    const std::vector<kind_part> parts = parts_of(options.kinds.value_or(""));
     return std::any_of(parts.begin(), parts.end(),
                        [&](const kind_part& each) { return each.name == to_text(kind); });
 }

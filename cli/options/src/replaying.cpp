@@ -8,57 +8,57 @@
 namespace partita::cli {
 namespace {
 
-replayed stale(const stored_schedule& from, std::string why) {
-    replayed made;
-    made.outcome.fit = replay_fit::stale;
-    made.outcome.replayed = from.schedule;
-    made.outcome.report.verdict = verdict::inconclusive;
-    made.outcome.edits = {why};
-    made.why_stale = std::move(why);
-    return made;
+replayed stale(const stored_schedule& input, std::string reason) {
+    replayed result;
+    result.outcome.fit = replay_fit::stale;
+    result.outcome.replayed = input.schedule;
+    result.outcome.report.verdict = verdict::inconclusive;
+    result.outcome.edits = {reason};
+    result.why_stale = std::move(reason);
+    return result;
 }
 
-/// Checked with the property it was stored for, if that is one of the application's.
-application application_for(const application& of, const stored_schedule& from) {
-    if (!from.finding) return of;
-    return focused(of, from.finding->violation.property).value_or(of);
+/// Restricts the application to the stored property, if it has that property.
+application application_for(const application& app, const stored_schedule& input) {
+    if (!input.finding) return app;
+    return focused(app, input.finding->violation.property).value_or(app);
 }
 
-result<void> check(const application& of, const schedule& from) {
-    if (auto checked = check_schedule(of, from); !checked) return checked;
-    return check_nodes(of, from);
+result<void> check(const application& app, const schedule& input) {
+    if (auto checked = check_schedule(app, input); !checked) return checked;
+    return check_nodes(app, input);
 }
 
 }  // namespace
 
-replayed replay_stored(const session& in, const stored_schedule& from,
-                       const isolation_options& with) {
-    const auto found = find_application(in, from.schedule.application.name);
-    const bool may_be_stale = from.finding.has_value();
+replayed replay_stored(const session& invocation, const stored_schedule& input,
+                       const isolation_options& isolation) {
+    const auto found = find_application(invocation, input.schedule.application.name);
+    const bool may_be_stale = input.finding.has_value();
     if (!found) {
-        if (may_be_stale) return stale(from, found.error().message);
-        (void)application_of(in, from.name, from.schedule);  // throws, and says where
+        if (may_be_stale) return stale(input, found.error().message);
+        (void)application_of(invocation, input.name, input.schedule);  // throws with the position
     }
-    if (!may_be_stale) check_file(**found, from.name, from.schedule);
-    if (auto checked = check(**found, from.schedule); !checked)
-        return stale(from, checked.error().message);
-    replayed made;
-    made.of = application_for(**found, from);
-    process_runner trials(*made.of, {}, with);
+    if (!may_be_stale) check_file(**found, input.name, input.schedule);
+    if (auto checked = check(**found, input.schedule); !checked)
+        return stale(input, checked.error().message);
+    replayed result;
+    result.of = application_for(**found, input);
+    process_runner trials(*result.of, {}, isolation);
     std::optional<violation> expected;
     replay_options options;
-    if (from.finding) {
-        expected = from.finding->violation;
-        options.trace_hash = from.finding->trace_hash;
+    if (input.finding) {
+        expected = input.finding->violation;
+        options.trace_hash = input.finding->trace_hash;
     }
-    made.outcome = replay(meant_by(*made.of, from), expected, trials, options);
-    const auto& now = made.outcome.report.violation;
-    made.otherwise = expected && now && !same_failure(*expected, *now);
-    made.note = note_on_steps(*made.of, from);
-    if (!may_be_stale && made.is_stale()) {
-        need(check_message_types(*made.of, from.schedule, made.outcome.report, trials));
+    result.outcome = replay(meant_by(*result.of, input), expected, trials, options);
+    const auto& now = result.outcome.report.violation;
+    result.otherwise = expected && now && !same_failure(*expected, *now);
+    result.note = note_on_steps(*result.of, input);
+    if (!may_be_stale && result.is_stale()) {
+        need(check_message_types(*result.of, input.schedule, result.outcome.report, trials));
     }
-    return made;
+    return result;
 }
 
 std::string in_words(const replayed& replayed) {
@@ -88,8 +88,9 @@ counterexample_status status_of(const replayed& replayed) {
     return holds ? counterexample_status::fixed : counterexample_status::reproduces;
 }
 
-int exit_code_of(const replayed& of) {
-    return of.is_stale() ? exit_code::inconclusive : exit_code_of(of.outcome.report.verdict);
+int exit_code_of(const replayed& result) {
+    return result.is_stale() ? exit_code::inconclusive
+                             : exit_code_of(result.outcome.report.verdict);
 }
 
 }  // namespace partita::cli

@@ -9,30 +9,31 @@
 
 namespace partita::cli {
 
-std::string short_id(const corpus& in, const std::string& id) {
+std::string short_id(const corpus& store, const std::string& id) {
     for (std::size_t digits = 4; digits < id.size(); ++digits) {
-        if (in.find(id.substr(0, digits))) return id.substr(0, digits);
+        if (store.find(id.substr(0, digits))) return id.substr(0, digits);
     }
     return id;
 }
 
-std::string replay_line(const session& in, const std::string& id_or_file,
+std::string replay_line(const session& invocation, const std::string& id_or_file,
                         const std::string& corpus_file) {
-    std::vector<std::string> words{in.program, "replay", id_or_file, "--trace"};
+    std::vector<std::string> words{invocation.program, "replay", id_or_file, "--trace"};
     if (corpus_file != corpus_usual) words.insert(words.end(), {"--corpus", corpus_file});
     return "replay: " + shell_line(words) + "\n";
 }
 
-std::string run_line(const session& in, std::vector<std::string> words,
+std::string run_line(const session& invocation, std::vector<std::string> words,
                      const std::vector<deviation>& deviations) {
-    words.insert(words.begin(), {in.program, "run"});
+    words.insert(words.begin(), {invocation.program, "run"});
     for (const deviation& each : deviations) words.insert(words.end(), {"--with", to_text(each)});
     words.emplace_back("--trace");
     return "replay: " + shell_line(words) + "\n";
 }
 
-std::string run_document(const session& in, const schedule& whole, const std::string& flag) {
-    return shell_line({in.program, "run", "-", flag}) + " <<'.'\n" + to_text(whole) + ".\n";
+std::string run_document(const session& invocation, const schedule& whole,
+                         const std::string& flag) {
+    return shell_line({invocation.program, "run", "-", flag}) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
 std::string in_words(const nondeterminism& leak) {

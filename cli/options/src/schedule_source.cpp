@@ -19,24 +19,25 @@ bool is_json(std::string_view text) {
     return begin != std::string_view::npos && text[begin] == '{';
 }
 
-/// The column of what an error quotes last, if the line has it; else of the line's first word.
+/// Returns the column of the word that the error quotes, or else of the first word.
 std::size_t column_of(std::string_view line, const std::string& message) {
-    const std::size_t about = message.find("': ");
-    const std::size_t open = message.find('\'', about == std::string::npos ? 0 : about + 3);
+    const std::size_t prefix_end = message.find("': ");
+    const std::size_t open =
+        message.find('\'', prefix_end == std::string::npos ? 0 : prefix_end + 3);
     const std::size_t close = message.find('\'', open + 1);
-    std::size_t at = std::string_view::npos;
+    std::size_t offset = std::string_view::npos;
     if (open != std::string::npos && close != std::string::npos) {
-        at = line.find(message.substr(open + 1, close - open - 1));
+        offset = line.find(message.substr(open + 1, close - open - 1));
     }
-    if (at == std::string_view::npos) at = line.find_first_not_of(" \t");
-    return at == std::string_view::npos ? 1 : at + 1;
+    if (offset == std::string_view::npos) offset = line.find_first_not_of(" \t");
+    return offset == std::string_view::npos ? 1 : offset + 1;
 }
 
 [[noreturn]] void refuse(const fs::path& file, const std::string& text, std::size_t number,
                          const std::string& message) {
     std::istringstream lines(text);
     std::string line;
-    for (std::size_t at = 0; at < number; ++at) std::getline(lines, line);
+    for (std::size_t index = 0; index < number; ++index) std::getline(lines, line);
     throw failure(file.string() + ":" + std::to_string(number) + ":" +
                   std::to_string(column_of(line, message)) + ": " + message);
 }
@@ -49,12 +50,13 @@ void check_parts(const application& application, const fs::path& file, const std
         if (checked) checked = check_nodes(application, part);
         if (!checked) refuse(file, text, line, checked.error().message);
     };
-    for (std::size_t at = 0; at < read.step_lines.size(); ++at) {
-        alone({read.schedule.application, {read.schedule.steps[at]}, {}}, read.step_lines[at]);
+    for (std::size_t index = 0; index < read.step_lines.size(); ++index) {
+        alone({read.schedule.application, {read.schedule.steps[index]}, {}},
+              read.step_lines[index]);
     }
-    for (std::size_t at = 0; at < read.deviation_lines.size(); ++at) {
-        alone({read.schedule.application, {}, {read.schedule.deviations[at]}},
-              read.deviation_lines[at]);
+    for (std::size_t index = 0; index < read.deviation_lines.size(); ++index) {
+        alone({read.schedule.application, {}, {read.schedule.deviations[index]}},
+              read.deviation_lines[index]);
     }
 }
 
@@ -91,17 +93,18 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
     if (!is_id)
         throw failure(id_or_file +
                       ": no such file; expected the id of a counterexample, or a schedule file");
-    const corpus from = need(corpus::open(corpus_file, corpus::access::read));
+    const corpus store = need(corpus::open(corpus_file, corpus::access::read));
     stored_schedule found;
-    found.finding = need(from.find(id_or_file));
+    found.finding = need(store.find(id_or_file));
     found.schedule = found.finding->schedule;
     found.name = id_or_file;
     found.in_corpus = true;
     return found;
 }
 
-const application& application_of(const session& in, const fs::path& file, const schedule& from) {
-    const auto found = find_application(in, from.application.name);
+const application& application_of(const session& invocation, const fs::path& file,
+                                  const schedule& input) {
+    const auto found = find_application(invocation, input.application.name);
     if (found) return **found;
     const std::string text = read_text_file(file).text;
     if (is_json(text)) throw failure(file.string() + ": " + found.error().message);
@@ -113,10 +116,10 @@ static bool lacks_steps(const application& application, const stored_schedule& r
 }
 
 schedule meant_by(const application& application, const stored_schedule& read) {
-    schedule made = read.schedule;
+    schedule result = read.schedule;
     if (lacks_steps(application, read))
-        made.steps = undisturbed(application, made.application.parameters).steps;
-    return made;
+        result.steps = undisturbed(application, result.application.parameters).steps;
+    return result;
 }
 
 std::string note_on_steps(const application& application, const stored_schedule& read) {
@@ -127,7 +130,7 @@ std::string note_on_steps(const application& application, const stored_schedule&
 void check_file(const application& application, const fs::path& file, const schedule& whole) {
     const auto checked = check_input(application, whole);
     if (checked) return;
-    // The file is known to be well-formed: what it says is wrong stands on one of its lines.
+    // The file is well-formed, so look for the line that causes the error.
     const std::string text = read_text_file(file).text;
     if (is_json(text)) throw failure(file.string() + ": " + checked.error().message);
     if (!settings_of(application, whole.application)) {

@@ -16,10 +16,10 @@ std::string secret_in(const std::string& file) {
     const auto checked = partita::check({secret, std::nullopt});
     if (!checked) throw failure(file + ": " + checked.error());
     if (secret.empty()) throw failure(file + ": expected a secret, found nothing");
-    struct stat about {};
+    struct stat status {};
     constexpr mode_t others = S_IROTH | S_IWOTH;
-    if (::stat(file.c_str(), &about) == 0 && S_ISREG(about.st_mode) &&
-        (about.st_mode & others) != 0) {
+    if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
+        (status.st_mode & others) != 0) {
         complain(file + ": everybody on this machine may read the secret (chmod 600)");
     }
     return secret;
@@ -27,31 +27,32 @@ std::string secret_in(const std::string& file) {
 
 }  // namespace
 
-void security_arguments::declare(declaration& to) {
-    to.word({"--cluster", "NAME", "Nodes of other clusters are refused (partita)"}, cluster);
-    to.word({"--secret-file", "FILE", "The cluster's secret, 16 to 1024 bytes"}, secret_file);
-    to.word({"--tls-cert", "FILE", "Its own certificate, PEM"}, certificate);
-    to.word({"--tls-key", "FILE", "Its private key, PEM"}, key);
-    to.word({"--tls-ca", "FILE", "The root certificates trusted, PEM"}, authority);
+void security_arguments::declare(declaration& parser) {
+    parser.word({"--cluster", "NAME", "Cluster name; other clusters are refused (partita)"},
+                cluster);
+    parser.word({"--secret-file", "FILE", "The cluster's secret, 16 to 1024 bytes"}, secret_file);
+    parser.word({"--tls-cert", "FILE", "Certificate to present, PEM"}, certificate);
+    parser.word({"--tls-key", "FILE", "Private key of the certificate, PEM"}, key);
+    parser.word({"--tls-ca", "FILE", "Trusted root certificates, PEM"}, authority);
 }
 
 security_options security_arguments::read() const {
-    security_options made;
-    if (secret_file) made.secret = secret_in(*secret_file);
+    security_options options;
+    if (secret_file) options.secret = secret_in(*secret_file);
     if (!certificate.empty() || !key.empty() || !authority.empty()) {
-        made.tls = tls_options{certificate, key, authority};
+        options.tls = tls_options{certificate, key, authority};
     }
-    if (const auto checked = partita::check(made); !checked) throw failure(checked.error());
-    return made;
+    if (const auto checked = partita::check(options); !checked) throw failure(checked.error());
+    return options;
 }
 
 client_options security_arguments::for_client(std::string address, std::string name) const {
-    client_options made;
-    made.address = std::move(address);
-    made.cluster = cluster;
-    made.name = std::move(name);
-    made.security = read();
-    return made;
+    client_options options;
+    options.address = std::move(address);
+    options.cluster = cluster;
+    options.name = std::move(name);
+    options.security = read();
+    return options;
 }
 
 }  // namespace partita::cli

@@ -18,7 +18,7 @@
 namespace partita::cli {
 namespace {
 
-/// One message omitted at a time, but not more often than this.
+/// Intended limit on probe trials, each of which omits one message.
 constexpr std::size_t probes_max = 256;
 
 /// The word before the ordinal.
@@ -28,9 +28,9 @@ std::string type_in(std::string_view label) {
 }
 
 /// Adds the types of the messages that labels name.
-void add_types(const label_list& labels, std::set<std::string>& to) {
+void add_types(const label_list& labels, std::set<std::string>& types) {
     for (const std::string_view label : labels) {
-        if (label.find(" -> ") != std::string_view::npos) to.insert(type_in(label));
+        if (label.find(" -> ") != std::string_view::npos) types.insert(type_in(label));
     }
 }
 
@@ -38,20 +38,20 @@ void add_types(const label_list& labels, std::set<std::string>& to) {
 std::vector<std::string> nodes_in(const std::string& label) {
     const auto words = words_in(label);
     std::vector<std::string> nodes;
-    for (std::size_t at = 1; at + 1 < words.size(); ++at) {
-        if (words[at] == "at" && at == 1) nodes.push_back(words[0]);
-        if (words[at] != "->") continue;
-        nodes.push_back(words[at - 1]);
-        nodes.push_back(words[at + 1]);
+    for (std::size_t index = 1; index + 1 < words.size(); ++index) {
+        if (words[index] == "at" && index == 1) nodes.push_back(words[0]);
+        if (words[index] != "->") continue;
+        nodes.push_back(words[index - 1]);
+        nodes.push_back(words[index + 1]);
         break;
     }
     return nodes;
 }
 
-std::set<std::string> types_sent(const application& application, const schedule& from,
+std::set<std::string> types_sent(const application& application, const schedule& input,
                                  runner& trials) {
     std::set<std::string> types;
-    schedule probe = from;
+    schedule probe = input;
     probe.deviations.clear();
     const auto sites_of = [&] { return trials.run_one({&probe, {}, wanted::sites}).sites; };
     const auto undisturbed = sites_of();
@@ -72,39 +72,39 @@ std::set<std::string> types_sent(const application& application, const schedule&
 
 }  // namespace
 
-result<void> check_nodes(const application& application, const schedule& from) {
-    const auto with = settings_of(application, from.application);
-    if (!with) return tl::unexpected(with.error());
-    std::vector<std::string> known;
-    for (const node_id node : nodes_of(*with)) known.push_back(node.name());
-    for (const deviation& each : from.deviations) {
+result<void> check_nodes(const application& application, const schedule& input) {
+    const auto config = settings_of(application, input.application);
+    if (!config) return tl::unexpected(config.error());
+    std::vector<std::string> names;
+    for (const node_id node : nodes_of(*config)) names.push_back(node.name());
+    for (const deviation& each : input.deviations) {
         for (const std::string& node : nodes_in(each.site.text())) {
-            if (std::find(known.begin(), known.end(), node) != known.end()) continue;
+            if (std::find(names.begin(), names.end(), node) != names.end()) continue;
             return fail(error_code::unknown_name, "'" + to_text(each) + "': unknown node '" + node +
-                                                      "': expected n1 to " + known.back());
+                                                      "': expected n1 to " + names.back());
         }
     }
     return {};
 }
 
-result<void> check_message_types(const application& application, const schedule& from,
+result<void> check_message_types(const application& application, const schedule& input,
                                  const trial_report& report, runner& trials) {
-    std::optional<std::set<std::string>> known;
-    for (std::size_t at = 0; at < from.deviations.size(); ++at) {
-        if (at < report.met.size() && report.met[at]) continue;
-        // Which files there may be, nobody knows; and at the end there is no message.
-        const std::string& label = from.deviations[at].site.text();
+    std::optional<std::set<std::string>> types;
+    for (std::size_t index = 0; index < input.deviations.size(); ++index) {
+        if (index < report.met.size() && report.met[index]) continue;
+        // File names cannot be validated, and a site at the end has no message.
+        const std::string& label = input.deviations[index].site.text();
         if (is_site_of(site_place::node_end, label) && label.find(" -> ") == std::string::npos)
             continue;
-        if (!known) {
-            known = types_sent(application, from, trials);
-            add_types(report.sites, *known);
+        if (!types) {
+            types = types_sent(application, input, trials);
+            add_types(report.sites, *types);
         }
         const std::string type = type_in(label);
-        if (known->contains(type)) continue;
+        if (types->contains(type)) continue;
         return fail(error_code::unknown_name,
-                    "'" + to_text(from.deviations[at]) + "': unknown message type '" + type +
-                        "': expected one of " + joined({known->begin(), known->end()}));
+                    "'" + to_text(input.deviations[index]) + "': unknown message type '" + type +
+                        "': expected one of " + joined({types->begin(), types->end()}));
     }
     return {};
 }

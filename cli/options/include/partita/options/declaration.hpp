@@ -18,47 +18,47 @@ struct number_range {
     std::uint64_t most = UINT64_MAX;
 };
 
-/// Declares what a sub-command takes. Keeps CLI11 out of the sub-commands, and reads values
-/// strictly where CLI11 is lenient: signs, blanks, other bases, overflow and junk behind a number
-/// are refused with the flag, the value and what was expected.
+/// Declares the arguments of a sub-command and hides CLI11. Parses more strictly than CLI11: signs,
+/// spaces, other bases, overflow and trailing characters are rejected with an error that names the
+/// flag, the value and the expected form.
 ///
-/// What `into` refers to must live until the command line has been read.
+/// Each `target` must stay valid until the command line has been parsed.
 class declaration {
    public:
     explicit declaration(CLI::App& command) : command_(&command) {}
 
     /// A sub-command of this one. `example` is printed below its --help.
-    declaration sub(const std::string& name, const std::string& about, const std::string& example);
-    /// It does nothing itself: one of its own sub-commands must be named.
+    declaration sub(const std::string& name, const std::string& help, const std::string& example);
+    /// Requires one of this command's sub-commands.
     void needs_sub();
     /// Called when the command line names this sub-command.
     void chosen(std::function<void()>);
 
     struct value {
         std::string name;  ///< `--nodes`, or `APP` for a positional argument
-        /// what stands for its value in --help; empty for a positional argument
+        /// placeholder in --help; empty for a positional argument
         std::string shown;
         std::string about;
         bool required = false;
     };
-    void word(const value&, std::string& into);
-    void word(const value&, std::optional<std::string>& into);
+    void word(const value&, std::string& target);
+    void word(const value&, std::optional<std::string>& target);
     /// May be given more than once.
-    void words(const value&, std::vector<std::string>& into);
+    void words(const value&, std::vector<std::string>& target);
     /// One of `choices`.
-    void choice(const value&, const std::vector<std::string>& choices, std::string& into);
-    void number(const value&, const number_range&, std::optional<std::uint64_t>& into);
-    void number(const value&, const number_range&, std::uint64_t& into);
+    void choice(const value&, const std::vector<std::string>& choices, std::string& target);
+    void number(const value&, const number_range&, std::optional<std::uint64_t>& target);
+    void number(const value&, const number_range&, std::uint64_t& target);
     void duration(const value&, std::chrono::nanoseconds least, std::chrono::nanoseconds most,
-                  std::optional<std::chrono::nanoseconds>& into);
-    void toggle(const std::string& name, const std::string& about, bool& into);
+                  std::optional<std::chrono::nanoseconds>& target);
+    void toggle(const std::string& name, const std::string& help, bool& target);
 
    private:
     void take(const value&, const std::function<void(const std::string&)>& read);
     CLI::App* command_;
 };
 
-/// What was declared, for shell completion.
+/// The declared commands, for shell completion.
 struct command_tree {
     std::string name;
     std::string about;

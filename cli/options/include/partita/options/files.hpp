@@ -10,23 +10,22 @@
 
 namespace partita::cli {
 
-/// Whether that is a file, or `-`, which is standard input.
+/// Whether `name` exists or is `-` (standard input).
 [[nodiscard]] bool is_file(const std::string& name);
 
-/// The bytes of a file, or of standard input for `-`, of at most that many, usually the most that a
-/// schedule may have. Throws failure.
+/// Reads a file, or standard input for `-`. Throws failure on an error or if it exceeds
+/// `bytes_max`, by default the limit for schedules.
 [[nodiscard]] std::string read_file(const std::filesystem::path&,
                                     std::size_t bytes_max = parse_bounds{}.bytes_max);
-/// The same, converted to UTF-8.
+/// Like read_file, but converts to UTF-8.
 [[nodiscard]] decoded_text read_text_file(const std::filesystem::path&,
                                           std::size_t bytes_max = parse_bounds{}.bytes_max);
 
-/// Writes the whole file or leaves what was there: to a temporary file beside it, which then takes
-/// its name. Throws failure.
+/// Writes a file atomically by renaming a temporary file next to it. Throws failure.
 void write_file(const std::filesystem::path&, std::string_view bytes);
 
-/// The files `*.schedule` of a directory, in order of name. Throws failure; when there are none,
-/// too.
+/// Returns the `*.schedule` files of a directory, sorted by name. Throws failure on an error or if
+/// there are none.
 [[nodiscard]] std::vector<std::filesystem::path> schedule_files_in(const std::filesystem::path&);
 
 }  // namespace partita::cli

@@ -21,37 +21,36 @@ struct plan_options {
 };
 void declare(declaration&, plan_options&);
 
-/// The plan they come to. Without --kinds the kinds are `usual`; a number for a kind allows the
-/// kind. A number of crashes is the tolerance, too, unless --tolerance says otherwise. Throws
-/// failure.
+/// Builds the fault plan. Without --kinds it allows `usual`; a bound for a kind also allows that
+/// kind. The bound on crashes is the default for --tolerance. Throws failure.
 [[nodiscard]] fault_plan plan_of(const plan_options&, const std::vector<fault_kind>& usual);
 
-/// Whether --kinds names that kind itself, and not only by `all`.
+/// Whether --kinds names the kind explicitly, not through `all`.
 [[nodiscard]] bool names(const plan_options&, fault_kind);
 
-/// Without the kind `custom` where the application declares no such fault with words to draw; asked
-/// for by name that is a failure.
+/// Removes the kind `custom` if no custom fault of the application has an argument generator.
+/// Throws failure instead if --kinds names it.
 [[nodiscard]] fault_plan with_custom(fault_plan, const application&, const plan_options&);
 
-/// Without changes of the overlay where the nodes have none; asked for by name that is a failure.
+/// Removes overlay changes if there is no overlay, or throws failure if --kinds names them.
 [[nodiscard]] fault_plan with_overlay(fault_plan, const application&, const application_reference&,
                                       const plan_options&);
-/// The plan of an exhaustive search: omissions unless told otherwise. Faults between steps are left
-/// out, or a failure when they are asked for by name; those that could come again without end may
-/// come twice.
+/// Builds the plan of an exhaustive search, by default with omissions only. Removes faults between
+/// steps, or throws failure if --kinds names them. Faults that could repeat indefinitely get a
+/// default bound of two.
 [[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const application&);
-/// The most decisions of one schedule that a plan allows.
+/// The maximum number of decisions per schedule under a plan.
 [[nodiscard]] std::uint32_t decisions_most(const fault_plan&);
-/// The plan for the runner of such a search. A bound on one kind is the search's own, which then
-/// can tell whether it cut something off.
+/// Returns the plan for the runner. With a single kind, the search applies the bound itself so that
+/// it knows whether schedules were excluded.
 [[nodiscard]] fault_plan plan_for_search(fault_plan);
 
-/// What a search is about besides faults: it is part of every claim.
+/// The scope of a search apart from its faults. Every report includes it.
 struct trial_frame {
     std::uint64_t nodes = 0;
-    std::string commands;     ///< how many a trial has: `1 command`, `up to 5 commands`
-    bool overlay = false;     ///< there are messages that keep its members
-    bool membership = false;  ///< and they may suffer
+    std::string commands;     ///< per trial: `1 command`, `up to 5 commands`
+    bool overlay = false;     ///< an overlay sends membership messages
+    bool membership = false;  ///< faults may affect those messages
 };
 /// `3 nodes, 1 command`.
 [[nodiscard]] std::string in_words(const trial_frame&);

@@ -13,25 +13,25 @@ namespace partita::cli {
 
 /// A stored schedule, run again.
 struct replayed {
-    std::optional<application> of;  ///< none: the program has no such application
+    std::optional<application> of;  ///< empty if the program lacks the application
     replay_outcome outcome;
     std::string note;        ///< see note_on_steps()
-    std::string why_stale;   ///< what the program no longer has, if that is it
-    bool otherwise = false;  ///< it fails, but not as it did when it was stored
+    std::string why_stale;   ///< set if it needs something the program no longer has
+    bool otherwise = false;  ///< it fails with a different violation
 
-    /// It fits the program and fails, in whatever way.
+    /// Whether it is not stale and has any violation.
     [[nodiscard]] bool reproduces() const {
         return outcome.fit != replay_fit::stale && outcome.report.verdict == verdict::violated;
     }
     [[nodiscard]] bool is_stale() const { return outcome.fit == replay_fit::stale; }
 };
 
-/// Runs it with the property it was stored for. What the program no longer has makes it stale; in a
-/// file that is no counterexample it is bad input instead, and throws failure.
+/// Replays a schedule against the property it was stored for. If it names something the program
+/// lacks, a counterexample is stale; for any other file this throws failure.
 [[nodiscard]] replayed replay_stored(const session&, const stored_schedule&,
                                      const isolation_options&);
 
-/// `exact`, `repaired` with its edits, or `stale` with the reason, a line each.
+/// `exact`, `repaired` with its edits, or `stale` with the reason, one per line.
 [[nodiscard]] std::string in_words(const replayed&);
 
 /// An indented line for each edit, and one for the neighbouring schedules that were tried.

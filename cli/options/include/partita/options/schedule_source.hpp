@@ -12,32 +12,31 @@
 
 namespace partita::cli {
 
-/// A schedule from outside: a file of the text or JSON form or of `corpus export`, or an entry of a
-/// corpus.
+/// A schedule read from a corpus or from a file: text, JSON or `corpus export` output.
 struct stored_schedule {
     partita::schedule schedule;
-    std::optional<counterexample> finding;  ///< when it is one; its schedule is the one above
-    std::optional<scenario> story;          ///< when it is text written by hand
-    std::string name;                       ///< as the user said it: the path, or the digits
+    std::optional<counterexample> finding;  ///< set for a counterexample; has the same schedule
+    std::optional<scenario> story;          ///< set for hand-written text
+    std::string name;                       ///< the path or id prefix that the user gave
     bool in_corpus = false;
 };
 
 /// Throws failure with file, line and column.
 [[nodiscard]] stored_schedule read_schedule(const std::filesystem::path&);
 
-/// The file of that name, or else the entry of the corpus whose id begins so. Throws failure.
+/// Reads the named file, or else the corpus entry with this id prefix. Throws failure.
 [[nodiscard]] stored_schedule find_schedule(const std::string& id_or_file,
                                             const std::string& corpus);
 
-/// The application of a schedule in that file. Throws failure with the line that names it.
+/// Returns the schedule's application. If unknown, throws failure with the file and line.
 [[nodiscard]] const application& application_of(const session&, const std::filesystem::path&,
                                                 const schedule&);
 
-/// What it says to do. A schedule written by hand that has no steps means the usual workload;
-/// `note_on_steps` says so in a line, and nothing of others.
+/// Returns the schedule to run. A hand-written one without steps gets the default workload; only
+/// then does `note_on_steps` return a notice.
 [[nodiscard]] schedule meant_by(const application&, const stored_schedule&);
 [[nodiscard]] std::string note_on_steps(const application&, const stored_schedule&);
-/// Throws failure when the application cannot run it, naming the line of the file that is wrong.
+/// Throws failure with the offending line if the application cannot run the schedule.
 void check_file(const application&, const std::filesystem::path&, const schedule&);
 
 }  // namespace partita::cli

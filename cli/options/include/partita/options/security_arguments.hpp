@@ -8,7 +8,7 @@
 
 namespace partita::cli {
 
-/// How connections are protected, as nodes and those who ask them are told.
+/// Connection security options shared by nodes and clients.
 struct security_arguments {
     std::string cluster = "partita";
     std::optional<std::string> secret_file;
@@ -16,10 +16,10 @@ struct security_arguments {
     std::string key;
     std::string authority;
 
-    void declare(declaration& to);
+    void declare(declaration& parser);
     /// Reads the files. Throws failure.
     [[nodiscard]] security_options read() const;
-    /// The same for who asks the node at that address, by that name.
+    /// Like read(), for a client called `name` that connects to `address`.
     [[nodiscard]] client_options for_client(std::string address, std::string name) const;
 };
 

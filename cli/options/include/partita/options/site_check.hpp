@@ -10,12 +10,12 @@
 
 namespace partita::cli {
 
-/// Whether the sites of a schedule's deviations name nodes that there are.
+/// Checks that the sites of all deviations name existing nodes.
 [[nodiscard]] result<void> check_nodes(const application&, const schedule&);
 
-/// Of the deviations that a trial did not meet, the first whose message type the application never
-/// sends, as an error that lists the types it does send. An application does not declare its types:
-/// they are those of the undisturbed run, of runs with one message omitted, and of its annotations.
+/// Fails at the first unmet deviation whose message type the application never sends; the error
+/// lists the valid types. Types are not declared, so they are collected from the undisturbed run,
+/// runs with one omission, and the annotations.
 [[nodiscard]] result<void> check_message_types(const application&, const schedule&,
                                                const trial_report&, runner&);
 

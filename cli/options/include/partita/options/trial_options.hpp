@@ -15,9 +15,9 @@
 
 namespace partita::cli {
 
-/// Which application to run, and with what: APP and the flags that change its schedule.
+/// APP and the flags that change its schedule.
 struct trial_options {
-    std::string target;  ///< an application, or where `files` says so a schedule file
+    std::string target;  ///< an application or, if `files` is set, a schedule file
     std::optional<std::string> nodes;
     std::vector<std::string> set;
     std::optional<std::string> variant;
@@ -29,27 +29,27 @@ struct trial_options {
     bool files = false;
 };
 void declare(declaration&, trial_options&);
-/// Whether no option changes what a schedule file says.
+/// Whether no option overrides the schedule file.
 [[nodiscard]] bool is_unaltered(const trial_options&);
 
-/// An application and the schedule to run or to search around: what the options come to.
+/// The application and base schedule that the options select.
 struct subject {
     application of;
     schedule base;
-    /// The words that name the same trial on a command line of `run`.
+    /// Arguments of `run` that select the same trial.
     std::vector<std::string> words;
-    /// The file it comes from.
+    /// The scenario file, if any.
     std::optional<scenario> story{};
     /// Whether commands of --with run in place of the usual workload.
     bool replaces_workload = false;
-    /// What was not said, and is taken for meant: a line to print first, or nothing.
+    /// A line about assumed defaults, printed first; may be empty.
     std::string note{};
     bool has_schedule = false;  ///< from a file or from --with
 };
-/// Throws failure when names are unknown or values bad; the schedule is checked.
+/// Validates the schedule. Throws failure for unknown names and invalid values.
 [[nodiscard]] subject subject_of(const session&, const trial_options&);
 
-/// How trials are run. Changes no result.
+/// How trials are run. Does not affect results.
 struct worker_options {
     std::uint64_t jobs = 1;
     std::optional<std::chrono::nanoseconds> watchdog;
@@ -58,14 +58,14 @@ struct worker_options {
 void declare(declaration&, worker_options&, bool with_jobs);
 [[nodiscard]] isolation_options isolation_of(const worker_options&);
 
-/// `--all`: of a trace table.
-void declare_all_events(declaration&, bool& into);
+/// `--all`, for trace tables.
+void declare_all_events(declaration&, bool& target);
 
 /// `--progress line|json`.
-void declare_progress(declaration&, std::string& into);
+void declare_progress(declaration&, std::string& target);
 
 /// `--corpus FILE`.
 inline constexpr const char* corpus_usual = "partita.db";
-void declare_corpus(declaration&, std::string& into);
+void declare_corpus(declaration&, std::string& target);
 
 }  // namespace partita::cli
