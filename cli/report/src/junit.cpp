@@ -12,19 +12,20 @@
 namespace partita::cli {
 namespace {
 
-/// What the library would write, but XML 1.0 does not allow (section 2.2).
-bool is_no_character(const utf8_letter& letter) {
-    const bool is_blank = letter.code == '\t' || letter.code == '\n' || letter.code == '\r';
-    return letter.size == 0 || (letter.code < 0x20 && !is_blank) || letter.code == 0x7f ||
-           letter.code == 0xfffe || letter.code == 0xffff;
+/// Characters that pugixml would write but XML 1.0 forbids (section 2.2).
+bool is_no_character(const utf8_letter& character) {
+    const bool is_blank =
+        character.code == '\t' || character.code == '\n' || character.code == '\r';
+    return character.size == 0 || (character.code < 0x20 && !is_blank) || character.code == 0x7f ||
+           character.code == 0xfffe || character.code == 0xffff;
 }
 
 std::string characters_of(std::string_view text) {
     std::string allowed;
     while (!text.empty()) {
-        const utf8_letter letter = first_letter(text);
-        const std::size_t size = std::max<std::size_t>(letter.size, 1);
-        allowed += is_no_character(letter) ? "\xef\xbf\xbd" : text.substr(0, size);
+        const utf8_letter character = first_letter(text);
+        const std::size_t size = std::max<std::size_t>(character.size, 1);
+        allowed += is_no_character(character) ? "\xef\xbf\xbd" : text.substr(0, size);
         text.remove_prefix(size);
     }
     return allowed;
@@ -40,16 +41,16 @@ void set_time(pugi::xml_node element, double seconds) {
     set(element, "time", digits);
 }
 
-void add_case(pugi::xml_node suite, const junit_case& given) {
+void add_case(pugi::xml_node suite, const junit_case& test) {
     pugi::xml_node element = suite.append_child("testcase");
-    set(element, "name", given.name);
-    set(element, "classname", given.application);
-    set_time(element, given.seconds);
-    if (given.ended == junit_case::result::passed) return;
-    const bool failed = given.ended == junit_case::result::failed;
+    set(element, "name", test.name);
+    set(element, "classname", test.application);
+    set_time(element, test.seconds);
+    if (test.ended == junit_case::result::passed) return;
+    const bool failed = test.ended == junit_case::result::failed;
     pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
-    set(reason, "message", given.message);
-    if (failed) reason.text() = characters_of(given.details).c_str();
+    set(reason, "message", test.message);
+    if (failed) reason.text() = characters_of(test.details).c_str();
 }
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {

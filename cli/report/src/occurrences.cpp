@@ -10,12 +10,12 @@ namespace partita::cli {
 std::string in_words(const application& application, const std::vector<std::uint64_t>& occurred,
                      std::uint64_t trials) {
     std::string text;
-    for (std::size_t at = 0; at < occurred.size(); ++at) {
-        const occurrence& each = application.occurrences[at];
+    for (std::size_t index = 0; index < occurred.size(); ++index) {
+        const occurrence& each = application.occurrences[index];
         text += "sometimes " + each.name + ": ";
-        text += occurred[at] == 0
+        text += occurred[index] == 0
                     ? "NEVER in " + counted(trials, "trial") + " (" + each.about + ")\n"
-                    : "in " + grouped(occurred[at]) + " of " + counted(trials, "trial") + "\n";
+                    : "in " + grouped(occurred[index]) + " of " + counted(trials, "trial") + "\n";
     }
     return text;
 }
@@ -23,12 +23,12 @@ std::string in_words(const application& application, const std::vector<std::uint
 std::string json_of_occurrences(const application& application,
                                 const std::vector<std::uint64_t>& occurred) {
     std::vector<std::string> all;
-    for (std::size_t at = 0; at < occurred.size(); ++at) {
-        const occurrence& each = application.occurrences[at];
+    for (std::size_t index = 0; index < occurred.size(); ++index) {
+        const occurrence& each = application.occurrences[index];
         all.push_back(json_object{}
                           .text("name", each.name)
                           .text("about", each.about)
-                          .number("trials", occurred[at])
+                          .number("trials", occurred[index])
                           .done());
     }
     return json_array(all);

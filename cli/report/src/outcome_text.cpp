@@ -28,20 +28,20 @@ std::string milliseconds(duration time) {
 }
 
 std::string event_json(const trace& trace, const traced_event& event) {
-    json_object made;
-    made.number("id", event.id.value);
-    made.signed_number("at_ns", event.at.time_since_epoch().count());
-    made.text("node", event.node.name()).text("kind", to_text(event.kind));
-    made.number("cause", event.cause.value);
+    json_object json;
+    json.number("id", event.id.value);
+    json.signed_number("at_ns", event.at.time_since_epoch().count());
+    json.text("node", event.node.name()).text("kind", to_text(event.kind));
+    json.number("cause", event.cause.value);
     if (event.type != nullptr) {
-        made.text("type", event.type->name).text("message", trace.message_text(event));
-        made.text("source", event.source.node.name());
-        made.text("destination", event.destination.node.name());
-        if (!event.channel.name.empty()) made.text("channel", event.channel.name);
-        if (event.ordinal != 0) made.number("ordinal", event.ordinal);
+        json.text("type", event.type->name).text("message", trace.message_text(event));
+        json.text("source", event.source.node.name());
+        json.text("destination", event.destination.node.name());
+        if (!event.channel.name.empty()) json.text("channel", event.channel.name);
+        if (event.ordinal != 0) json.number("ordinal", event.ordinal);
     }
-    if (event.text_size != 0) made.text("text", trace.text(event));
-    return made.done();
+    if (event.text_size != 0) json.text("text", trace.text(event));
+    return json.done();
 }
 
 std::string operation_json(const operation& operation) {
@@ -53,7 +53,7 @@ std::string operation_json(const operation& operation) {
         .done();
 }
 
-/// The event with which the verdict was certain.
+/// The event that decided the verdict.
 std::uint64_t decisive_event(const outcome& outcome) {
     std::uint64_t position = 0;
     for (const traced_event& each : outcome.trace.events()) {
@@ -63,7 +63,7 @@ std::uint64_t decisive_event(const outcome& outcome) {
     return UINT64_MAX;
 }
 
-/// The sites of a trial that only the ordinal tells from a label; else those that one word does.
+/// Lists the sites that differ from `label` only in the ordinal, or else in one word.
 std::string near_sites(const std::string& label, const label_list& sites) {
     constexpr std::size_t shown_max = 4;
     const auto stem_of = [](std::string_view site) { return site.substr(0, site.rfind(" #")); };
@@ -88,12 +88,13 @@ std::string near_sites(const std::string& label, const label_list& sites) {
     return text;
 }
 
-std::string unmet_in_words(const outcome& outcome, const schedule& from) {
+std::string unmet_in_words(const outcome& outcome, const schedule& input) {
     std::string lines;
-    for (std::size_t at = 0; at < outcome.met.size() && at < from.deviations.size(); ++at) {
-        if (outcome.met[at]) continue;
-        const deviation& unmet = from.deviations[at];
-        // One that was there may have been met in another way, such as a write that was synced.
+    for (std::size_t index = 0; index < outcome.met.size() && index < input.deviations.size();
+         ++index) {
+        if (outcome.met[index]) continue;
+        const deviation& unmet = input.deviations[index];
+        // The site may exist but not admit the deviation, such as a write that was synced.
         const bool was_there = outcome.sites.contains(unmet.site.text());
         lines += "not met: " + to_text(unmet) +
                  (was_there ? "" : near_sites(unmet.site.text(), outcome.sites)) + "\n";
@@ -101,7 +102,7 @@ std::string unmet_in_words(const outcome& outcome, const schedule& from) {
     return lines;
 }
 
-/// Who watches nodes is told all of these, and need not care for each.
+/// An actor that monitors nodes receives all of these and may ignore some.
 bool is_told_to_watchers(const message_type& type) {
     return type == message_type_of<node_up> || type == message_type_of<node_down> ||
            type == message_type_of<member_joined> || type == message_type_of<member_left>;
@@ -141,61 +142,61 @@ std::string operation_in_words(const operation& one) {
 
 }  // namespace
 
-std::string account_of(const application& of, const outcome& what) {
+std::string account_of(const application& app, const outcome& result) {
     std::string text;
-    auto next = what.history.begin();
-    for (const traced_event& each : what.trace.events()) {
-        if (of.told.empty()) break;  // then only commands are told
-        if (each.kind == event_kind::invoke && next != what.history.end())
+    auto next = result.history.begin();
+    for (const traced_event& each : result.trace.events()) {
+        if (app.told.empty()) break;  // print only the commands
+        if (each.kind == event_kind::invoke && next != result.history.end())
             text += operation_in_words(*next++);
-        std::string happened;
-        if (each.kind == event_kind::fault) happened = what.trace.text(each);
-        if (each.kind == event_kind::note) happened = note_text(of.told, what.trace, each);
-        if (!happened.empty())
-            text += happened + "  (" + milliseconds(each.at.time_since_epoch()) + ")\n";
+        std::string line;
+        if (each.kind == event_kind::fault) line = result.trace.text(each);
+        if (each.kind == event_kind::note) line = note_text(app.told, result.trace, each);
+        if (!line.empty()) text += line + "  (" + milliseconds(each.at.time_since_epoch()) + ")\n";
     }
-    for (; next != what.history.end(); ++next) text += operation_in_words(*next);
+    for (; next != result.history.end(); ++next) text += operation_in_words(*next);
     return text;
 }
 
-bool is_refusal(const message_type& type, const actor_id& destination, std::string_view why) {
+bool is_refusal(const message_type& type, const actor_id& destination, std::string_view reason) {
     if (is_told_to_watchers(type)) return false;
-    return why == "not accepted by the actor" || (why == "no such actor" && destination.is_named());
+    return reason == "not accepted by the actor" ||
+           (reason == "no such actor" && destination.is_named());
 }
 
-std::string in_words(verdict judged, const std::optional<violation>& wrong) {
-    std::string text = "verdict: " + std::string(to_text(judged)) + "\n";
-    if (!wrong) return text;
-    return text + "property: " + wrong->property + "\nkind: " + wrong->kind +
-           "\nbecause: " + wrong->explanation + "\n";
+std::string in_words(verdict value, const std::optional<violation>& problem) {
+    std::string text = "verdict: " + std::string(to_text(value)) + "\n";
+    if (!problem) return text;
+    return text + "property: " + problem->property + "\nkind: " + problem->kind +
+           "\nbecause: " + problem->explanation + "\n";
 }
 
-std::string in_words(const application& of, const outcome& outcome, const schedule& from) {
+std::string in_words(const application& app, const outcome& outcome, const schedule& input) {
     std::string text = in_words(outcome.verdict, outcome.violation);
     text += not_accepted_in_words(outcome.trace);
-    text += account_of(of, outcome);
-    text += unmet_in_words(outcome, from);
+    text += account_of(app, outcome);
+    text += unmet_in_words(outcome, input);
     return text + std::to_string(outcome.counters.events) + " events in " +
            milliseconds(outcome.counters.virtual_time) + " of virtual time, trace hash " +
            to_hex(outcome.trace_hash) + "\n";
 }
 
-std::string indented(const schedule& from) {
+std::string indented(const schedule& input) {
     std::string text = "    ";
-    for (const char letter : to_text(from)) {
-        text += letter;
-        if (letter == '\n') text += "    ";
+    for (const char character : to_text(input)) {
+        text += character;
+        if (character == '\n') text += "    ";
     }
     text.resize(text.find_last_not_of(' ') + 1);
     return text;
 }
 
-std::string json_of(const std::optional<violation>& wrong) {
-    if (!wrong) return "null";
+std::string json_of(const std::optional<violation>& problem) {
+    if (!problem) return "null";
     return json_object{}
-        .text("property", wrong->property)
-        .text("kind", wrong->kind)
-        .text("explanation", wrong->explanation)
+        .text("property", problem->property)
+        .text("kind", problem->kind)
+        .text("explanation", problem->explanation)
         .done();
 }
 
@@ -211,16 +212,16 @@ std::string json_of(const trace& trace) {
     return json_array(events);
 }
 
-std::string table_of(const application& application, const schedule& from, const outcome& what,
+std::string table_of(const application& application, const schedule& input, const outcome& result,
                      table_options options) {
-    const auto with = settings_of(application, from.application);
-    if (what.violation) options.explanation = what.violation->explanation;
-    if (!options.all) options.last = std::min(options.last, decisive_event(what));
-    return to_table(what.trace, with ? nodes_of(*with) : std::vector<node_id>{}, options);
+    const auto config = settings_of(application, input.application);
+    if (result.violation) options.explanation = result.violation->explanation;
+    if (!options.all) options.last = std::min(options.last, decisive_event(result));
+    return to_table(result.trace, config ? nodes_of(*config) : std::vector<node_id>{}, options);
 }
 
-int exit_code_of(verdict judged) {
-    switch (judged) {
+int exit_code_of(verdict value) {
+    switch (value) {
         case verdict::holds:
             return exit_code::holds;
         case verdict::violated:

@@ -5,17 +5,17 @@
 
 namespace partita::cli {
 
-int tell(const scenario& story, const outcome& done) {
+int tell(const scenario& story, const outcome& result) {
     std::string text;
-    for (const auto& block : shown(story, done)) {
+    for (const auto& block : shown(story, result)) {
         if (!text.empty() && !block.empty()) text += "\n";
         for (const std::string& line : block) text += line + "\n";
     }
     print(text);
-    const auto wrong = mismatch(story, done);
-    if (!wrong) return exit_code::holds;
-    print(story.source + ":" + std::to_string(wrong->line) + ": not as expected\n" +
-          wrong->message + "\n");
+    const auto difference = mismatch(story, result);
+    if (!difference) return exit_code::holds;
+    print(story.source + ":" + std::to_string(difference->line) + ": not as expected\n" +
+          difference->message + "\n");
     return exit_code::violated;
 }
 

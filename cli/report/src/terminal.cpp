@@ -25,7 +25,7 @@ void finish_output() {
 
 void complain(const std::string& line) {
     const std::string whole = line + "\n";
-    // There is no one to tell that standard error is gone.
+    // A write error on standard error cannot be reported.
     [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, whole.data(), whole.size());
 }
 
@@ -36,8 +36,8 @@ time_point steady_now() {
 
 bool colour_wanted(bool no_colour) {
     // https://no-color.org: any value but an empty one.
-    const char* const asked = std::getenv("NO_COLOR");
-    return !no_colour && (asked == nullptr || *asked == '\0') && ::isatty(STDOUT_FILENO) == 1;
+    const char* const value = std::getenv("NO_COLOR");
+    return !no_colour && (value == nullptr || *value == '\0') && ::isatty(STDOUT_FILENO) == 1;
 }
 
 std::size_t columns_of(int descriptor, std::size_t usual) {

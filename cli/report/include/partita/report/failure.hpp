@@ -8,7 +8,7 @@
 
 namespace partita::cli {
 
-/// What a sub-command ends with, as the shell sees it (DESIGN.md section 8).
+/// Exit codes of the sub-commands (DESIGN.md section 8).
 enum exit_code : int {
     holds = 0,
     violated = 1,
@@ -17,22 +17,21 @@ enum exit_code : int {
     inconclusive = 4
 };
 
-/// Bad input, on its way to the one place that prints it as a line and ends the program. An
-/// exception here and not a result: nothing between a flag and that place could do anything about
-/// it.
+/// Bad input. The top level prints it as one line and exits. It is an exception rather than a
+/// result because no caller in between can handle it.
 class failure : public std::runtime_error {
    public:
     using std::runtime_error::runtime_error;
 };
 
-/// The value, or the failure to be printed.
+/// Returns the value or throws failure.
 template <typename T>
-[[nodiscard]] T need(result<T> from) {
-    if (!from) throw failure(from.error().message);
-    return std::move(*from);
+[[nodiscard]] T need(result<T> value) {
+    if (!value) throw failure(value.error().message);
+    return std::move(*value);
 }
-inline void need(const result<void>& from) {
-    if (!from) throw failure(from.error().message);
+inline void need(const result<void>& value) {
+    if (!value) throw failure(value.error().message);
 }
 
 }  // namespace partita::cli

@@ -16,8 +16,8 @@ struct junit_case {
     double seconds = 0;
 };
 
-/// A report that CI systems read: well-formed XML 1.0 whatever the texts hold. What it has no way
-/// to write (control characters, bytes that are no UTF-8) becomes U+FFFD.
+/// Returns a JUnit report, which is always well-formed XML 1.0. Control characters and invalid
+/// UTF-8 become U+FFFD.
 [[nodiscard]] std::string junit_report(const std::vector<junit_case>&);
 
 }  // namespace partita::cli

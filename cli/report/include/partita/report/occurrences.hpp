@@ -6,11 +6,11 @@
 
 #include <partita/trials/application.hpp>
 
-/// In how many trials of a search that happened which ought to happen sometimes.
+/// Reports in how many trials each `sometimes` condition occurred.
 namespace partita::cli {
 
-/// `sometimes read-repaired: in 1,204 of 10,000 trials`, `sometimes handed-over: NEVER in 10,000
-/// trials (about)`; a line each.
+/// One line per condition: `sometimes read-repaired: in 1,204 of 10,000 trials` or `sometimes
+/// handed-over: NEVER in 10,000 trials (about)`.
 [[nodiscard]] std::string in_words(const application&, const std::vector<std::uint64_t>& occurred,
                                    std::uint64_t trials);
 /// `[{"name": .., "about": .., "trials": ..}]`.

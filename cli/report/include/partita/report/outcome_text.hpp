@@ -8,17 +8,17 @@
 
 namespace partita::cli {
 
-/// A trial for people: verdict, what is wrong, what happened, deviations that met no site.
+/// Formats a trial: verdict, violation, history and unmet deviations.
 [[nodiscard]] std::string in_words(const application&, const outcome&, const schedule&);
-/// Commands with their answers, and between them faults and what application_builder::tells() has,
-/// if there is any.
+/// Formats commands and responses. Interleaves faults and notes if the application uses
+/// application_builder::tells().
 [[nodiscard]] std::string account_of(const application&, const outcome&);
-/// The verdict and what is wrong, a line each.
+/// Formats the verdict and violation, one field per line.
 [[nodiscard]] std::string in_words(verdict, const std::optional<violation>&);
-/// Whether a message was lost (`why`) since nobody takes its kind, which is told. That an actor has
-/// ended to whom it was sent by address is usual: a reply that comes too late.
+/// Whether a drop with this `reason` means that no actor accepts the message, which is reported. A
+/// message to the address of a stopped actor is normal: a late reply.
 [[nodiscard]] bool is_refusal(const message_type&, const actor_id& destination,
-                              std::string_view why);
+                              std::string_view reason);
 /// The schedule in its text form, indented.
 [[nodiscard]] std::string indented(const schedule&);
 
@@ -28,8 +28,8 @@ namespace partita::cli {
 /// The events of a trace as an array.
 [[nodiscard]] std::string json_of(const trace&);
 
-/// The trace as a table with the nodes that this schedule has. What explains the verdict is marked;
-/// unless all is asked for, it ends where the verdict was certain.
+/// Formats the trace as a table and marks the events that explain the verdict. Unless `all` is set,
+/// the table ends where the verdict became certain.
 [[nodiscard]] std::string table_of(const application&, const schedule&, const outcome&,
                                    table_options);
 

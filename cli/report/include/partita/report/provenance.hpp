@@ -6,7 +6,7 @@
 
 namespace partita::cli {
 
-/// This build, now.
+/// Uses this build and the current time.
 [[nodiscard]] provenance provenance_of(std::string strategy, std::string seed = {});
 
 /// `partita 0.1.0, g++ 12.2.0`.

@@ -4,8 +4,8 @@
 
 namespace partita::cli {
 
-/// Prints what a scenario shows, block by block, and where that is not what it expects. Returns the
-/// exit code: holds when all is as expected, whatever the verdict, else violated.
+/// Prints the output of each block and any mismatch. Returns the exit code: holds if the output is
+/// as expected, regardless of the verdict, else violated.
 [[nodiscard]] int tell(const scenario&, const outcome&);
 
 }  // namespace partita::cli

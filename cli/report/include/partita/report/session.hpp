@@ -23,21 +23,21 @@ using discovery_starter = std::function<std::shared_ptr<void>(socket_node&)>;
 /// Throws failure if the text names no source.
 using discovery_parser = discovery_starter (*)(const std::string& source);
 
-/// One call of the program: what it knows, and which sub-command was asked for.
+/// One invocation of the program: its applications and the selected sub-command.
 struct session {
-    std::string program;  ///< by the name the user calls it
+    std::string program;  ///< the name it was invoked by
     std::vector<application> applications;
-    /// The chosen sub-command, its arguments read; gives the exit code.
+    /// Runs the selected sub-command and returns the exit code.
     std::function<int()> chosen;
     const CLI::App* declared = nullptr;    ///< all sub-commands, for shell completion
     discovery_parser discovery = nullptr;  ///< null: the program does not link it
 };
 
-/// The application of that name, or an error that lists those there are.
+/// Returns the named application, or an error that lists the valid names.
 [[nodiscard]] result<const application*> find_application(const session&, std::string_view name);
 
-/// The application with that one property only (and the program's own: no failures, no deadlock).
-/// An error lists the properties there are.
+/// Returns the application with only this property and the built-in ones (no failures, no
+/// deadlock), or an error that lists the valid names.
 [[nodiscard]] result<application> focused(const application&, const std::string& property);
 
 }  // namespace partita::cli

@@ -7,21 +7,21 @@
 
 namespace partita::cli {
 
-/// Prints on standard output. Nothing but results goes there; see finish_output.
+/// Prints to standard output, which is for results only; see finish_output.
 void print(const std::string& text);
-/// Flushes standard output. Throws failure when it could not all be written (a full disk).
+/// Flushes standard output. Throws failure on a write error, such as a full disk.
 void finish_output();
-/// A line on standard error, in one write, from any thread.
+/// Prints a line to standard error in one write. Thread-safe.
 void complain(const std::string& line);
 /// The clock of sockets and timers: the same for all processes of a machine.
 [[nodiscard]] time_point steady_now();
 
-/// Standard output is a terminal and the user did not ask for no colour.
+/// Whether standard output is a terminal and colour is not disabled.
 [[nodiscard]] bool colour_wanted(bool no_colour);
-/// As wide as the terminal; where there is none, wide enough for five nodes.
+/// Uses the terminal's width or, without one, enough for five nodes.
 [[nodiscard]] table_options table_for_output(bool no_colour);
 [[nodiscard]] bool errors_on_terminal();
-/// Columns of the terminal behind a file descriptor, or `usual`.
+/// Returns the width of the descriptor's terminal, or `usual`.
 [[nodiscard]] std::size_t columns_of(int descriptor, std::size_t usual);
 
 }  // namespace partita::cli
