@@ -15,56 +15,58 @@
 
 namespace partita::cli {
 
-exploration explore_isolated(const exploration_request& asked, const isolation_options& with) {
-    process_runner trials(asked.of, {}, with);
-    progress_bar bar(asked.progress);
-    exploration done;
-    done.outcome = explore(asked.of, asked.reference, asked.plan, asked.options, trials,
-                           [&](const progress& at) { bar.show(at); });
-    done.seconds = bar.seconds();
-    if (asked.compares && !done.outcome.interrupted) trials.compare_with_twin();
-    done.leak = trials.leak();
-    if (!done.outcome.found || done.leak) return done;
-    shrink_options smaller;
-    if (!asked.shrinks) smaller.trials_max = 1;
-    // What kills its worker would kill this process in a weakening's own trial.
-    const auto& wrong = done.outcome.report->violation;
-    if (!wrong || wrong->property != "no failures")
-        smaller.weaken = weakenings(asked.of, asked.plan);
-    smaller.last_resort = less_in_other_worlds;
+exploration explore_isolated(const exploration_request& request,
+                             const isolation_options& isolation) {
+    process_runner trials(request.of, {}, isolation);
+    progress_bar bar(request.progress);
+    exploration result;
+    result.outcome = explore(request.of, request.reference, request.plan, request.options, trials,
+                             [&](const progress& status) { bar.show(status); });
+    result.seconds = bar.seconds();
+    if (request.compares && !result.outcome.interrupted) trials.compare_with_twin();
+    result.leak = trials.leak();
+    if (!result.outcome.found || result.leak) return result;
+    shrink_options shrink_config;
+    if (!request.shrinks) shrink_config.trials_max = 1;
+    // Weakening runs a trial in this process, so skip it if the trial kills its worker.
+    const auto& problem = result.outcome.report->violation;
+    if (!problem || problem->property != "no failures")
+        shrink_config.weaken = weakenings(request.of, request.plan);
+    shrink_config.last_resort = less_in_other_worlds;
     try {
-        const schedule plain = asked.shrinks ? steadied(*done.outcome.found, trials, &asked.plan)
-                                             : *done.outcome.found;
-        done.smallest = shrink(plain, trials, smaller);
+        const schedule plain = request.shrinks
+                                   ? steadied(*result.outcome.found, trials, &request.plan)
+                                   : *result.outcome.found;
+        result.smallest = shrink(plain, trials, shrink_config);
     } catch (const interrupted&) {
-        done.smallest = shrink_outcome{*done.outcome.found, *done.outcome.report, 0, false};
+        result.smallest = shrink_outcome{*result.outcome.found, *result.outcome.report, 0, false};
     }
-    done.shrink_seconds = bar.seconds() - done.seconds;
-    return done;
+    result.shrink_seconds = bar.seconds() - result.seconds;
+    return result;
 }
 
-std::optional<nondeterminism> leak_in(const application& application, const exploration& done,
-                                      const isolation_options& with) {
-    if (done.leak || !done.smallest || interruptions::came() != 0) return done.leak;
-    const auto& wrong = done.smallest->report.violation;
-    if (wrong && wrong->property == "no failures") return std::nullopt;
-    auto where = isolated_determinism(application, done.smallest->smallest, with);
-    if (!where) return std::nullopt;
-    return nondeterminism{done.smallest->smallest, std::move(*where)};
+std::optional<nondeterminism> leak_in(const application& application, const exploration& result,
+                                      const isolation_options& isolation) {
+    if (result.leak || !result.smallest || interruptions::came() != 0) return result.leak;
+    const auto& problem = result.smallest->report.violation;
+    if (problem && problem->property == "no failures") return std::nullopt;
+    auto difference = isolated_determinism(application, result.smallest->smallest, isolation);
+    if (!difference) return std::nullopt;
+    return nondeterminism{result.smallest->smallest, std::move(*difference)};
 }
 
-// ---- what was tested ---------------------------------------------------------------------------
+// ---- coverage ----------------------------------------------------------------------------------
 
 namespace {
 
 constexpr std::array<std::string_view, 3> endings{"ok", "failed", "unknown"};
 constexpr std::array<std::string_view, 8> effects{"lost",    "late",     "doubled", "altered",
                                                   "crashes", "restarts", "pauses",  "disk faults"};
-constexpr std::size_t of_messages = 4;  // the first of them
+constexpr std::size_t of_messages = 4;  // the first effects concern messages
 
 constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
 
-/// `a timer, a disk operation`: those of these kinds that are among the bits.
+/// Names the event kinds in `bits`: `a timer, a disk operation`.
 std::string kinds_in(std::uint32_t bits) {
     constexpr std::array<std::pair<event_kind, std::string_view>, 7> names{
         {{event_kind::deliver, "a received message"},
@@ -81,34 +83,34 @@ std::string kinds_in(std::uint32_t bits) {
     return text;
 }
 
-std::string overlap_gap(const application& application, const explore_outcome& done) {
-    if (done.overlap_violation) {
-        return "commands that overlap: two violate '" + done.overlap_violation->property +
+std::string overlap_gap(const application& application, const explore_outcome& result) {
+    if (result.overlap_violation) {
+        return "commands that overlap: two violate '" + result.overlap_violation->property +
                "' without a fault; see clients_most";
     }
-    if (done.most.clients > 1 || application.commands.empty()) return "";
+    if (result.most.clients > 1 || application.commands.empty()) return "";
     return application.clients_most == 1
                ? "commands that overlap: the application allows one client"
                : "commands that overlap";
 }
 
-/// What a search did not try although its bounds allow it, a line each.
+/// Lists what the bounds allow but the search did not try.
 std::vector<std::string> gaps_of(const application& application, const fault_plan& plan,
-                                 const explore_outcome& done) {
+                                 const explore_outcome& result) {
     constexpr std::chrono::hours long_enough(24);
-    const trial_tally& most = done.most;
+    const trial_tally& most = result.most;
     std::vector<std::string> gaps;
     if (most.time < long_enough) {
         gaps.push_back("more than " + to_text(std::chrono::ceil<std::chrono::seconds>(most.time)) +
                        " of virtual time in one trial");
     }
-    if (done.abandoned != 0)
-        gaps.push_back("the end of " + counted(done.abandoned, "trial") +
+    if (result.abandoned != 0)
+        gaps.push_back("the end of " + counted(result.abandoned, "trial") +
                        " with a long wait that reached a bound");
-    if (const std::string gap = overlap_gap(application, done); !gap.empty()) gaps.push_back(gap);
-    for (std::size_t at = 0; at < done.commands.size(); ++at) {
-        if (done.commands[at] == std::array<std::uint64_t, 3>{})
-            gaps.push_back("the command " + application.commands[at].name);
+    if (const std::string gap = overlap_gap(application, result); !gap.empty()) gaps.push_back(gap);
+    for (std::size_t index = 0; index < result.commands.size(); ++index) {
+        if (result.commands[index] == std::array<std::uint64_t, 3>{})
+            gaps.push_back("the command " + application.commands[index].name);
     }
     const std::string uncrashed =
         plan.allows(fault_kind::crash) ? kinds_in(most.kinds & ~most.crashed_after) : "";
@@ -123,19 +125,20 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
     return gaps;
 }
 
-/// A search in whose last tenth nothing new happened has seen what it is able to find.
-bool is_saturated(const explore_outcome& done, const std::vector<std::string>& gaps) {
+/// A search is saturated if its last tenth showed no new behaviour.
+bool is_saturated(const explore_outcome& result, const std::vector<std::string>& gaps) {
     constexpr std::uint64_t least = 1'000;
-    return gaps.empty() && done.trials >= least &&
-           done.last_fresh <= done.trials - done.trials / 10;
+    return gaps.empty() && result.trials >= least &&
+           result.last_fresh <= result.trials - result.trials / 10;
 }
 
 std::string joined_counts(std::span<const std::string_view> names,
                           std::span<const std::uint64_t> counts) {
     std::string text;
-    for (std::size_t at = 0; at < names.size(); ++at) {
-        if (counts[at] == 0) continue;
-        text += (text.empty() ? "" : ", ") + grouped(counts[at]) + " " + std::string(names[at]);
+    for (std::size_t index = 0; index < names.size(); ++index) {
+        if (counts[index] == 0) continue;
+        text +=
+            (text.empty() ? "" : ", ") + grouped(counts[index]) + " " + std::string(names[index]);
     }
     return text;
 }
@@ -143,27 +146,27 @@ std::string joined_counts(std::span<const std::string_view> names,
 }  // namespace
 
 std::string tested_in_words(const application& application, const fault_plan& plan,
-                            const explore_outcome& done) {
-    const std::vector<std::string> gaps = gaps_of(application, plan, done);
+                            const explore_outcome& result) {
+    const std::vector<std::string> gaps = gaps_of(application, plan, result);
     std::vector<std::string> commands;
     std::uint64_t succeeded = 0;
-    for (std::size_t at = 0; at < done.commands.size(); ++at) {
-        const std::string counts = joined_counts(endings, done.commands[at]);
-        succeeded += done.commands[at][0];
-        if (!counts.empty()) commands.push_back(application.commands[at].name + " " + counts);
+    for (std::size_t index = 0; index < result.commands.size(); ++index) {
+        const std::string counts = joined_counts(endings, result.commands[index]);
+        succeeded += result.commands[index][0];
+        if (!counts.empty()) commands.push_back(application.commands[index].name + " " + counts);
     }
     if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
-    const std::span<const std::uint64_t> all(done.effects);
+    const std::span<const std::uint64_t> all(result.effects);
     const std::string messages =
         joined_counts(std::span(effects).first(of_messages), all.first(of_messages));
     const std::string nodes =
         joined_counts(std::span(effects).subspan(of_messages), all.subspan(of_messages));
     const std::string trials =
-        "up to " + to_text(std::chrono::ceil<std::chrono::seconds>(done.most.time)) +
-        " of virtual time, " + counted(done.most.clients, "command") + " at a time";
-    const std::string coverage = counted(done.behaviours, "behaviour") +
-                                 ", the last new one in trial " + grouped(done.last_fresh) +
-                                 (is_saturated(done, gaps) ? ": saturated" : ": not saturated");
+        "up to " + to_text(std::chrono::ceil<std::chrono::seconds>(result.most.time)) +
+        " of virtual time, " + counted(result.most.clients, "command") + " at a time";
+    const std::string coverage = counted(result.behaviours, "behaviour") +
+                                 ", the last new one in trial " + grouped(result.last_fresh) +
+                                 (is_saturated(result, gaps) ? ": saturated" : ": not saturated");
     return fields("commands", commands) +
            fields("injected",
                   {messages.empty() ? "" : "messages " + messages,
@@ -173,30 +176,30 @@ std::string tested_in_words(const application& application, const fault_plan& pl
 }
 
 std::string json_of_tested(const application& application, const fault_plan& plan,
-                           const explore_outcome& done) {
-    const std::vector<std::string> gaps = gaps_of(application, plan, done);
+                           const explore_outcome& result) {
+    const std::vector<std::string> gaps = gaps_of(application, plan, result);
     json_object commands;
-    for (std::size_t at = 0; at < done.commands.size(); ++at) {
+    for (std::size_t index = 0; index < result.commands.size(); ++index) {
         json_object one;
-        for (std::size_t how = 0; how < endings.size(); ++how)
-            one.number(endings[how], done.commands[at][how]);
-        commands.raw(application.commands[at].name, one.done());
+        for (std::size_t kind = 0; kind < endings.size(); ++kind)
+            one.number(endings[kind], result.commands[index][kind]);
+        commands.raw(application.commands[index].name, one.done());
     }
     json_object faults;
-    for (std::size_t at = 0; at < effects.size(); ++at) {
-        std::string key(effects[at]);
+    for (std::size_t index = 0; index < effects.size(); ++index) {
+        std::string key(effects[index]);
         std::replace(key.begin(), key.end(), ' ', '_');
-        faults.number(key, done.effects[at]);
+        faults.number(key, result.effects[index]);
     }
     return json_object{}
         .raw("commands", commands.done())
         .raw("faults", faults.done())
-        .number("behaviours", done.behaviours)
-        .number("last_new_behaviour", done.last_fresh)
-        .flag("saturated", is_saturated(done, gaps))
+        .number("behaviours", result.behaviours)
+        .number("last_new_behaviour", result.last_fresh)
+        .flag("saturated", is_saturated(result, gaps))
         .number("virtual_ms_max",
-                static_cast<std::uint64_t>(done.most.time / std::chrono::milliseconds(1)))
-        .number("clients_max", done.most.clients)
+                static_cast<std::uint64_t>(result.most.time / std::chrono::milliseconds(1)))
+        .number("clients_max", result.most.clients)
         .raw("not_tried", json_texts(gaps))
         .done();
 }

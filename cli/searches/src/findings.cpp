@@ -12,9 +12,9 @@
 namespace partita::cli {
 namespace {
 
-/// A worker that died gives a trial without a trace of its own: nothing to compare.
-bool is_comparable(const outcome& of) {
-    return !of.violation || of.violation->property != "no failures";
+/// If the worker died, there is no complete trace to compare.
+bool is_comparable(const outcome& result) {
+    return !result.violation || result.violation->property != "no failures";
 }
 
 }  // namespace
@@ -47,18 +47,18 @@ void findings::add(const failing_trial& failing, const describe_function& descri
         (void)add(with_named_events(described, again), again);
 }
 
-const counterexample& findings::add(schedule from, const trial_report& report) {
-    found_.push_back(made_of(std::move(from), report));
+const counterexample& findings::add(schedule input, const trial_report& report) {
+    found_.push_back(made_of(std::move(input), report));
     if (options_.save) store(found_.back());
     return found_.back();
 }
 
-const counterexample& findings::replace(schedule from, const trial_report& report) {
-    if (found_.empty()) return add(std::move(from), report);
-    counterexample smaller = made_of(std::move(from), report);
+const counterexample& findings::replace(schedule input, const trial_report& report) {
+    if (found_.empty()) return add(std::move(input), report);
+    counterexample smaller = made_of(std::move(input), report);
     const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
     if (found_.back().id == before || !options_.save) return found_.back();
-    // First the new one in, then the old one out: whenever this ends by force, one is there.
+    // Add before removing, so that one entry survives if the process is killed.
     const bool was_new = last_is_new_;
     store(found_.back());
     if (was_new && !error_) remove(before);
@@ -70,9 +70,9 @@ void findings::withdraw() {
     found_.pop_back();
 }
 
-counterexample findings::made_of(schedule from, const trial_report& report) const {
-    const violation wrong = report.violation.value_or(violation{"bounds", "inconclusive", ""});
-    return make_counterexample(std::move(from), report.verdict, wrong, report.trace_hash,
+counterexample findings::made_of(schedule input, const trial_report& report) const {
+    const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
+    return make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
                                provenance_of(options_.strategy, options_.seed));
 }
 
@@ -81,8 +81,8 @@ bool findings::is_minimal(const decision_set& decisions) {
     std::erase_if(sorted, [](const decision& each) { return each.action == wait_longer; });
     std::sort(sorted.begin(), sorted.end());
     const bool has_failing_subset =
-        std::any_of(minimal_.begin(), minimal_.end(), [&](const auto& known) {
-            return std::includes(sorted.begin(), sorted.end(), known.begin(), known.end());
+        std::any_of(minimal_.begin(), minimal_.end(), [&](const auto& subset) {
+            return std::includes(sorted.begin(), sorted.end(), subset.begin(), subset.end());
         });
     if (!has_failing_subset) minimal_.push_back(std::move(sorted));
     return !has_failing_subset;

@@ -19,8 +19,8 @@
 namespace partita::cli {
 namespace {
 
-// The file: a header, then blocks. Each block has the labels that are new and then, for each trial,
-// a record_header and the report, all of it packed.
+// File format: a header, then compressed blocks. Each block has the new labels, then a
+// record_header and a report per trial.
 
 struct file_header {
     std::array<char, 16> format{'p', 'a', 'r', 't', 'i', 't', 'a', ' ',
@@ -30,7 +30,7 @@ struct file_header {
 
 struct block_header {
     std::uint64_t bytes = 0;
-    std::uint64_t digest = 0;  ///< of them: a block that was not written whole is none
+    std::uint64_t digest = 0;  ///< detects a partially written block
 };
 
 struct record_header {
@@ -46,16 +46,16 @@ std::uint64_t digest_of(std::span<const std::byte> bytes) {
     return name_hash({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
 }
 
-std::uint32_t digest_of(const trial_request& asked) {
+std::uint32_t digest_of(const trial_request& request) {
     std::uint64_t digest = 0;
-    for (const decision& each : asked.decisions)
+    for (const decision& each : request.decisions)
         digest = mix_bits(digest ^ mix_bits(each.site.value ^ mix_bits(each.action.value)));
     return static_cast<std::uint32_t>(digest);
 }
 
 template <typename Value>
-bool read_at(int file, std::int64_t position, Value& into) {
-    return ::pread(file, &into, sizeof into, position) == static_cast<ssize_t>(sizeof into);
+bool read_at(int file, std::int64_t position, Value& value) {
+    return ::pread(file, &value, sizeof value, position) == static_cast<ssize_t>(sizeof value);
 }
 
 bool write_at(int file, std::int64_t position, std::span<const std::byte> bytes) {
@@ -69,7 +69,7 @@ bool write_at(int file, std::int64_t position, std::span<const std::byte> bytes)
     return true;
 }
 
-/// Opens the file for this process alone.
+/// Opens the file with an exclusive lock.
 int open_alone(const std::string& file) {
     const int descriptor = ::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
     if (descriptor < 0) throw failure("--resume " + file + ": " + std::strerror(errno));
@@ -92,9 +92,9 @@ resumable_runner::resumable_runner(process_runner& trials, std::string file,
     file_header wanted;
     wanted.search = name_hash(search);
     file_header found;
-    const auto refuse = [this](const std::string& why) {
+    const auto refuse = [this](const std::string& reason) {
         ::close(descriptor_);
-        throw failure("--resume " + file_ + ": " + why);
+        throw failure("--resume " + file_ + ": " + reason);
     };
     if (::lseek(descriptor_, 0, SEEK_END) == 0) {
         if (!write_at(descriptor_, 0, std::as_bytes(std::span(&wanted, 1))))
@@ -121,19 +121,19 @@ void resumable_runner::run(std::span<const trial_request> requests, const sink& 
     }
     const auto rest = requests.subspan(index);
     if (rest.empty()) return;
-    trials_.run(rest, [&](std::size_t at, const trial_report& report) {
-        keep(rest[at], report);
-        done(index + at, report);
+    trials_.run(rest, [&](std::size_t offset, const trial_report& report) {
+        keep(rest[offset], report);
+        done(index + offset, report);
     });
 }
 
 // ---- reading -----------------------------------------------------------------------------------
 
-bool resumable_runner::read(const trial_request& asked) {
+bool resumable_runner::read(const trial_request& request) {
     if (is_read_ || (taken_ == block_.size() && !read_block())) return false;
     record_header record;
     std::memcpy(&record, block_.data() + taken_, sizeof record);
-    if (record.request != digest_of(asked)) {
+    if (record.request != digest_of(request)) {
         throw std::logic_error("the search asks for other trials than when it wrote " + file_);
     }
     frame_reader(std::span(block_).subspan(taken_ + sizeof record, record.bytes)).take(report_);
@@ -159,7 +159,7 @@ bool resumable_runner::read_block() {
             return true;
         }
     }
-    // What follows was not written whole.
+    // Discard the incomplete tail.
     block_ = {};
     is_read_ = true;
     if (::ftruncate(descriptor_, position_) != 0)
@@ -169,11 +169,11 @@ bool resumable_runner::read_block() {
 
 // ---- writing -----------------------------------------------------------------------------------
 
-void resumable_runner::keep(const trial_request& asked, const trial_report& report) {
+void resumable_runner::keep(const trial_request& request, const trial_report& report) {
     if (descriptor_ < 0) return;
     payload encoded;
     encode(encoded, report);
-    const record_header record{digest_of(asked), static_cast<std::uint32_t>(encoded.size())};
+    const record_header record{digest_of(request), static_cast<std::uint32_t>(encoded.size())};
     fresh_.append(&record, sizeof record);
     fresh_.append(encoded.bytes().data(), encoded.size());
     const auto time = std::chrono::steady_clock::now();
@@ -193,7 +193,7 @@ void resumable_runner::write_block() {
     labels_written_ = labels.size();
     const block_header header{block.size(), digest_of(block)};
     const std::int64_t begin = position_ + static_cast<std::int64_t>(sizeof header);
-    // The header last: until then there is no block.
+    // Writing the header last commits the block.
     if (write_at(descriptor_, begin, block) &&
         write_at(descriptor_, position_, std::as_bytes(std::span(&header, 1)))) {
         position_ = begin + static_cast<std::int64_t>(block.size());

@@ -18,15 +18,15 @@ namespace {
 constexpr std::size_t shown_max = 20;
 
 std::string paragraph(const std::string& name, const counterexample& counterexample) {
-    const violation& wrong = counterexample.violation;
-    std::string text = hanging("  " + name, wrong.kind + ": " + wrong.explanation, 8);
+    const violation& problem = counterexample.violation;
+    std::string text = hanging("  " + name, problem.kind + ": " + problem.explanation, 8);
     for (const deviation& each : counterexample.schedule.deviations)
         text += "        " + to_text(each) + "\n";
     return text;
 }
 
-/// `receive commit` of `n2 at receive n1 -> n2 commit #1`, `command` of `n1 at command #2`; empty
-/// for what is no event of a node.
+/// Returns `receive commit` for `n2 at receive n1 -> n2 commit #1` and `command` for `n1 at command
+/// #2`. Empty if the label is not a node event.
 std::string event_kind_of(const std::string& label) {
     const std::vector<std::string> words = words_in(label);
     if (words.size() < 4 || words[1] != "at") return "";
@@ -35,25 +35,25 @@ std::string event_kind_of(const std::string& label) {
 
 }  // namespace
 
-std::string in_words(const findings& kept, const std::vector<schedule>& minimal) {
-    const auto& all = kept.all();
+std::string in_words(const findings& store, const std::vector<schedule>& minimal) {
+    const auto& all = store.all();
     std::string text;
-    for (std::size_t at = 0; at < std::min(all.size(), shown_max); ++at)
-        text += paragraph(kept.name_of(all[at]).value_or("(not saved)"), all[at]);
+    for (std::size_t index = 0; index < std::min(all.size(), shown_max); ++index)
+        text += paragraph(store.name_of(all[index]).value_or("(not saved)"), all[index]);
     const std::size_t total = std::max(all.size(), minimal.size());
     if (total > shown_max) text += "  and " + grouped(total - shown_max) + " more\n";
     return text;
 }
 
-std::string replay_of_first(const session& in, const std::vector<std::string>& run_words,
-                            const findings& kept, const std::vector<schedule>& minimal,
+std::string replay_of_first(const session& invocation, const std::vector<std::string>& run_words,
+                            const findings& store, const std::vector<schedule>& minimal,
                             const std::string& corpus_file) {
-    const auto& all = kept.all();
+    const auto& all = store.all();
     if (all.empty())
-        return minimal.empty() ? "" : run_line(in, run_words, minimal.front().deviations);
-    const auto name = kept.name_of(all.front());
-    return name ? replay_line(in, *name, corpus_file)
-                : run_line(in, run_words, all.front().schedule.deviations);
+        return minimal.empty() ? "" : run_line(invocation, run_words, minimal.front().deviations);
+    const auto name = store.name_of(all.front());
+    return name ? replay_line(invocation, *name, corpus_file)
+                : run_line(invocation, run_words, all.front().schedule.deviations);
 }
 
 std::vector<std::string> events_without_crash(const vocabulary& words,

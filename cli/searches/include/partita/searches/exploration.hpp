@@ -12,12 +12,12 @@
 
 namespace partita::cli {
 
-/// What a random search came to, and the smallest schedule it led to.
+/// The outcome of a random search and the smallest schedule found.
 struct exploration {
     explore_outcome outcome;
     std::optional<shrink_outcome> smallest;
-    double seconds = 0;         ///< of the search, until the first failure
-    double shrink_seconds = 0;  ///< of making it smaller
+    double seconds = 0;  ///< search time, up to the first failure
+    double shrink_seconds = 0;
     std::optional<nondeterminism> leak{};
 };
 
@@ -28,20 +28,19 @@ struct exploration_request {
     explore_options options{};
     bool shrinks = true;
     std::string progress = progress_line_form;
-    bool compares = true;  ///< a sample with a twin; see twin.hpp. Takes up to a second.
+    bool compares = true;  ///< check a sample in a twin (twin.hpp); takes up to a second
 };
 
-/// Searches and shrinks in worker processes, with a progress bar. Interrupted, it gives what was
-/// found by then, as far as it was shrunk.
+/// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
+/// interrupted.
 [[nodiscard]] exploration explore_isolated(const exploration_request&, const isolation_options&);
 
-/// What was found is run twice more: a finding that does not come out the same again is none.
+/// Runs the finding twice more to detect nondeterminism, which would invalidate it.
 [[nodiscard]] std::optional<nondeterminism> leak_in(const application&, const exploration&,
                                                     const isolation_options&);
 
-/// What the trials of a search did, and what they did not do although the plan allows it: how
-/// commands ended, what faults did, how much of it was new, and whether anything still was at the
-/// end.
+/// Summarises the coverage of a search: command outcomes, fault effects, new behaviours,
+/// saturation, and what the plan allows but no trial did.
 [[nodiscard]] std::string tested_in_words(const application&, const fault_plan&,
                                           const explore_outcome&);
 [[nodiscard]] std::string json_of_tested(const application&, const fault_plan&,

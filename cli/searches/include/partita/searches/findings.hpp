@@ -21,32 +21,31 @@ struct finding_options {
     std::string seed;
 };
 
-/// What a search has found, stored as soon as it is found, so that an end by force loses nothing. A
-/// failing set of decisions of which no proper subset failed before is minimal when sets come
-/// fewest first; that is what is kept. The corpus is made with the first finding and not before;
-/// when it cannot be written the search goes on.
+/// Stores each finding of a search immediately, so that killing the process loses none. Keeps a set
+/// of decisions only if no subset failed before, which makes it minimal if smaller sets come first.
+/// The first finding creates the corpus. A write error does not stop the search.
 class findings {
    public:
     using describe_function = std::function<schedule(const decision_set&)>;
 
-    /// Throws failure when the corpus is there but cannot be used.
+    /// Throws failure if the corpus exists but is unusable.
     findings(const application&, const isolation_options&, finding_options);
 
-    /// Runs the failing trial once more for its words, and stores it when it is minimal so far.
+    /// If the trial is minimal so far, runs it again for a full report and stores it.
     void add(const failing_trial&, const describe_function&);
     /// Stores a violated schedule that was just run. Returns it as a counterexample.
     const counterexample& add(schedule, const trial_report&);
-    /// The same in place of the one added last, which it was shrunk from.
+    /// Replaces the last finding with its shrunk form.
     const counterexample& replace(schedule, const trial_report&);
-    /// Forgets the one added last; in the corpus, too, unless it was there before.
+    /// Removes the last finding, also from the corpus unless it was already there.
     void withdraw();
 
     [[nodiscard]] const std::vector<counterexample>& all() const { return found_; }
     [[nodiscard]] std::vector<std::string> stored_ids() const;
-    /// The shortest name of a finding in the corpus, or nothing when it is not there.
+    /// Returns the finding's shortest id prefix, or nullopt if it was not stored.
     [[nodiscard]] std::optional<std::string> name_of(const counterexample&) const;
     void warn_if_unsaved() const;
-    /// The first trial that did not come out the same again.
+    /// The first nondeterministic trial.
     [[nodiscard]] const std::optional<nondeterminism>& leak() const { return leak_; }
 
    private:

@@ -8,16 +8,15 @@
 
 namespace partita::cli {
 
-/// Makes a search resumable: appends the report of each trial to a file, and takes the reports that
-/// the file already has from there. A search asks for the same trials each time, so one that was
-/// killed gets to where it was without running them again, and ends with the same numbers.
+/// Makes a search resumable by appending each trial report to a file. A search requests the same
+/// trials every time, so a restarted one reads the stored reports instead of running their trials
+/// and ends with the same numbers.
 ///
-/// Only trials that are asked for offers are kept. What was not written when the process is killed,
-/// about a second, is run again.
+/// Only requests for offers are stored. Killing the process loses about a second of work.
 class resumable_runner final : public runner {
    public:
-    /// `search`: all that the reports depend on, the program included. Throws failure when the file
-    /// cannot be used: it belongs to another search, or another process has it.
+    /// `search` identifies everything the reports depend on, including the program. Throws failure
+    /// if the file belongs to another search or another process has locked it.
     resumable_runner(process_runner&, std::string file, const std::string& search);
     ~resumable_runner() override;
     resumable_runner(const resumable_runner&) = delete;
@@ -27,8 +26,8 @@ class resumable_runner final : public runner {
     [[nodiscard]] decision renamed(const decision& one, const name_map& names) const override {
         return trials_.renamed(one, names);
     }
-    [[nodiscard]] schedule describe(const trial_request& asked) const override {
-        return trials_.describe(asked);
+    [[nodiscard]] schedule describe(const trial_request& request) const override {
+        return trials_.describe(request);
     }
     [[nodiscard]] std::size_t batch_size() const override { return trials_.batch_size(); }
 
@@ -36,7 +35,7 @@ class resumable_runner final : public runner {
     [[nodiscard]] bool is_reading() const { return !is_read_; }
 
    private:
-    /// The next report of the file; false at its end.
+    /// Reads the next report. Returns false at the end of the file.
     [[nodiscard]] bool read(const trial_request&);
     [[nodiscard]] bool read_block();
     void keep(const trial_request&, const trial_report&);
@@ -44,11 +43,11 @@ class resumable_runner final : public runner {
 
     process_runner& trials_;
     std::string file_;
-    int descriptor_ = -1;        ///< -1: nothing is written any more
-    std::int64_t position_ = 0;  ///< behind the last block read or written
-    bool is_read_ = false;       ///< to the end
+    int descriptor_ = -1;        ///< -1 after a write error
+    std::int64_t position_ = 0;  ///< end of the last block read or written
+    bool is_read_ = false;       ///< the end of the file was reached
     std::vector<std::byte> block_;
-    std::size_t taken_ = 0;  ///< of `block_`, when it was read
+    std::size_t taken_ = 0;  ///< bytes of `block_` consumed
     payload fresh_;          ///< not written yet
     std::size_t labels_written_ = 0;
     std::chrono::steady_clock::time_point written_at_;

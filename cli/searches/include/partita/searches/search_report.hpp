@@ -10,7 +10,7 @@
 
 namespace partita::cli {
 
-/// What a search found, a paragraph each.
+/// Formats one paragraph per finding.
 [[nodiscard]] std::string in_words(const findings&, const std::vector<schedule>& minimal);
 /// The command that replays the first of them; empty when there is none.
 [[nodiscard]] std::string replay_of_first(const session&, const std::vector<std::string>& run_words,
