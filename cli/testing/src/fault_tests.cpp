@@ -45,17 +45,17 @@ struct scripted_test {
 
 constexpr const char* with_variable = "PARTITA_WITH";
 
-/// What happened under those faults, and how to see it again: the script is this program's alone.
+/// Describes a failure. The replay command uses this program, as only it has the script.
 std::string failure_in_words(const scripted_test& test, const schedule& failing,
                              const std::string& name) {
-    const outcome seen = run(test.of, failing);
+    const outcome result = run(test.of, failing);
     std::string text;
     std::vector<std::string> lines;
     for (const deviation& each : failing.deviations) lines.push_back(to_text(each));
     for (const std::string& each : lines) text += "with " + each + "\n";
-    for (const operation& each : seen.history)
+    for (const operation& each : result.history)
         text += "    " + to_text(each.command) + " : " + each.shown + "\n";
-    text += in_words(seen.verdict, seen.violation);
+    text += in_words(result.verdict, result.violation);
     std::error_code ignored;
     const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
     const std::string filter = "--gtest_filter=" + name.substr(0, name.rfind('/')) + "/undisturbed";
@@ -65,24 +65,24 @@ std::string failure_in_words(const scripted_test& test, const schedule& failing,
     return text + "again: " + faults + shell_line({program, filter}) + "\n";
 }
 
-/// With the faults that a person asks for, to see a failure again.
+/// Applies the faults in PARTITA_WITH, if set, to replay a failure.
 fault_test::result run_undisturbed(const scripted_test& test, const std::string& name) {
     schedule base = test.base;
-    const char* const asked = std::getenv(with_variable);
-    if (asked != nullptr) {
-        const auto read = parse_schedule("app " + test.of.name + "\n" + asked, with_variable);
+    const char* const lines = std::getenv(with_variable);
+    if (lines != nullptr) {
+        const auto read = parse_schedule("app " + test.of.name + "\n" + lines, with_variable);
         if (!read) return {read.error().message, "no trial", false};
         base.steps = read->steps;
         base.deviations = read->deviations;
         if (const auto usable = check_schedule(test.of, base); !usable)
             return {usable.error().message, "no trial", false};
     }
-    const outcome seen = run(test.of, base);
-    if (seen.verdict == verdict::holds) return {{}, "1 trial", false};
+    const outcome result = run(test.of, base);
+    if (result.verdict == verdict::holds) return {{}, "1 trial", false};
     return {failure_in_words(test, base, name), "1 trial", false};
 }
 
-/// The first, and so the smallest, of each different failure.
+/// Reports the first, and thus smallest, trial of each distinct failure.
 fault_test::result run_class(const scripted_test& test, const fault_plan& plan,
                              const std::string& name) {
     local_runner trials(test.of, plan);
@@ -90,26 +90,26 @@ fault_test::result run_class(const scripted_test& test, const fault_plan& plan,
     options.decisions_max = test.options.faults_max;
     options.trials_max = test.options.trials_max;
     std::set<std::pair<std::string, std::string>> failing;  // property and kind
-    fault_test::result done;
-    const auto tell = [&](const failing_trial& each) {
-        const violation& wrong = *each.report.violation;
-        if (!failing.emplace(wrong.property, wrong.kind).second) return;
+    fault_test::result result;
+    const auto report = [&](const failing_trial& each) {
+        const violation& problem = *each.report.violation;
+        if (!failing.emplace(problem.property, problem.kind).second) return;
         const schedule described = trials.describe({&test.base, each.decisions});
         const schedule shown = with_named_events(described, run(test.of, described));
-        done.wrong += failure_in_words(test, shown, name) + "\n";
+        result.wrong += failure_in_words(test, shown, name) + "\n";
     };
-    const certificate all = exhaust_dynamic(trials, test.base, options, {}, tell);
-    done.told = counted(all.trials, "trial");
-    done.cut_short = all.trials >= test.options.trials_max;
-    if (done.cut_short) done.told += ", the most allowed: there may be more";
-    if (done.wrong.empty() && all.inconclusive != 0) {
-        done.wrong = counted(all.inconclusive, "trial") + " hit a bound\n";
+    const certificate all = exhaust_dynamic(trials, test.base, options, {}, report);
+    result.told = counted(all.trials, "trial");
+    result.cut_short = all.trials >= test.options.trials_max;
+    if (result.cut_short) result.told += ", the most allowed: there may be more";
+    if (result.wrong.empty() && all.inconclusive != 0) {
+        result.wrong = counted(all.inconclusive, "trial") + " hit a bound\n";
     }
     if (!failing.empty()) {
-        done.wrong += counted(all.failing, "failing trial") + " of " +
-                      counted(all.trials, "trial") + "; the smallest of each kind above\n";
+        result.wrong += counted(all.failing, "failing trial") + " of " +
+                        counted(all.trials, "trial") + "; the smallest of each kind above\n";
     }
-    return done;
+    return result;
 }
 
 }  // namespace
@@ -120,8 +120,8 @@ std::vector<fault_test> fault_tests(std::function<void(live_trial&)> body, appli
     application.script = std::move(body);
     schedule base{{application.name, options.parameters}, {}, {}};
     if (const auto usable = check_schedule(application, base); !usable) {
-        return {{"application", [why = usable.error().message](const std::string&) {
-                     return fault_test::result{why, "no trial", false};
+        return {{"application", [reason = usable.error().message](const std::string&) {
+                     return fault_test::result{reason, "no trial", false};
                  }}};
     }
     const auto test = std::make_shared<const cli::scripted_test>(

@@ -15,14 +15,15 @@ namespace partita {
 namespace cli {
 namespace {
 
-std::string replay_file(const session& in, const std::string& file) try {
-    const replayed done = replay_stored(in, read_schedule(file), {});
-    if (exit_code_of(done) == exit_code::holds) return {};
-    return in_words(done) + in_words(done.outcome.report.verdict, done.outcome.report.violation) +
-           to_text(done.outcome.replayed) + "replay: " + in.program + " replay " + file +
+std::string replay_file(const session& invocation, const std::string& file) try {
+    const replayed result = replay_stored(invocation, read_schedule(file), {});
+    if (exit_code_of(result) == exit_code::holds) return {};
+    return in_words(result) +
+           in_words(result.outcome.report.verdict, result.outcome.report.violation) +
+           to_text(result.outcome.replayed) + "replay: " + invocation.program + " replay " + file +
            " --trace\n";
-} catch (const failure& wrong) {
-    return wrong.what();
+} catch (const failure& error) {
+    return error.what();
 }
 
 }  // namespace
@@ -30,17 +31,17 @@ std::string replay_file(const session& in, const std::string& file) try {
 
 std::vector<file_test> regression_tests(const std::string& directory,
                                         std::vector<application> applications) {
-    const auto in = std::make_shared<cli::session>(
+    const auto invocation = std::make_shared<cli::session>(
         cli::session{"partita", std::move(applications), {}, nullptr});
     std::vector<file_test> tests;
     try {
         for (const auto& file : cli::schedule_files_in(directory)) {
             const std::string path = file.string();
             tests.push_back({cli::test_name(file.filename()), path,
-                             [in, path] { return cli::replay_file(*in, path); }});
+                             [invocation, path] { return cli::replay_file(*invocation, path); }});
         }
-    } catch (const cli::failure& wrong) {
-        const std::string message = wrong.what();
+    } catch (const cli::failure& error) {
+        const std::string message = error.what();
         tests.push_back({"directory", directory, [message] { return message; }});
     }
     return tests;

@@ -31,18 +31,19 @@ std::vector<fs::path> scenario_files_in(const fs::path& directory) {
     return found;
 }
 
-std::string play_file(const session& in, const std::string& file) try {
+std::string play_file(const session& invocation, const std::string& file) try {
     stored_schedule read = read_schedule(file);
     if (!read.story || !read.story->has_expectations()) return file + ": expected a line ----";
-    const application& of = application_of(in, file, read.schedule);
-    check_file(of, file, read.schedule);
-    read.story->note_formats = of.told;
-    const outcome seen = run_isolated(of, meant_by(of, read), {});
-    const auto wrong = mismatch(*read.story, seen);
-    if (!wrong) return {};
-    return file + ":" + std::to_string(wrong->line) + ": not as expected\n" + wrong->message + "\n";
-} catch (const failure& wrong) {
-    return wrong.what();
+    const application& app = application_of(invocation, file, read.schedule);
+    check_file(app, file, read.schedule);
+    read.story->note_formats = app.told;
+    const outcome result = run_isolated(app, meant_by(app, read), {});
+    const auto difference = mismatch(*read.story, result);
+    if (!difference) return {};
+    return file + ":" + std::to_string(difference->line) + ": not as expected\n" +
+           difference->message + "\n";
+} catch (const failure& error) {
+    return error.what();
 }
 
 }  // namespace
@@ -50,17 +51,17 @@ std::string play_file(const session& in, const std::string& file) try {
 
 std::vector<file_test> scenario_tests(const std::string& directory,
                                       std::vector<application> applications) {
-    const auto in = std::make_shared<cli::session>(
+    const auto invocation = std::make_shared<cli::session>(
         cli::session{"partita", std::move(applications), {}, nullptr});
     std::vector<file_test> tests;
     try {
         for (const auto& file : cli::scenario_files_in(directory)) {
             const std::string path = file.string();
             tests.push_back({cli::test_name(file.lexically_relative(directory)), path,
-                             [in, path] { return cli::play_file(*in, path); }});
+                             [invocation, path] { return cli::play_file(*invocation, path); }});
         }
-    } catch (const cli::failure& wrong) {
-        const std::string message = wrong.what();
+    } catch (const cli::failure& error) {
+        const std::string message = error.what();
         tests.push_back({"directory", directory, [message] { return message; }});
     }
     return tests;

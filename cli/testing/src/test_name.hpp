@@ -6,15 +6,15 @@
 
 namespace partita::cli {
 
-/// A path without its extension as GoogleTest wants names: of letters, digits and underscores.
+/// Converts a path without its extension to a GoogleTest name: letters, digits and underscores.
 [[nodiscard]] inline std::string test_name(std::filesystem::path file) {
     std::string name = file.replace_extension().string();
-    const auto is_plain = [](char letter) {
-        return (letter >= '0' && letter <= '9') || (letter >= 'a' && letter <= 'z') ||
-               (letter >= 'A' && letter <= 'Z');
+    const auto is_plain = [](char character) {
+        return (character >= '0' && character <= '9') || (character >= 'a' && character <= 'z') ||
+               (character >= 'A' && character <= 'Z');
     };
     std::replace_if(
-        name.begin(), name.end(), [&](char letter) { return !is_plain(letter); }, '_');
+        name.begin(), name.end(), [&](char character) { return !is_plain(character); }, '_');
     return name;
 }
 

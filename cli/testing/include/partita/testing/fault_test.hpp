@@ -12,13 +12,13 @@
 
 namespace partita {
 
-/// How far a fault test goes.
+/// Parameters and bounds of a fault test.
 struct fault_test_options {
-    /// Of the application: `{{"nodes", "3"}}`.
+    /// Application parameters: `{{"nodes", "3"}}`.
     std::map<std::string, std::string> parameters{};
-    /// The most faults at once, all of one class.
+    /// Maximum faults per trial, all of one class.
     std::uint32_t faults_max = 1;
-    /// The most trials of one class; what is beyond is told, not tried.
+    /// Maximum trials per class. Reaching it is reported.
     std::uint64_t trials_max = 10'000;
 };
 
@@ -26,27 +26,27 @@ struct fault_test_options {
 struct fault_test {
     std::string name;  ///< `undisturbed`, `omission`, `crash`, ...
     struct result {
-        std::string wrong;  ///< empty: the test passed in every trial
-        std::string told;   ///< how many trials there were
+        std::string wrong;  ///< failure message; empty if all trials passed
+        std::string told;   ///< the number of trials, as text
         bool cut_short = false;
     };
-    /// Gets the full name of the test case, `locks.has_one_holder/omission`: what fails is told
-    /// with a command that runs it again.
+    /// Takes the full name of the test case (`locks.has_one_holder/omission`), so that a failure
+    /// message can include the command that replays it.
     std::function<result(const std::string& test)> run;
 };
 
-/// The classes of faults under which a test is repeated, a test each: undisturbed, and then every
-/// single message that it sends, or event on a node, with an omission, a delay (3 s), reordering
-/// (10 ms), a duplication, a crash, a crash and restart (after 1 s), a pause (3 s), a partition
-/// (the node is cut off from then on). All but a crash end when the body settles or returns.
+/// Returns an undisturbed test and one test per fault class. Each tries its fault at every message
+/// or node event: omission, delay (3 s), reordering (10 ms), duplication, crash, crash and restart
+/// (after 1 s), pause (3 s) or partition (isolates the node). All faults except a crash end when
+/// the body settles or returns.
 [[nodiscard]] std::vector<fault_test> fault_tests(std::function<void(live_trial&)> body,
                                                   application, const fault_test_options& = {});
 
 }  // namespace partita
 
-/// Makes of a test one that is repeated under every fault, each class of faults a test case of its
-/// own (`locks.has_one_holder/omission`). At namespace scope of a file that includes
-/// <gtest/gtest.h> and <gtest/gtest-spi.h>:
+/// Defines a test that is repeated under every fault, with one test case per fault class
+/// (`locks.has_one_holder/omission`). Use it at namespace scope of a file that includes
+/// `<gtest/gtest.h>` and `<gtest/gtest-spi.h>`:
 ///
 ///     PARTITA_FAULT_TEST(locks, has_one_holder, lock_service()) {
 ///         const auto first = trial.take("n1 acquire a");
@@ -55,24 +55,24 @@ struct fault_test {
 ///         if (!trial.is_disturbed()) { EXPECT_EQ(first, response::ok("granted")); }
 ///     }
 ///
-/// Behind the application, options: `{.faults_max = 2}`. `trial` is a live_trial. A trial fails
-/// when an assertion does, and when a property of the application does not hold. The message gives
-/// the fewest faults of each different failure, what the test did under them, and the command that
-/// does it again: `PARTITA_WITH='crash n2 at ...' TEST --gtest_filter=.../undisturbed`.
+/// Options may follow the application: `{.faults_max = 2}`. `trial` is a live_trial. A trial fails
+/// if an assertion fails or a property of the application is violated. For each distinct failure,
+/// the message shows the fewest faults that cause it, the history, and the command that replays it:
+/// `PARTITA_WITH='crash n2 at ...' TEST --gtest_filter=.../undisturbed`.
 #define PARTITA_FAULT_TEST(Suite, Name, ...)                                                       \
     namespace {                                                                                    \
     struct Suite##_##Name##_partita {                                                              \
         static void body(::partita::live_trial& trial);                                            \
         static void script(::partita::live_trial& trial) {                                         \
-            ::testing::TestPartResultArray seen;                                                   \
+            ::testing::TestPartResultArray results;                                                \
             {                                                                                      \
                 const ::testing::ScopedFakeTestPartResultReporter listening(                       \
                     ::testing::ScopedFakeTestPartResultReporter::INTERCEPT_ONLY_CURRENT_THREAD,    \
-                    &seen);                                                                        \
+                    &results);                                                                     \
                 body(trial);                                                                       \
             }                                                                                      \
-            for (int at = 0; at < seen.size(); ++at) {                                             \
-                const auto& each = seen.GetTestPartResult(at);                                     \
+            for (int index = 0; index < results.size(); ++index) {                                 \
+                const auto& each = results.GetTestPartResult(index);                               \
                 if (!each.failed()) continue;                                                      \
                 const char* const file = each.file_name() == nullptr ? "" : each.file_name();      \
                 throw ::partita::assertion_failed(                                                 \
@@ -85,11 +85,11 @@ struct fault_test {
                 : run_(std::move(run)) {}                                                          \
             void TestBody() override {                                                             \
                 const auto& here = *::testing::UnitTest::GetInstance()->current_test_info();       \
-                const ::partita::fault_test::result done =                                         \
+                const ::partita::fault_test::result result =                                       \
                     run_(std::string(here.test_suite_name()) + "." + here.name());                 \
-                RecordProperty("trials", done.told);                                               \
-                if (done.cut_short) std::printf("[ cut short] %s\n", done.told.c_str());           \
-                if (!done.wrong.empty()) GTEST_FAIL() << done.wrong;                               \
+                RecordProperty("trials", result.told);                                             \
+                if (result.cut_short) std::printf("[ cut short] %s\n", result.told.c_str());       \
+                if (!result.wrong.empty()) GTEST_FAIL() << result.wrong;                           \
             }                                                                                      \
                                                                                                    \
            private:                                                                                \

@@ -8,15 +8,15 @@ namespace partita {
 
 /// One file as a test.
 struct file_test {
-    std::string name;  ///< of the file, as the name of a test
+    std::string name;  ///< test name derived from the file name
     std::string file;
-    /// Runs it in a worker process. Empty when all is as it should be, else what is wrong.
+    /// Runs the file in a worker process. Returns the failure message; empty on success.
     std::function<std::string()> run;
 };
 
 }  // namespace partita
 
-/// Registers a GoogleTest test for each of these file_tests. Behind PARTITA_REGRESSION_SUITE and
+/// Registers a GoogleTest test for each file_test. Used by PARTITA_REGRESSION_SUITE and
 /// PARTITA_SCENARIO_SUITE.
 #define PARTITA_FILE_SUITE(Suite, ...)                                                             \
     namespace {                                                                                    \
@@ -24,7 +24,7 @@ struct file_test {
        public:                                                                                     \
         explicit Suite##_partita_file(std::function<std::string()> run) : run_(std::move(run)) {}  \
         void TestBody() override {                                                                 \
-            if (const std::string wrong = run_(); !wrong.empty()) GTEST_FAIL() << wrong;           \
+            if (const std::string message = run_(); !message.empty()) GTEST_FAIL() << message;     \
         }                                                                                          \
                                                                                                    \
        private:                                                                                    \

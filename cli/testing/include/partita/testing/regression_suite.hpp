@@ -8,9 +8,9 @@
 
 namespace partita {
 
-/// One test for each exported counterexample, `*.schedule`, of a directory, in order of name: it
-/// fails when the counterexample reproduces, no longer fits the program, or cannot be read. A
-/// directory that cannot be read, or has none, gives one test that says so and fails.
+/// Returns one test per exported counterexample (`*.schedule`) in a directory, sorted by name. A
+/// test fails if its counterexample reproduces, is stale or is unreadable. A directory that is
+/// unreadable or has no such files yields one failing test.
 [[nodiscard]] std::vector<file_test> regression_tests(const std::string& directory,
                                                       std::vector<application>);
 
@@ -21,6 +21,6 @@ namespace partita {
 ///
 ///     PARTITA_REGRESSION_SUITE(regressions, "regressions", lock_service(), counter())
 ///
-/// The suite's name must be an identifier; behind the directory come the applications.
+/// The suite name must be an identifier. The applications follow the directory.
 #define PARTITA_REGRESSION_SUITE(Suite, Directory, ...) \
     PARTITA_FILE_SUITE(Suite, ::partita::regression_tests(Directory, {__VA_ARGS__}))

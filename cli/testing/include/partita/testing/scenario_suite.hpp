@@ -8,8 +8,8 @@
 
 namespace partita {
 
-/// One test for each file `*.scenario` of a directory and those below it, in order of path. A
-/// directory that cannot be read, or has none, gives one test that says so and fails.
+/// Returns one test per `*.scenario` file in a directory tree, sorted by path. A directory that is
+/// unreadable or has no such files yields one failing test.
 [[nodiscard]] std::vector<file_test> scenario_tests(const std::string& directory,
                                                     std::vector<application>);
 
@@ -20,6 +20,6 @@ namespace partita {
 ///
 ///     PARTITA_SCENARIO_SUITE(stories, "scenarios", lock_service(), counter())
 ///
-/// The suite's name must be an identifier; behind the directory come the applications.
+/// The suite name must be an identifier. The applications follow the directory.
 #define PARTITA_SCENARIO_SUITE(Suite, Directory, ...) \
     PARTITA_FILE_SUITE(Suite, ::partita::scenario_tests(Directory, {__VA_ARGS__}))
