@@ -19,14 +19,14 @@ namespace partita::cli {
 namespace {
 
 constexpr int crashes[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL};
-/// The frame of the handler, and that of the system's return from it.
+/// The frames of the handler and the signal trampoline.
 constexpr int frames_of_handler = 2;
 
 crash_place* taken_down = nullptr;
 volatile sig_atomic_t first_signal = 0;
 
 void leave_stack(int number) {
-    // A stack that cannot be read brings us here again: the first signal is the one to end by.
+    // An unreadable stack re-enters this handler. Exit with the first signal.
     if (first_signal == 0) {
         first_signal = number;
         taken_down->count = ::backtrace(taken_down->frames, crash_place::frames_max);
@@ -35,16 +35,16 @@ void leave_stack(int number) {
     ::raise(first_signal);
 }
 
-/// Where the code of an address lies in the file of this program; 0: in another one.
+/// Returns the offset of an address in this executable, or 0 if it is outside.
 std::uintptr_t offset_in_program(void* address) {
     Dl_info found{};
     Dl_info own{};
-    const bool known = ::dladdr(address, &found) != 0 &&
-                       ::dladdr(reinterpret_cast<void*>(&leave_stack), &own) != 0;
-    if (!known || found.dli_fbase != own.dli_fbase) return 0;
-    const auto at = reinterpret_cast<std::uintptr_t>(address);
+    const bool has_info = ::dladdr(address, &found) != 0 &&
+                          ::dladdr(reinterpret_cast<void*>(&leave_stack), &own) != 0;
+    if (!has_info || found.dli_fbase != own.dli_fbase) return 0;
+    const auto value = reinterpret_cast<std::uintptr_t>(address);
     const bool moves = static_cast<const Elf64_Ehdr*>(found.dli_fbase)->e_type == ET_DYN;
-    return moves ? at - reinterpret_cast<std::uintptr_t>(found.dli_fbase) : at;
+    return moves ? value - reinterpret_cast<std::uintptr_t>(found.dli_fbase) : value;
 }
 
 std::string first_known_line(const std::vector<std::uintptr_t>& offsets) {
@@ -69,29 +69,29 @@ std::string first_known_line(const std::vector<std::uintptr_t>& offsets) {
 
 }  // namespace
 
-void take_down_crash(crash_place& into) {
-    static char stack[1 << 16];  // what ends a worker may be that its own is full
+void take_down_crash(crash_place& place) {
+    static char stack[1 << 16];  // the crash may be a stack overflow
     const stack_t other{stack, 0, sizeof stack};
     ::sigaltstack(&other, nullptr);
-    taken_down = &into;
-    (void)::backtrace(into.frames, 1);  // loads now what it needs
+    taken_down = &place;
+    (void)::backtrace(place.frames, 1);  // loads the unwinder in advance
     struct sigaction action {};
     action.sa_handler = &leave_stack;
     action.sa_flags = SA_ONSTACK | SA_NODEFER;
     for (const int each : crashes) ::sigaction(each, &action, nullptr);
 }
 
-std::string source_line(const crash_place& of) {
+std::string source_line(const crash_place& crash) {
     std::vector<std::uintptr_t> offsets;
-    const int count = std::min<int>(of.count, crash_place::frames_max);
-    for (int at = frames_of_handler; at < count; ++at) {
-        const std::uintptr_t offset = offset_in_program(of.frames[at]);
-        // Behind a call stands its return address: the line is that of the byte before.
-        if (offset != 0) offsets.push_back(at == frames_of_handler ? offset : offset - 1);
+    const int count = std::min<int>(crash.count, crash_place::frames_max);
+    for (int index = frames_of_handler; index < count; ++index) {
+        const std::uintptr_t offset = offset_in_program(crash.frames[index]);
+        // A return address follows its call, so look up the preceding byte.
+        if (offset != 0) offsets.push_back(index == frames_of_handler ? offset : offset - 1);
     }
     if (offsets.empty()) return {};
-    static std::map<std::vector<std::uintptr_t>, std::string> known;  // a search asks often
-    const auto [place, fresh] = known.try_emplace(offsets);
+    static std::map<std::vector<std::uintptr_t>, std::string> cache;
+    const auto [place, fresh] = cache.try_emplace(offsets);
     if (fresh) place->second = first_known_line(offsets);
     return place->second;
 }

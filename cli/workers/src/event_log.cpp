@@ -18,16 +18,15 @@ namespace {
 
 constexpr std::size_t log_bytes = 1u << 20;
 
-/// A name for as long as the program runs, as a channel wants it: that of a worker lies in memory
-/// which the application may have asked for after the fork.
+/// Interns a name, because a channel needs static storage. The worker's copy may have been
+/// allocated after the fork.
 std::string_view kept_name(std::string_view name) {
     static std::set<std::string, std::less<>> names;
     const auto found = names.find(name);
     return found != names.end() ? *found : *names.emplace(name).first;
 }
 
-/// A type that the worker met on the wire, and that no actor of this program sends or takes. As
-/// kept_name: for as long as the program runs.
+/// Interns a type that the worker received but no actor of this program sends or accepts.
 const message_type* kept_type(std::uint64_t hash, std::string_view name) {
     static std::map<std::uint64_t, message_type> types;
     const auto print = [](std::span<const std::byte> bytes) {
@@ -44,7 +43,7 @@ struct told_message {
     actor_id destination;
     /// A pointer to a constant of the image that parent and worker share, at the same address.
     std::uint64_t type = 0;
-    std::string foreign_type;  ///< the name of one that is no such constant; `type` is its hash
+    std::string foreign_type;  ///< name of any other type; `type` is then its hash
     std::string channel;
     std::uint64_t ordinal = 0;
     std::uint64_t correlation = 0;
@@ -78,16 +77,16 @@ told_message told(const envelope& message) {
             {reinterpret_cast<const char*>(bytes.data()), bytes.size()}};
 }
 
-envelope envelope_of(const told_message& told) {
+envelope envelope_of(const told_message& record) {
     envelope message;
-    message.source = told.source;
-    message.destination = told.destination;
-    message.type = told.foreign_type.empty() ? reinterpret_cast<const message_type*>(told.type)
-                                             : kept_type(told.type, told.foreign_type);
-    message.channel = channel(kept_name(told.channel));
-    message.ordinal = told.ordinal;
-    message.correlation = told.correlation;
-    message.payload.assign(std::as_bytes(std::span(told.payload)));
+    message.source = record.source;
+    message.destination = record.destination;
+    message.type = record.foreign_type.empty() ? reinterpret_cast<const message_type*>(record.type)
+                                               : kept_type(record.type, record.foreign_type);
+    message.channel = channel(kept_name(record.channel));
+    message.ordinal = record.ordinal;
+    message.correlation = record.correlation;
+    message.payload.assign(std::as_bytes(std::span(record.payload)));
     return message;
 }
 
@@ -106,7 +105,7 @@ shared_log::shared_log() : shared_(nullptr) {
         throw std::system_error(errno, std::generic_category(),
                                 "cannot share memory with a worker process");
     }
-    shared_ = static_cast<memory*>(fresh);  // the system hands out zeros, and so begins `used`
+    shared_ = static_cast<memory*>(fresh);  // zero-filled, which initialises `used`
 }
 
 shared_log::~shared_log() { munmap(shared_, sizeof(memory)); }
@@ -127,7 +126,7 @@ void shared_log::append(std::span<const std::byte> frame, const pipe_end& pipe) 
 
 void shared_log::flush(const pipe_end& pipe) {
     (void)pipe.write_all(left());
-    // Dying before this line leaves events here that were sent: they bear numbers.
+    // Dying before this line leaves duplicates, which the parent detects by number.
     shared_->used.store(0, std::memory_order_release);
 }
 
@@ -138,25 +137,26 @@ std::span<const std::byte> shared_log::left() const {
 crash_place& shared_log::crash() const { return shared_->crash; }
 
 event_id event_sender::record(const trace_event& event) {
-    told_event made{++count_, event.kind, event.at, event.node, event.actor, event.cause.value};
-    if (event.message != nullptr) made.message = told(*event.message);
-    made.text = event.text;
-    log_.append(frame_of(event_item, made).bytes(), pipe_);
+    told_event entry{++count_, event.kind, event.at, event.node, event.actor, event.cause.value};
+    if (event.message != nullptr) entry.message = told(*event.message);
+    entry.text = event.text;
+    log_.append(frame_of(event_item, entry).bytes(), pipe_);
     return event_id{count_};
 }
 
-void take_event(frame_reader& frame, trace& into) {
-    const auto told = frame.take<told_event>();
-    if (told.number <= into.size()) return;
-    trace_event event{told.kind, told.at, told.node, told.actor, nullptr, event_id{told.cause},
-                      told.text};
-    if (!told.message) {
-        into.append(event);
+void take_event(frame_reader& frame, trace& out) {
+    const auto record = frame.take<told_event>();
+    if (record.number <= out.size()) return;
+    trace_event event{record.kind,  record.at, record.node,
+                      record.actor, nullptr,   event_id{record.cause},
+                      record.text};
+    if (!record.message) {
+        out.append(event);
         return;
     }
-    const envelope message = envelope_of(*told.message);
+    const envelope message = envelope_of(*record.message);
     event.message = &message;
-    into.append(event);
+    out.append(event);
 }
 
 }  // namespace partita::cli

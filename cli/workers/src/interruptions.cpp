@@ -11,7 +11,7 @@ volatile sig_atomic_t last_signal = 0;
 volatile std::time_t last_time = 0;
 constexpr int signals_taken[2] = {SIGINT, SIGTERM};
 
-/// Who ends a program may signal it and then its whole group, as timeout(1) does: that counts once.
+/// timeout(1) and similar tools signal the process and then its group. Count that once.
 void take_down(int number) {
     const std::time_t now = ::time(nullptr);
     if (last_signal != 0 && (number != last_signal || now > last_time + 1)) {
@@ -27,13 +27,15 @@ void take_down(int number) {
 interruptions::interruptions() {
     last_signal = 0;
     struct sigaction action {};
-    action.sa_handler = &take_down;  // and no SA_RESTART: whoever waits is to notice
+    action.sa_handler = &take_down;  // no SA_RESTART: blocking calls must return
     sigemptyset(&action.sa_mask);
-    for (int at = 0; at < 2; ++at) sigaction(signals_taken[at], &action, &before_[at]);
+    for (int index = 0; index < 2; ++index)
+        sigaction(signals_taken[index], &action, &before_[index]);
 }
 
 interruptions::~interruptions() {
-    for (int at = 0; at < 2; ++at) sigaction(signals_taken[at], &before_[at], nullptr);
+    for (int index = 0; index < 2; ++index)
+        sigaction(signals_taken[index], &before_[index], nullptr);
 }
 
 int interruptions::came() { return last_signal; }

@@ -14,8 +14,7 @@
 namespace partita::cli {
 namespace {
 
-/// How a frame of a worker with one trial begins: its events, and last what the trial came to, or
-/// what came out of it.
+/// Frame tags of a single-trial worker: events, then the outcome or an exception.
 enum class item : std::uint8_t { event = event_item, done, exception };
 
 void serve_one(const application& application, const schedule& schedule, shared_log& log,
@@ -25,9 +24,9 @@ void serve_one(const application& application, const schedule& schedule, shared_
     payload last;
     pulse.begin(1);
     try {
-        const outcome made = run(application, schedule, {.listener = &sender});
-        put_frame(last, item::done, static_cast<const trial_report&>(made),
-                  static_cast<const trial_course&>(made));
+        const outcome result = run(application, schedule, {.listener = &sender});
+        put_frame(last, item::done, static_cast<const trial_report&>(result),
+                  static_cast<const trial_course&>(result));
     } catch (const std::exception& error) {
         put_frame(last, item::exception, violation_of(error));
     }
@@ -36,9 +35,9 @@ void serve_one(const application& application, const schedule& schedule, shared_
     (void)pipe.write_all(last.bytes());
 }
 
-/// ` while n2 handled commit{id: 1} from n1 (event 12)`: the last that began.
-std::string handled_last(const trace& seen) {
-    const auto events = seen.events();
+/// Describes the last handler: ` while n2 handled commit{id: 1} from n1 (event 12)`.
+std::string handled_last(const trace& log) {
+    const auto events = log.events();
     const auto found = std::find_if(events.rbegin(), events.rend(), [](const traced_event& each) {
         return each.kind == event_kind::deliver || each.kind == event_kind::fire ||
                each.kind == event_kind::invoke || each.kind == event_kind::restart;
@@ -48,47 +47,47 @@ std::string handled_last(const trace& seen) {
         return " while " + found->node.name() + " came back (event " +
                std::to_string(found->id.value) + ")";
     }
-    std::string what = "'" + std::string(seen.text(*found)) + "'";
+    std::string text = "'" + std::string(log.text(*found)) + "'";
     if (found->kind != event_kind::invoke)
-        what = found->type == nullptr ? "a wake-up" : seen.message_text(*found);
-    if (found->kind == event_kind::deliver) what += " from " + found->source.node.name();
-    return " while " + found->node.name() + " handled " + what + " (event " +
+        text = found->type == nullptr ? "a wake-up" : log.message_text(*found);
+    if (found->kind == event_kind::deliver) text += " from " + found->source.node.name();
+    return " while " + found->node.name() + " handled " + text + " (event " +
            std::to_string(found->id.value) + ")";
 }
 
-/// What is known of a trial that did not return.
-void complete_unfinished(outcome& made, const schedule& schedule, violation wrong) {
-    made.verdict = verdict::violated;
-    made.violation = std::move(wrong);
-    made.trace_hash = made.trace.hash();
-    made.counters.events = made.trace.size();
-    if (!made.trace.events().empty()) {
-        made.counters.virtual_time = made.trace.events().back().at.time_since_epoch();
+/// Fills in the outcome of a trial that did not return.
+void complete_unfinished(outcome& result, const schedule& schedule, violation problem) {
+    result.verdict = verdict::violated;
+    result.violation = std::move(problem);
+    result.trace_hash = result.trace.hash();
+    result.counters.events = result.trace.size();
+    if (!result.trace.events().empty()) {
+        result.counters.virtual_time = result.trace.events().back().at.time_since_epoch();
     }
-    made.met.assign(schedule.deviations.size(), true);
-    made.steps_taken = schedule.steps.size();
+    result.met.assign(schedule.deviations.size(), true);
+    result.steps_taken = schedule.steps.size();
 }
 
-/// True when that was the last.
-bool take_item(frame_reader frame, const schedule& schedule, outcome& made) {
+/// Returns true for the last frame.
+bool take_item(frame_reader frame, const schedule& schedule, outcome& result) {
     switch (frame.take<item>()) {
         case item::event:
-            take_event(frame, made.trace);
+            take_event(frame, result.trace);
             return false;
         case item::done:
-            frame.take(static_cast<trial_report&>(made));
-            frame.take(static_cast<trial_course&>(made));
+            frame.take(static_cast<trial_report&>(result));
+            frame.take(static_cast<trial_course&>(result));
             return true;
         case item::exception:
-            complete_unfinished(made, schedule, frame.take<violation>());
+            complete_unfinished(result, schedule, frame.take<violation>());
             return true;
     }
     throw garbled_frame();
 }
 
-/// How the worker ended, if the trial did not.
+/// Returns how the worker ended if the trial did not complete.
 std::optional<worker_end> try_once(const application& application, const schedule& schedule,
-                                   const isolation_options& options, outcome& made) {
+                                   const isolation_options& options, outcome& result) {
     shared_log log;
     worker_talk talk([&](pipe_end& pipe,
                          heartbeat& pulse) { serve_one(application, schedule, log, pipe, pulse); },
@@ -96,23 +95,23 @@ std::optional<worker_end> try_once(const application& application, const schedul
     worker_end end;
     try {
         while (const auto frame = talk.next()) {
-            if (take_item(frame_reader(*frame), schedule, made)) return std::nullopt;
+            if (take_item(frame_reader(*frame), schedule, result)) return std::nullopt;
         }
         end = talk.end();
         frame_buffer frames;
         const auto left = log.left();
         frames.incoming().assign(left.begin(), left.end());
         while (const auto frame = frames.next()) {
-            (void)take_item(frame_reader(*frame), schedule, made);
+            (void)take_item(frame_reader(*frame), schedule, result);
         }
     } catch (const garbled_frame& garbled) {
         end = worker_end{garbled.what(), false};
     }
-    violation wrong = violation_of(end, options.watchdog);
-    wrong.explanation += handled_last(made.trace);
+    violation problem = violation_of(end, options.watchdog);
+    problem.explanation += handled_last(result.trace);
     if (const std::string line = source_line(log.crash()); !line.empty())
-        wrong.explanation += ", at " + line;
-    complete_unfinished(made, schedule, std::move(wrong));
+        problem.explanation += ", at " + line;
+    complete_unfinished(result, schedule, std::move(problem));
     return end;
 }
 
@@ -120,18 +119,18 @@ std::optional<worker_end> try_once(const application& application, const schedul
 
 outcome run_isolated(const application& application, const schedule& schedule,
                      const isolation_options& options) {
-    outcome made;
-    const auto end = try_once(application, schedule, options, made);
-    if (!end || !end->from_outside) return made;
-    // Somebody ended the worker; once is nobody's fault.
-    outcome again;
-    (void)try_once(application, schedule, options, again);
-    return again;
+    outcome result;
+    const auto end = try_once(application, schedule, options, result);
+    if (!end || !end->from_outside) return result;
+    // The worker was killed externally, so retry once.
+    outcome retry;
+    (void)try_once(application, schedule, options, retry);
+    return retry;
 }
 
 namespace {
 
-/// Takes down the stack at one event of a trial.
+/// Records a backtrace at one event of a trial.
 class event_place final : public observer {
    public:
     explicit event_place(std::uint64_t event) : left_(event) {}

@@ -12,21 +12,21 @@ namespace {
 
 constexpr std::size_t read_bytes_max = 64u << 10;
 
-/// The descriptors of all `ours` that are open. One program, one thread, one set.
+/// The descriptors of all open `ours` ends. Not thread-safe.
 std::set<int>& ends_of_parent() {
     static std::set<int> ends;
     return ends;
 }
 
-/// Appends to `into` what recv() reads with those flags, and returns what recv() returned. The
-/// buffer is not zeroed, as the end of a vector that grows would be.
-ssize_t receive(int descriptor, std::vector<std::byte>& into, int flags) {
+/// Calls recv(), appends the bytes to `out` and returns its result. A stack buffer avoids the
+/// zeroing that growing the vector would cost.
+ssize_t receive(int descriptor, std::vector<std::byte>& out, int flags) {
     std::byte buffer[read_bytes_max];
     ssize_t count = -1;
     do {
         count = recv(descriptor, buffer, sizeof buffer, flags);
     } while (count < 0 && errno == EINTR);
-    if (count > 0) into.insert(into.end(), buffer, buffer + count);
+    if (count > 0) out.insert(out.end(), buffer, buffer + count);
     return count;
 }
 
@@ -59,8 +59,8 @@ bool pipe_end::write_all(std::span<const std::byte> bytes) const {
     return true;
 }
 
-bool pipe_end::read_more(std::vector<std::byte>& into) const {
-    return receive(descriptor_, into, 0) > 0;
+bool pipe_end::read_more(std::vector<std::byte>& out) const {
+    return receive(descriptor_, out, 0) > 0;
 }
 
 pipe_end::passage pipe_end::write_some(std::span<const std::byte> bytes,
@@ -74,8 +74,8 @@ pipe_end::passage pipe_end::write_some(std::span<const std::byte> bytes,
     return would_wait() ? passage::none_now : passage::closed;
 }
 
-pipe_end::passage pipe_end::read_some(std::vector<std::byte>& into) const {
-    const ssize_t count = receive(descriptor_, into, MSG_DONTWAIT);
+pipe_end::passage pipe_end::read_some(std::vector<std::byte>& out) const {
+    const ssize_t count = receive(descriptor_, out, MSG_DONTWAIT);
     if (count > 0) return passage::some;
     return count < 0 && would_wait() ? passage::none_now : passage::closed;
 }
@@ -86,9 +86,9 @@ pipe_pair make_pipe() {
         throw std::system_error(errno, std::generic_category(),
                                 "cannot make a stream to a worker process");
     }
-    pipe_pair made{pipe_end(ends[0]), pipe_end(ends[1])};
+    pipe_pair pair{pipe_end(ends[0]), pipe_end(ends[1])};
     ends_of_parent().insert(ends[0]);
-    return made;
+    return pair;
 }
 
 void close_ends_of_parent() {

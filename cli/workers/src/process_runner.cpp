@@ -21,8 +21,8 @@ namespace partita::cli {
 namespace {
 
 constexpr std::size_t jobs_max = 256;
-/// A batch is a barrier: long enough that the wait at its end does not count, short enough that a
-/// search which stops at the first failure does not run far past it.
+/// A batch is a barrier. It is long enough to amortise the wait at its end, and short enough that a
+/// search that stops at the first failure does not run far past it.
 constexpr std::size_t batch_per_job = 8'192;
 constexpr std::size_t batch_max = 65'536;
 
@@ -34,12 +34,11 @@ constexpr unsigned idle_deaths_max = 8;
 
 }  // namespace
 
-/// The workers of one process_runner and the trials that are out with them.
+/// The workers of one process_runner and their outstanding trials.
 ///
-/// Each worker has up to two chunks at a time, so that it finds the next one waiting. Chunks are
-/// cut to a length of time, not of trials, and shorter towards the end of a batch, so that all
-/// workers end together. What a worker has not reported when it dies goes back to be handed out
-/// again.
+/// Each worker has up to two chunks, so that it never waits for the next. Chunks are sized by
+/// estimated time and shrink towards the end of a batch, so that all workers finish together. The
+/// unreported trials of a dead worker are reassigned.
 struct process_runner::pool {
     pool(const application& application, fault_plan plan, const isolation_options& options)
         : application_(application), options_(options), local_(application, std::move(plan)) {
@@ -67,16 +66,16 @@ struct process_runner::pool {
         [[nodiscard]] bool holds(std::size_t index) const { return index - first < count; }
     };
 
-    /// Reports that came before their turn.
+    /// Reports that arrived out of order.
     struct early_reports {
         std::size_t count = 0;
         std::vector<std::byte> bytes;
     };
 
-    /// A place for a worker.
+    /// A worker slot.
     struct seat {
         std::unique_ptr<worker> process;
-        std::deque<range> out;  ///< what the worker has not reported, in the order sent
+        std::deque<range> out;  ///< unreported trials, in the order sent
         payload outgoing;
         std::size_t written = 0;  ///< of `outgoing`
         frame_buffer incoming;
@@ -106,7 +105,7 @@ struct process_runner::pool {
     void settle_leak();
 
     std::vector<seat> seats_;
-    // Of the batch.
+    // State of the current batch.
     std::span<const trial_request> requests_;
     const sink* done_ = nullptr;
     std::uint64_t base_ = 0;  ///< the number of its first trial
@@ -115,11 +114,11 @@ struct process_runner::pool {
     std::size_t delivered_ = 0;
     std::map<std::size_t, early_reports> early_;
     std::uint64_t leak_at_ = no_trial;
-    unsigned idle_deaths_ = 0;  ///< of workers in a row that had not begun any trial
-    // Of the runner's life.
-    ordered_trial order_;              ///< memory used again
-    trial_report report_;              ///< the same
-    double trial_ns_ = 0;              ///< estimated; 0 = no idea yet
+    unsigned idle_deaths_ = 0;  ///< consecutive workers that died before starting a trial
+    // State kept across batches.
+    ordered_trial order_;              ///< reused buffer
+    trial_report report_;              ///< reused buffer
+    double trial_ns_ = 0;              ///< estimate; 0 if unknown
     std::set<std::uint64_t> retried_;  ///< trials that lost a worker to a signal from outside
 };
 
@@ -135,7 +134,7 @@ void process_runner::pool::run(std::span<const trial_request> requests, const si
     try {
         run_all();
     } catch (...) {
-        // Whatever is still out belongs to no batch any more.
+        // Discard the outstanding trials of the aborted batch.
         for (seat& each : seats_) each = {};
         base_ += requests.size();
         throw;
@@ -162,7 +161,7 @@ void process_runner::pool::settle_leak() {
         leaking, isolated_determinism(application_, leaking, options_).value_or(unplaced)};
 }
 
-// ---- handing out -------------------------------------------------------------------------------
+// ---- dispatch ----------------------------------------------------------------------------------
 
 bool process_runner::pool::has_work() const {
     return leak_at_ == no_trial && (fresh_ < requests_.size() || !returned_.empty());
@@ -182,11 +181,11 @@ void process_runner::pool::hand_out() {
     }
 }
 
-/// False when there can be no worker now, but others are at work.
-bool process_runner::pool::start(seat& at) {
-    if (at.process != nullptr) return true;
+/// Returns false if no worker can be started but others are running.
+bool process_runner::pool::start(seat& slot) {
+    if (slot.process != nullptr) return true;
     try {
-        at.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
+        slot.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
             (void)local_.words().take_fresh();  // the parent has them
             serve_trials(local_, pipe, pulse);
         });
@@ -218,42 +217,42 @@ auto process_runner::pool::take_chunk() -> range {
     return taken;
 }
 
-void process_runner::pool::assign(seat& to) {
+void process_runner::pool::assign(seat& slot) {
     const range chunk = take_chunk();
-    if (to.out.empty()) to.process->expect();
-    to.out.push_back(chunk);
+    if (slot.out.empty()) slot.process->expect();
+    slot.out.push_back(chunk);
     payload trials;
-    const schedule* told = nullptr;
+    const schedule* last_base = nullptr;
     for (const trial_request& each : requests_.subspan(chunk.first, chunk.count)) {
         order_.base.reset();
-        if (each.base != told) order_.base = *each.base;
-        told = each.base;
+        if (each.base != last_base) order_.base = *each.base;
+        last_base = each.base;
         order_.what = each.what;
         order_.decisions.assign(each.decisions.begin(), each.decisions.end());
         encode(trials, order_);
     }
-    put_frame(to.outgoing,
+    put_frame(slot.outgoing,
               work_order{base_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
                          options_.sentinel_every},
               encoded_values{trials.bytes()});
-    flush(to);
+    flush(slot);
 }
 
-void process_runner::pool::flush(seat& to) {
-    const std::span<const std::byte> all = to.outgoing.bytes();
+void process_runner::pool::flush(seat& slot) {
+    const std::span<const std::byte> all = slot.outgoing.bytes();
     std::size_t written = 0;
-    // A worker that is gone is noticed when it is read from.
-    if (to.process->pipe().write_some(all.subspan(to.written), written) ==
+    // read() detects a dead worker.
+    if (slot.process->pipe().write_some(all.subspan(slot.written), written) ==
         pipe_end::passage::closed) {
         return;
     }
-    to.written += written;
-    if (to.written < all.size()) return;
-    to.outgoing.clear();
-    to.written = 0;
+    slot.written += written;
+    if (slot.written < all.size()) return;
+    slot.outgoing.clear();
+    slot.written = 0;
 }
 
-// ---- taking back -------------------------------------------------------------------------------
+// ---- replies -----------------------------------------------------------------------------------
 
 void process_runner::pool::wait() {
     std::vector<pollfd> places;
@@ -265,10 +264,10 @@ void process_runner::pool::wait() {
         waiting.push_back(&each);
     }
     if (poll(places.data(), places.size(), worker::slice_ms(options_.watchdog)) < 0) return;
-    for (std::size_t at = 0; at < places.size(); ++at) {
-        seat& each = *waiting[at];
-        if ((places[at].revents & POLLOUT) != 0) flush(each);
-        if ((places[at].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
+    for (std::size_t index = 0; index < places.size(); ++index) {
+        seat& each = *waiting[index];
+        if ((places[index].revents & POLLOUT) != 0) flush(each);
+        if ((places[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
         if (each.process != nullptr && !each.out.empty() &&
             each.process->overdue(options_.watchdog)) {
             ended(each, each.process->kill_for("hang"));
@@ -276,32 +275,32 @@ void process_runner::pool::wait() {
     }
 }
 
-void process_runner::pool::read(seat& from) {
-    const auto what = from.process->pipe().read_some(from.incoming.incoming());
-    if (what == pipe_end::passage::closed) return ended(from, from.process->collect());
+void process_runner::pool::read(seat& slot) {
+    const auto status = slot.process->pipe().read_some(slot.incoming.incoming());
+    if (status == pipe_end::passage::closed) return ended(slot, slot.process->collect());
     try {
-        take_frames(from);
+        take_frames(slot);
     } catch (const garbled_frame& garbled) {
-        from.incoming.clear();
-        ended(from, from.process->kill_for(garbled.what()));
+        slot.incoming.clear();
+        ended(slot, slot.process->kill_for(garbled.what()));
     }
 }
 
-void process_runner::pool::take_frames(seat& from) {
-    while (const auto frame = from.incoming.next()) take_reply(from, frame_reader(*frame));
+void process_runner::pool::take_frames(seat& slot) {
+    while (const auto frame = slot.incoming.next()) take_reply(slot, frame_reader(*frame));
 }
 
-void process_runner::pool::take_reply(seat& from, frame_reader reply) {
+void process_runner::pool::take_reply(seat& slot, frame_reader reply) {
     auto done = reply.take<work_done>();
     for (auto& [site, label] : done.labels) local_.words().add(site, std::move(label));
-    if (from.out.empty() || done.first != base_ + from.out.front().first ||
-        done.count > from.out.front().count || done.count == 0) {
+    if (slot.out.empty() || done.first != base_ + slot.out.front().first ||
+        done.count > slot.out.front().count || done.count == 0) {
         throw garbled_frame();
     }
-    range& front = from.out.front();
+    range& front = slot.out.front();
     const std::size_t first = std::exchange(front.first, front.first + done.count);
     front.count -= done.count;
-    if (front.count == 0) from.out.pop_front();
+    if (front.count == 0) slot.out.pop_front();
     const double each_ns = static_cast<double>(done.elapsed_ns) / done.count;
     trial_ns_ = trial_ns_ > 0 ? (3 * trial_ns_ + each_ns) / 4 : each_ns;
     idle_deaths_ = 0;
@@ -334,7 +333,7 @@ void process_runner::pool::deliver(std::size_t count, std::span<const std::byte>
     }
 }
 
-/// The first trials, and then ever fewer.
+/// Samples the first trials, then exponentially fewer.
 void process_runner::pool::sample() {
     const std::uint64_t number = base_ + delivered_;
     const bool drawn =
@@ -349,44 +348,44 @@ void process_runner::pool::sample() {
 
 // ---- when a worker ends ------------------------------------------------------------------------
 
-void process_runner::pool::ended(seat& from, const worker_end& end) {
-    // Its last words may still be under way.
+void process_runner::pool::ended(seat& slot, const worker_end& end) {
+    // Its last frames may still be in the pipe.
     try {
-        while (from.process->pipe().read_some(from.incoming.incoming()) ==
+        while (slot.process->pipe().read_some(slot.incoming.incoming()) ==
                pipe_end::passage::some) {
         }
-        take_frames(from);
+        take_frames(slot);
     } catch (const garbled_frame&) {
-        // What follows is unreported, and that is all there is to do about it.
+        // The remaining trials count as unreported.
     }
-    const heartbeat& pulse = from.process->pulse();
-    const std::uint64_t begun = pulse.trial.load();
+    const heartbeat& pulse = slot.process->pulse();
+    const std::uint64_t trial = pulse.trial.load();
     const std::uint64_t trace_hash = pulse.trace_hash.load();
     const bool busy = pulse.busy.load();
-    std::vector<range> unreported(from.out.begin(), from.out.end());
-    from = {};
-    if (is_to_blame(end, begun, busy, unreported)) {
-        blame(begun - 1 - base_, end, trace_hash, unreported);
+    std::vector<range> unreported(slot.out.begin(), slot.out.end());
+    slot = {};
+    if (is_to_blame(end, trial, busy, unreported)) {
+        blame(trial - 1 - base_, end, trace_hash, unreported);
     }
     returned_.insert(returned_.end(), unreported.begin(), unreported.end());
     std::sort(returned_.begin(), returned_.end(),
               [](const range& left, const range& right) { return left.first < right.first; });
 }
 
-/// Whether the trial that a worker had begun last, counted from 1, is to blame for its end.
-bool process_runner::pool::is_to_blame(const worker_end& end, std::uint64_t begun, bool busy,
+/// Whether the worker's last trial, counted from 1, caused its death.
+bool process_runner::pool::is_to_blame(const worker_end& end, std::uint64_t trial, bool busy,
                                        const std::vector<range>& unreported) {
-    const bool open = begun > base_ &&
+    const bool open = trial > base_ &&
                       std::any_of(unreported.begin(), unreported.end(),
-                                  [&](const range& each) { return each.holds(begun - 1 - base_); });
+                                  [&](const range& each) { return each.holds(trial - 1 - base_); });
     if (!open) {
         if (++idle_deaths_ < idle_deaths_max || unreported.empty()) return false;
         throw std::runtime_error("worker processes end before they run a trial: " + end.kind);
     }
-    // People and systems kill processes, and a worker that hangs between trials was stopped by
-    // somebody: the trial gets a second chance, once.
+    // An external signal or a hang between trials (a stopped process) is probably not the trial's
+    // fault, so retry it once.
     const bool chance = end.from_outside || (!busy && end.kind == "hang");
-    return !chance || !retried_.insert(begun).second;
+    return !chance || !retried_.insert(trial).second;
 }
 
 void process_runner::pool::blame(std::size_t index, const worker_end& end, std::uint64_t trace_hash,
@@ -416,8 +415,8 @@ void process_runner::run(std::span<const trial_request> requests, const sink& do
     pool_->run(requests, done);
 }
 
-schedule process_runner::describe(const trial_request& asked) const {
-    return pool_->local_.describe(asked);
+schedule process_runner::describe(const trial_request& request) const {
+    return pool_->local_.describe(request);
 }
 
 decision process_runner::renamed(const decision& one, const name_map& names) const {

@@ -19,19 +19,19 @@ class hash_publisher final : public observer {
    public:
     explicit hash_publisher(heartbeat& pulse) : pulse_(pulse) { publish(); }
     event_id record(const trace_event& event) override {
-        const event_id id = seen_.append(event);
+        const event_id id = trace_.append(event);
         publish();
         return id;
     }
 
    private:
-    void publish() { pulse_.trace_hash.store(seen_.hash(), std::memory_order_relaxed); }
+    void publish() { pulse_.trace_hash.store(trace_.hash(), std::memory_order_relaxed); }
 
     heartbeat& pulse_;
-    trace seen_{trace_detail::notes};
+    trace trace_{trace_detail::notes};
 };
 
-/// One worker at work.
+/// The main loop of a worker.
 class trial_server {
    public:
     trial_server(local_runner& trials, const pipe_end& pipe, heartbeat& pulse)
@@ -52,9 +52,9 @@ class trial_server {
                 send_reply();
                 begin_reply(number);
             }
-            chunk.take(asked_);
-            if (asked_.base) {
-                base_ = std::move(*asked_.base);
+            chunk.take(request_);
+            if (request_.base) {
+                base_ = std::move(*request_.base);
                 trials_.prepare(base_);
             }
             run_one(number, order.sentinel_every);
@@ -64,9 +64,9 @@ class trial_server {
 
     void run_one(std::uint64_t number, std::uint32_t sentinel_every) {
         const trial_report report = run_guarded(number);
-        // Only trials of a search: there are many more where a single one came from.
-        if (sentinel_every != 0 && number % sentinel_every == 0 && asked_.what != wanted::sites) {
-            // Smaller than check_determinism's: this one is paid for all the time.
+        // Check only the bulk trials of a search.
+        if (sentinel_every != 0 && number % sentinel_every == 0 && request_.what != wanted::sites) {
+            // Smaller than in check_determinism, because this runs often.
             const shaken_heap shaken({.seed = number, .bytes_max = 512, .blocks = 10});
             if (run_guarded(number).trace_hash != report.trace_hash) {
                 reply_.leak = std::min(reply_.leak, number);
@@ -80,14 +80,14 @@ class trial_server {
     [[nodiscard]] trial_report run_guarded(std::uint64_t number) {
         pulse_.begin(number + 1);
         try {
-            if (asked_.what < wanted::sites) {
-                return trials_.run_prepared(asked_.decisions, asked_.what);
+            if (request_.what < wanted::sites) {
+                return trials_.run_prepared(request_.decisions, request_.what);
             }
             hash_publisher publisher(pulse_);
-            return trials_.run_prepared(asked_.decisions, asked_.what, &publisher);
+            return trials_.run_prepared(request_.decisions, request_.what, &publisher);
         } catch (const std::exception& error) {
-            // Out of a property or a condition of the model: user code all the same.
-            return lost_report({&base_, asked_.decisions, asked_.what}, violation_of(error),
+            // Thrown by a property or a model's condition, which is also user code.
+            return lost_report({&base_, request_.decisions, request_.what}, violation_of(error),
                                pulse_.trace_hash.load());
         }
     }
@@ -111,7 +111,7 @@ class trial_server {
             std::chrono::duration_cast<std::chrono::nanoseconds>(elapsed).count());
         outgoing_.clear();
         put_frame(outgoing_, reply_, encoded_values{reports_.bytes()});
-        // When nobody reads any more, the next read ends this worker.
+        // If the parent has closed the pipe, the next read ends this worker.
         (void)pipe_.write_all(outgoing_.bytes());
     }
 
@@ -120,7 +120,7 @@ class trial_server {
     heartbeat& pulse_;
     frame_buffer chunks_;
     schedule base_;
-    ordered_trial asked_;
+    ordered_trial request_;
     work_done reply_;
     payload reports_;
     payload outgoing_;
@@ -129,20 +129,21 @@ class trial_server {
 
 }  // namespace
 
-trial_report lost_report(const trial_request& asked, violation wrong, std::uint64_t trace_hash) {
+trial_report lost_report(const trial_request& request, violation problem,
+                         std::uint64_t trace_hash) {
     trial_report report;
     report.verdict = verdict::violated;
     report.lost = true;
     report.trace_hash = trace_hash;
-    if (asked.what < wanted::sites) {
-        site_hasher digest = site_hasher{}.word(wrong.kind);
-        for (const decision& each : asked.decisions) {
+    if (request.what < wanted::sites) {
+        site_hasher digest = site_hasher{}.word(problem.kind);
+        for (const decision& each : request.decisions) {
             digest = digest.hashed(each.site.value).hashed(each.action.value);
         }
         report.trace_hash = digest.id().value;
     }
-    report.violation = std::move(wrong);
-    report.met.assign(asked.base->deviations.size() + asked.decisions.size(), true);
+    report.violation = std::move(problem);
+    report.met.assign(request.base->deviations.size() + request.decisions.size(), true);
     return report;
 }
 

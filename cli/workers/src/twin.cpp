@@ -24,10 +24,10 @@ namespace {
 constexpr const char* twin_word = "partita-twin";
 constexpr int twin_descriptor = 3;
 
-/// What a twin is asked of a trial, and answers.
+/// A request to a twin, and its reply.
 struct twin_question {
     partita::schedule schedule;
-    std::uint64_t event = 0;  ///< whose line is wanted, from 1; 0: none
+    std::uint64_t event = 0;  ///< event whose line to return, from 1; 0 for none
 };
 struct twin_answer {
     std::uint64_t trace_hash = 0;
@@ -44,34 +44,35 @@ bool has_twins = false;
 bool are_of_process(int argc, char** argv) {
     std::ifstream file("/proc/self/cmdline", std::ios::binary);
     const std::string all{std::istreambuf_iterator<char>(file), {}};
-    std::string given;
-    for (int at = 0; at < argc; ++at) given += std::string(argv[at]) + '\0';
-    return !given.empty() && given == all;
+    std::string arguments;
+    for (int index = 0; index < argc; ++index) arguments += std::string(argv[index]) + '\0';
+    return !arguments.empty() && arguments == all;
 }
 
-twin_answer answer_to(const application& application, const twin_question& asked) {
-    const outcome seen = run(application, asked.schedule, {.record_sites = false});
-    twin_answer answer{seen.trace_hash, {}, {}};
-    if (asked.event == 0) return answer;
-    const auto events = seen.trace.events();
+twin_answer answer_to(const application& application, const twin_question& question) {
+    const outcome result = run(application, question.schedule, {.record_sites = false});
+    twin_answer answer{result.trace_hash, {}, {}};
+    if (question.event == 0) return answer;
+    const auto events = result.trace.events();
     for (const traced_event& each : events)
-        answer.lines.push_back(name_hash(seen.trace.line(each)));
-    if (asked.event <= events.size()) answer.line = seen.trace.line(events[asked.event - 1]);
+        answer.lines.push_back(name_hash(result.trace.line(each)));
+    if (question.event <= events.size())
+        answer.line = result.trace.line(events[question.event - 1]);
     return answer;
 }
 
 [[noreturn]] void become_twin(const pipe_end& theirs) {
     if (::dup2(theirs.descriptor(), twin_descriptor) < 0 || ::chdir("/") != 0) ::_exit(1);
-    // What the loader and sanitizers need stays.
-    std::vector<std::string> kept{"HOME=/nonexistent", "LC_ALL=POSIX", "TZ=Pacific/Kiritimati",
-                                  "PARTITA_TWIN=1"};
+    // Keep the variables of the loader and sanitizers.
+    std::vector<std::string> variables{"HOME=/nonexistent", "LC_ALL=POSIX", "TZ=Pacific/Kiritimati",
+                                       "PARTITA_TWIN=1"};
     for (char** each = environ; *each != nullptr; ++each) {
         const std::string_view entry(*each);
         if (entry.starts_with("LD_") || entry.find("SAN_OPTIONS=") != std::string_view::npos)
-            kept.emplace_back(entry);
+            variables.emplace_back(entry);
     }
     std::vector<char*> environment;
-    for (std::string& each : kept) environment.push_back(each.data());
+    for (std::string& each : variables) environment.push_back(each.data());
     environment.push_back(nullptr);
     std::string program = "partita";
     std::string word = twin_word;
@@ -80,7 +81,7 @@ twin_answer answer_to(const application& application, const twin_question& asked
     ::_exit(1);
 }
 
-/// A twin of this process, for as long as this lives.
+/// Owns a twin process.
 class twin_process {
    public:
     explicit twin_process(std::chrono::milliseconds patience) : patience_(patience) {
@@ -97,9 +98,9 @@ class twin_process {
         ::waitpid(id_, nullptr, 0);
     }
 
-    /// Nothing when it is gone, or takes too long.
-    [[nodiscard]] std::optional<twin_answer> ask(const twin_question& asked) {
-        if (id_ <= 0 || !pipe_.write_all(frame_of(asked).bytes())) return std::nullopt;
+    /// Returns nullopt if the twin has exited or times out.
+    [[nodiscard]] std::optional<twin_answer> ask(const twin_question& question) {
+        if (id_ <= 0 || !pipe_.write_all(frame_of(question).bytes())) return std::nullopt;
         for (;;) {
             if (const auto frame = frames_.next()) return frame_reader(*frame).take<twin_answer>();
             pollfd ready{pipe_.descriptor(), POLLIN, 0};
@@ -119,25 +120,25 @@ void wait_beyond(std::time_t second) {
     while (std::time(nullptr) == second) std::this_thread::sleep_for(std::chrono::milliseconds(5));
 }
 
-/// Where the two part, told as this process and then the twin have it.
+/// Finds where the traces diverge. `first` is from this process, `second` from the twin.
 divergence place_of(const application& application, const sampled_trial& trial, twin_process& other,
                     std::uint64_t other_hash, const isolation_options& options) {
-    const outcome here = run_isolated(application, trial.schedule, options);
-    const auto events = here.trace.events();
-    wait_beyond(std::time(nullptr));  // it may have been the clock
-    const auto there = other.ask({trial.schedule, 1});
-    std::uint64_t at = 0;
-    while (there && at < std::min(events.size(), there->lines.size()) &&
-           name_hash(here.trace.line(events[at])) == there->lines[at]) {
-        ++at;
+    const outcome local = run_isolated(application, trial.schedule, options);
+    const auto events = local.trace.events();
+    wait_beyond(std::time(nullptr));  // the clock may be the cause
+    const auto remote = other.ask({trial.schedule, 1});
+    std::uint64_t index = 0;
+    while (remote && index < std::min(events.size(), remote->lines.size()) &&
+           name_hash(local.trace.line(events[index])) == remote->lines[index]) {
+        ++index;
     }
-    if (!there || (at == events.size() && at == there->lines.size())) {
+    if (!remote || (index == events.size() && index == remote->lines.size())) {
         return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(other_hash)};
     }
-    const auto told = other.ask({trial.schedule, at + 1});
+    const auto reply = other.ask({trial.schedule, index + 1});
     const std::string nothing = "(nothing)";
-    const std::string line = at < events.size() ? here.trace.line(events[at]) : nothing;
-    return with_source({at + 1, line, told && !told->line.empty() ? told->line : nothing},
+    const std::string line = index < events.size() ? local.trace.line(events[index]) : nothing;
+    return with_source({index + 1, line, reply && !reply->line.empty() ? reply->line : nothing},
                        application, trial.schedule, options);
 }
 
@@ -145,11 +146,11 @@ divergence place_of(const application& application, const sampled_trial& trial, 
 
 std::optional<nondeterminism> compare_with_twin(const application& application,
                                                 const std::vector<sampled_trial>& trials,
-                                                std::time_t begun,
+                                                std::time_t start_time,
                                                 const isolation_options& options) {
     if (!has_twins || trials.empty()) return std::nullopt;
     twin_process other(options.watchdog);
-    wait_beyond(begun);
+    wait_beyond(start_time);
     for (const sampled_trial& each : trials) {
         const auto answer = other.ask({each.schedule, 0});
         if (!answer) return std::nullopt;
@@ -170,12 +171,12 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
     frame_buffer frames;
     while (parent.read_more(frames.incoming())) {
         while (const auto frame = frames.next()) {
-            const auto asked = frame_reader(*frame).take<twin_question>();
-            const auto known = std::find_if(
+            const auto request = frame_reader(*frame).take<twin_question>();
+            const auto app = std::find_if(
                 applications.begin(), applications.end(),
-                [&](const auto& each) { return each.name == asked.schedule.application.name; });
-            if (known == applications.end()) return true;
-            if (!parent.write_all(frame_of(answer_to(*known, asked)).bytes())) return true;
+                [&](const auto& each) { return each.name == request.schedule.application.name; });
+            if (app == applications.end()) return true;
+            if (!parent.write_all(frame_of(answer_to(*app, request)).bytes())) return true;
         }
     }
     return true;

@@ -27,7 +27,7 @@
 namespace partita::cli {
 namespace {
 
-/// How long a process may go on once it has closed its pipe.
+/// Time allowed for a process to exit after closing its pipe.
 constexpr int farewell_ms = 1'000;
 
 heartbeat* map_heartbeat() {
@@ -44,7 +44,7 @@ void reset_signals() {
     for (int number = 1; number < NSIG; ++number) signal(number, SIG_DFL);
     // Output into a closed pipe is no failure of the application.
     signal(SIGPIPE, SIG_IGN);
-    // A terminal sends it to all of its processes: the parent decides what becomes of its workers.
+    // A terminal signals the whole process group, but the parent decides when workers end.
     signal(SIGINT, SIG_IGN);
     sigset_t none;
     sigemptyset(&none);
@@ -64,8 +64,7 @@ void dump_no_core() {
     getrlimit(RLIMIT_CORE, &limit);
     limit.rlim_cur = 0;
     setrlimit(RLIMIT_CORE, &limit);
-    // A core_pattern that is a program gets a core whatever the limit, unless the process forbids
-    // it.
+    // A core_pattern that pipes to a program ignores the limit.
     prctl(PR_SET_DUMPABLE, 0);
 }
 
@@ -76,9 +75,9 @@ void leave_at_once(int status, void*) {
     _exit(status);
 }
 
-[[noreturn]] void live(const worker::life& life, pipe_end pipe, heartbeat& pulse, pid_t parent) {
+[[noreturn]] void live(const worker::life& body, pipe_end pipe, heartbeat& pulse, pid_t parent) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(0);  // it died before we asked
+    if (getppid() != parent) _exit(0);  // the parent died before prctl
     reset_signals();
     dump_no_core();
     close_ends_of_parent();
@@ -86,7 +85,7 @@ void leave_at_once(int status, void*) {
     progress_counter = &pulse.beats;
     on_exit(&leave_at_once, nullptr);
     try {
-        life(pipe, pulse);
+        body(pipe, pulse);
     } catch (const std::exception& error) {
         std::fprintf(stderr, "partita: a worker process failed: %s\n", error.what());
         _exit(EXIT_FAILURE);
@@ -121,19 +120,19 @@ pid_t wait_on(pid_t process, int& status, int flags) {
 
 }  // namespace
 
-worker::worker(const life& whole_life) {
+worker::worker(const life& body) {
     pipe_pair ends = make_pipe();
     pulse_ = map_heartbeat();
-    // What waits in our buffers would be written twice.
+    // Otherwise buffered output would be written twice.
     std::cout.flush();
     std::fflush(nullptr);
     const pid_t parent = getpid();
     process_ = fork();
-    if (process_ == 0) live(whole_life, std::move(ends.workers), *pulse_, parent);
+    if (process_ == 0) live(body, std::move(ends.workers), *pulse_, parent);
     if (process_ < 0) {
-        const int why = errno;
+        const int code = errno;
         munmap(pulse_, sizeof(heartbeat));
-        throw std::system_error(why, std::generic_category(), "cannot start a worker process");
+        throw std::system_error(code, std::generic_category(), "cannot start a worker process");
     }
     pipe_ = std::move(ends.ours);
     expect();
@@ -149,7 +148,7 @@ worker::~worker() {
 
 int worker::wait_for_status() {
     int status = 0;
-    // Nothing to wait for: somebody ignores SIGCHLD, and the status is lost.
+    // If SIGCHLD is ignored, the status is lost.
     if (wait_on(process_, status, 0) < 0) status = 0;
     process_ = -1;
     return status;
@@ -162,7 +161,7 @@ void worker::expect() {
 
 bool worker::overdue(std::chrono::milliseconds watchdog) {
     const auto now = std::chrono::steady_clock::now();
-    // Whatever keeps us from looking (a stopped job, a suspended machine) must not count in full.
+    // Cap the time during which this process was stopped or the machine suspended.
     const auto longest = 2 * std::chrono::milliseconds(slice_ms(watchdog));
     const auto passed = std::min<std::chrono::steady_clock::duration>(now - seen_at_, longest);
     seen_at_ = now;
@@ -184,7 +183,7 @@ worker_end worker::kill_for(const std::string& kind) {
 }
 
 worker_end worker::collect() {
-    // A process closes its descriptors a little before it can be collected.
+    // A process closes its descriptors shortly before it can be reaped.
     for (int waited = 0; waited < farewell_ms; ++waited) {
         int status = 0;
         const pid_t found = wait_on(process_, status, WNOHANG);
@@ -198,7 +197,7 @@ worker_end worker::collect() {
     return kill_for("connection closed");
 }
 
-// ---- what it says ------------------------------------------------------------------------------
+// ---- reading frames ----------------------------------------------------------------------------
 
 std::optional<std::span<const std::byte>> worker_talk::next() {
     for (;;) {
@@ -225,9 +224,9 @@ void worker_talk::finish(worker_end end) {
 
 violation violation_of(const worker_end& end, std::chrono::milliseconds watchdog) {
     const std::string limit = to_text(std::chrono::nanoseconds(watchdog));
-    const std::string how = end.kind == "hang" ? "made no progress for " + limit + " of real time"
-                                               : "ended with " + end.kind;
-    return {"no failures", end.kind, "the process that ran the trial " + how};
+    const std::string cause = end.kind == "hang" ? "made no progress for " + limit + " of real time"
+                                                 : "ended with " + end.kind;
+    return {"no failures", end.kind, "the process that ran the trial " + cause};
 }
 
 violation violation_of(const std::exception& error) {

@@ -9,14 +9,14 @@
 #include <partita/workers/frame.hpp>
 #include <partita/workers/pipe.hpp>
 
-/// How the events of a trial reach the parent although the worker may die at any of them.
+/// Delivers the events of a trial to the parent even if the worker dies.
 namespace partita::cli {
 
-/// The first value of a frame that holds an event; other frames of such a stream begin with others.
+/// The first value of an event frame. Other frames in the stream must use other values.
 inline constexpr std::uint8_t event_item = 0;
 
-/// Memory that parent and worker share: events that the worker has not yet put into its pipe. It
-/// outlives the worker, and to write an event takes no call to the system.
+/// Buffers a worker's unsent events in memory shared with the parent. The buffer outlives the
+/// worker, and appending needs no system call.
 class shared_log {
    public:
     shared_log();
@@ -24,11 +24,11 @@ class shared_log {
     shared_log(const shared_log&) = delete;
     shared_log& operator=(const shared_log&) = delete;
 
-    /// In the worker: adds a frame, and sends all when the memory is full.
+    /// In the worker: appends a frame, flushing first if the buffer is full.
     void append(std::span<const std::byte> frame, const pipe_end&);
-    /// In the worker: sends all that is here.
+    /// In the worker: sends the buffered frames.
     void flush(const pipe_end&);
-    /// In the parent, once the worker is gone: what it had not sent, or not marked as sent.
+    /// In the parent, after the worker has ended: the frames not marked as sent.
     [[nodiscard]] std::span<const std::byte> left() const;
     /// Where the worker was when a signal ended it; see take_down_crash.
     [[nodiscard]] crash_place& crash() const;
@@ -50,7 +50,7 @@ class event_sender final : public observer {
     std::uint64_t count_ = 0;
 };
 
-/// In the parent: appends the event of such a frame to the trace, unless it is there already.
+/// In the parent: appends the frame's event to the trace, ignoring duplicates.
 void take_event(frame_reader&, trace&);
 
 }  // namespace partita::cli

@@ -10,24 +10,24 @@
 #include <partita/runtime/payload.hpp>
 #include <partita/runtime/wire.hpp>
 
-/// How values travel between this program and its workers: frames, each a count of bytes and then
-/// values as a message carries them. All processes are forks of one image on one machine.
+/// Framing between the parent and its workers: a byte count, then values in message encoding. All
+/// processes are forks of one image on one machine.
 namespace partita::cli {
 
-/// A worker sent bytes that no worker in its right mind sends.
+/// A worker sent a malformed frame.
 struct garbled_frame : std::runtime_error {
     garbled_frame() : std::runtime_error("garbled reply") {}
 };
 
 /// Appends one frame of these values.
 template <typename... Values>
-void put_frame(payload& into, const Values&... values) {
-    const std::size_t start = into.size();
+void put_frame(payload& out, const Values&... values) {
+    const std::size_t start = out.size();
     std::uint32_t size = 0;
-    into.append(&size, sizeof size);
-    (encode(into, values), ...);
-    size = static_cast<std::uint32_t>(into.size() - start - sizeof size);
-    std::memcpy(into.bytes().data() + start, &size, sizeof size);
+    out.append(&size, sizeof size);
+    (encode(out, values), ...);
+    size = static_cast<std::uint32_t>(out.size() - start - sizeof size);
+    std::memcpy(out.bytes().data() + start, &size, sizeof size);
 }
 template <typename... Values>
 [[nodiscard]] payload frame_of(const Values&... values) {
@@ -41,12 +41,12 @@ struct encoded_values {
     std::span<const std::byte> bytes;
 };
 
-/// Takes the values of a frame one after the other; throws garbled_frame where there is none such.
+/// Reads the values of a frame in order. Throws garbled_frame if one cannot be decoded.
 class frame_reader {
    public:
     explicit frame_reader(std::span<const std::byte> frame) : frame_(frame), reader_(frame) {}
 
-    /// Into memory that is used again.
+    /// Reuses the memory of `value`.
     template <typename T>
     void take(T& value) {
         if (!wire<T>::read(reader_, value)) throw garbled_frame();
@@ -57,7 +57,7 @@ class frame_reader {
         take(value);
         return value;
     }
-    /// All that was not taken yet.
+    /// Returns the unread bytes.
     [[nodiscard]] std::span<const std::byte> rest() const { return frame_.last(reader_.left()); }
 
    private:
@@ -65,16 +65,16 @@ class frame_reader {
     wire_reader reader_;
 };
 
-/// Bytes that came in, cut into frames.
+/// Splits incoming bytes into frames.
 class frame_buffer {
    public:
-    /// Where to append what was read.
+    /// The buffer to append input to.
     [[nodiscard]] std::vector<std::byte>& incoming() {
         bytes_.erase(bytes_.begin(), bytes_.begin() + static_cast<std::ptrdiff_t>(taken_));
         taken_ = 0;
         return bytes_;
     }
-    /// The next whole frame; good until incoming() is called.
+    /// Returns the next complete frame, valid until incoming() is called.
     [[nodiscard]] std::optional<std::span<const std::byte>> next() {
         const auto rest = std::span<const std::byte>(bytes_).subspan(taken_);
         std::uint32_t size = 0;
@@ -100,8 +100,8 @@ namespace partita {
 
 template <>
 struct wire<cli::encoded_values> {
-    static void write(payload& to, const cli::encoded_values& value) {
-        to.append(value.bytes.data(), value.bytes.size());
+    static void write(payload& out, const cli::encoded_values& value) {
+        out.append(value.bytes.data(), value.bytes.size());
     }
 };
 

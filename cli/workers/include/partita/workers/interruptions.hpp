@@ -4,10 +4,10 @@
 
 namespace partita::cli {
 
-/// While it lives, the first SIGINT or SIGTERM is taken down instead of ending the program, so that
-/// what it has found can be told and what it has started be ended; another one ends it at once, the
-/// same again only after a second or two.
-/// A process_runner runs nothing more once a signal came. One at a time.
+/// While this object exists, the first SIGINT or SIGTERM is only recorded, so that the program can
+/// report its results and clean up. A second signal ends the program, unless it repeats the first
+/// within a second or two. A process_runner starts no trials after a signal. Only one object may
+/// exist at a time.
 class interruptions {
    public:
     interruptions();
@@ -15,9 +15,9 @@ class interruptions {
     interruptions(const interruptions&) = delete;
     interruptions& operator=(const interruptions&) = delete;
 
-    /// The signal that came; 0: none.
+    /// Returns the recorded signal, or 0.
     [[nodiscard]] static int came();
-    /// Ends the program by the signal that came. Call when everything else is cleaned up.
+    /// Ends the program with the recorded signal. Call it after all cleanup.
     [[noreturn]] static void obey();
 
    private:

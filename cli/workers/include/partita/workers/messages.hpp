@@ -12,24 +12,24 @@
 #include <partita/trials/asking.hpp>
 #include <partita/trials/run.hpp>
 
-/// The values that travel between this program and its workers, a line each.
+/// Wire encodings of the values exchanged between the parent and its workers.
 namespace partita {
 
 template <typename... Types>
 struct wire<std::variant<Types...>> {
     using value_type = std::variant<Types...>;
-    static void write(payload& to, const value_type& value) {
-        wire<std::uint8_t>::write(to, static_cast<std::uint8_t>(value.index()));
-        std::visit([&](const auto& held) { encode(to, held); }, value);
+    static void write(payload& out, const value_type& value) {
+        wire<std::uint8_t>::write(out, static_cast<std::uint8_t>(value.index()));
+        std::visit([&](const auto& held) { encode(out, held); }, value);
     }
-    static bool read(wire_reader& from, value_type& value) {
+    static bool read(wire_reader& reader, value_type& value) {
         std::uint8_t index = 0;
-        if (!wire<std::uint8_t>::read(from, index)) return false;
+        if (!wire<std::uint8_t>::read(reader, index)) return false;
         bool ok = false;
         std::uint8_t each = 0;
         const auto read_if_held = [&](auto held) {
             if (each++ != index) return;
-            ok = wire<decltype(held)>::read(from, held);
+            ok = wire<decltype(held)>::read(reader, held);
             value = std::move(held);
         };
         (read_if_held(Types{}), ...);
@@ -39,10 +39,10 @@ struct wire<std::variant<Types...>> {
 
 template <>
 struct wire<site_label> {
-    static void write(payload& to, const site_label& value) { encode(to, value.text()); }
-    static bool read(wire_reader& from, site_label& value) {
+    static void write(payload& out, const site_label& value) { encode(out, value.text()); }
+    static bool read(wire_reader& reader, site_label& value) {
         std::string text;
-        if (!wire<std::string>::read(from, text)) return false;
+        if (!wire<std::string>::read(reader, text)) return false;
         value = site_label(text);
         return true;
     }
@@ -52,16 +52,16 @@ struct wire<site_label> {
 template <>
 struct wire<std::vector<decision>> {
     static_assert(std::has_unique_object_representations_v<decision>);
-    static void write(payload& to, const std::vector<decision>& value) {
-        wire<std::uint32_t>::write(to, static_cast<std::uint32_t>(value.size()));
-        to.append(value.data(), value.size() * sizeof(decision));
+    static void write(payload& out, const std::vector<decision>& value) {
+        wire<std::uint32_t>::write(out, static_cast<std::uint32_t>(value.size()));
+        out.append(value.data(), value.size() * sizeof(decision));
     }
-    static bool read(wire_reader& from, std::vector<decision>& value) {
+    static bool read(wire_reader& reader, std::vector<decision>& value) {
         std::uint32_t count = 0;
-        if (!detail::read_count(from, count) || count > from.left() / sizeof(decision))
+        if (!detail::read_count(reader, count) || count > reader.left() / sizeof(decision))
             return false;
         value.resize(count);
-        return from.take(value.data(), count * sizeof(decision));
+        return reader.take(value.data(), count * sizeof(decision));
     }
 };
 

@@ -11,7 +11,7 @@ namespace partita::cli {
 /// descriptor, which is closed on exec.
 class pipe_end {
    public:
-    /// What came of a read or a write that does not wait.
+    /// The result of a non-blocking read or write.
     enum class passage { some, none_now, closed };
 
     pipe_end() = default;
@@ -23,28 +23,28 @@ class pipe_end {
     [[nodiscard]] int descriptor() const { return descriptor_; }
     void close();
 
-    /// Writes all, waiting where it must. False when the other end is gone.
+    /// Blocks until all bytes are written. Returns false if the other end is closed.
     [[nodiscard]] bool write_all(std::span<const std::byte>) const;
-    /// Waits for bytes and appends them. False when the other end is gone.
-    [[nodiscard]] bool read_more(std::vector<std::byte>& into) const;
-    /// Writes what fits now and sets `written`.
+    /// Waits for bytes and appends them. Returns false if the other end is closed.
+    [[nodiscard]] bool read_more(std::vector<std::byte>& out) const;
+    /// Writes without blocking and sets `written`.
     [[nodiscard]] passage write_some(std::span<const std::byte>, std::size_t& written) const;
-    /// Appends what is there now.
-    [[nodiscard]] passage read_some(std::vector<std::byte>& into) const;
+    /// Appends available bytes without blocking.
+    [[nodiscard]] passage read_some(std::vector<std::byte>& out) const;
 
    private:
     int descriptor_ = -1;
 };
 
-/// A fresh stream; throws std::system_error when the system has no descriptors left.
+/// Both ends of a stream. make_pipe throws std::system_error if no descriptors are left.
 struct pipe_pair {
     pipe_end ours;
     pipe_end workers;
 };
 [[nodiscard]] pipe_pair make_pipe();
 
-/// In a fresh worker: closes this program's ends of all streams. A worker that held one would keep
-/// another worker from noticing that this program is gone.
+/// In a new worker: closes the parent's ends of all streams. Holding one would prevent another
+/// worker from detecting the parent's exit.
 void close_ends_of_parent();
 
 }  // namespace partita::cli

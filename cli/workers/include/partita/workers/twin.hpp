@@ -6,26 +6,26 @@
 
 #include <partita/workers/isolation.hpp>
 
-/// Trials run again by a twin of this process: the same program, started anew, with another
-/// address space, process number, environment, working directory and second of the clock. What a
-/// trial takes from any of these shows in its trace; workers, which are forks, share them all.
+/// Repeats trials in a twin: the same program, executed with a different address space, process id,
+/// environment, working directory and clock second. This exposes a trial's dependence on values
+/// that forked workers share.
 namespace partita::cli {
 
-/// A trial of a search, and the trace that came of it.
+/// A trial of a search and its trace hash.
 struct sampled_trial {
     partita::schedule schedule;
     std::uint64_t trace_hash = 0;
 };
 
-/// The first of them that comes out otherwise in a twin. `begun`: when the first of them ran; waits
-/// until that second is over. Nothing where there is no twin to ask: in a program whose main
-/// function does not hand its arguments to run_program.
+/// Returns the first trial whose trace differs in a twin. First waits for the end of the second
+/// `start_time`, in which the first trial ran. Returns nullopt if no twin is available because main
+/// does not pass its arguments to run_program.
 [[nodiscard]] std::optional<nondeterminism> compare_with_twin(const application&,
                                                               const std::vector<sampled_trial>&,
-                                                              std::time_t begun,
+                                                              std::time_t start_time,
                                                               const isolation_options&);
 
-/// To be called first by run_program. True: this process is a twin, and has done its work.
+/// run_program calls this first. Returns true if this process is a twin and has finished.
 [[nodiscard]] bool serve_as_twin(int argc, char** argv, const std::vector<application>&);
 
 }  // namespace partita::cli

@@ -18,15 +18,15 @@
 
 namespace partita::cli {
 
-/// A page that a worker shares with its parent, so that the parent knows where it was when it died.
+/// Shared memory from which the parent learns where a worker was when it died.
 struct heartbeat {
     std::atomic<std::uint64_t> trial{0};  ///< the last trial begun, counted from 1; 0 = none yet
     std::atomic<std::uint64_t> beats{0};  ///< changes with each event, and between runs
-    std::atomic<bool> busy{false};        ///< with that trial; else between trials
-    std::atomic<std::uint64_t> trace_hash{0};  ///< of the trial so far, where the worker keeps it
+    std::atomic<bool> busy{false};        ///< false between trials
+    std::atomic<std::uint64_t> trace_hash{0};  ///< of the trial so far, if published
 
-    void begin(std::uint64_t which) {
-        trial.store(which, std::memory_order_relaxed);
+    void begin(std::uint64_t number) {
+        trial.store(number, std::memory_order_relaxed);
         busy.store(true, std::memory_order_relaxed);
         beats.fetch_add(1, std::memory_order_release);
     }
@@ -37,23 +37,22 @@ struct heartbeat {
 };
 static_assert(std::atomic<std::uint64_t>::is_always_lock_free);
 
-/// How a worker came to its end.
+/// How a worker ended.
 struct worker_end {
     std::string kind;           ///< "signal SIGSEGV", "exit 3", "hang", "garbled reply"
-    bool from_outside = false;  ///< by a signal that people and systems send to end a process
+    bool from_outside = false;  ///< by an external signal, such as SIGKILL or SIGTERM
 };
 
-/// A process forked from this one. It runs a function over its end of a pipe and ends with it, when
-/// its parent is gone, or when the application ends it. What it writes to stdout goes to stderr; it
-/// reads nothing from stdin and dumps no core. The owner must keep calling overdue() while it
-/// waits.
+/// A forked process that runs a function on its end of a pipe. It ends when the function returns,
+/// the parent exits or the application terminates it. Its stdout goes to stderr, its stdin is
+/// empty, and it dumps no core. The owner must poll overdue() while waiting.
 class worker {
    public:
     using life = std::function<void(pipe_end&, heartbeat&)>;
 
-    /// Throws std::system_error when the system makes no more processes or descriptors.
+    /// Throws std::system_error if no process or descriptor is available.
     explicit worker(const life&);
-    /// Kills the process if it still runs, and collects it.
+    /// Kills the process if it still runs, and reaps it.
     ~worker();
     worker(const worker&) = delete;
     worker& operator=(const worker&) = delete;
@@ -62,15 +61,15 @@ class worker {
     [[nodiscard]] const heartbeat& pulse() const { return *pulse_; }
     [[nodiscard]] pid_t process() const { return process_; }
 
-    /// Starts to wait for it: overdue() counts from here.
+    /// Restarts the timer of overdue().
     void expect();
-    /// True when it has made no progress for longer than that.
+    /// Whether the worker has made no progress for `watchdog`.
     [[nodiscard]] bool overdue(std::chrono::milliseconds watchdog);
-    /// How long to wait for a worker at most before asking overdue() again, in milliseconds.
+    /// The maximum interval between calls to overdue(), in milliseconds.
     [[nodiscard]] static int slice_ms(std::chrono::milliseconds watchdog);
-    /// Ends it for being overdue, unless it ended otherwise before.
+    /// Kills the worker and reports `kind`, unless it had already ended.
     [[nodiscard]] worker_end kill_for(const std::string& kind);
-    /// Its end, once its pipe is closed.
+    /// Reaps the worker after its pipe has closed.
     [[nodiscard]] worker_end collect();
 
    private:
@@ -84,16 +83,16 @@ class worker {
     std::chrono::steady_clock::duration stalled_{0};
 };
 
-/// What one worker says, a frame at a time, until it ends.
+/// Runs one worker and reads its frames until it ends.
 class worker_talk {
    public:
-    worker_talk(const worker::life& life, std::chrono::milliseconds watchdog)
-        : worker_(life), watchdog_(watchdog) {}
+    worker_talk(const worker::life& body, std::chrono::milliseconds watchdog)
+        : worker_(body), watchdog_(watchdog) {}
 
-    /// The next frame, good until the next call; nothing when there will be none: then the worker
-    /// has ended. All it sent before comes first.
+    /// Returns the next frame, valid until the next call. Returns nullopt once the worker has ended
+    /// and all its frames have been read.
     [[nodiscard]] std::optional<std::span<const std::byte>> next();
-    /// Requires: next() gave nothing.
+    /// Requires: next() returned nullopt.
     [[nodiscard]] const worker_end& end() const { return *end_; }
 
    private:
@@ -106,7 +105,7 @@ class worker_talk {
     std::optional<worker_end> end_;
 };
 
-/// Calls a function in a worker of its own and returns what it returned, or how the worker ended.
+/// Calls a function in a new worker. Returns its result, or how the worker ended.
 template <typename Answer>
 [[nodiscard]] tl::expected<Answer, worker_end> call_in_worker(const std::function<Answer()>& body,
                                                               std::chrono::milliseconds watchdog) {
@@ -123,10 +122,10 @@ template <typename Answer>
     return frame_reader(*frame).take<Answer>();
 }
 
-/// The violation that the end of a worker stands for.
+/// Converts the death of a worker to a violation.
 [[nodiscard]] violation violation_of(const worker_end&, std::chrono::milliseconds watchdog);
 
-/// The violation that an exception out of a property or condition of the model stands for.
+/// Converts an exception from a property or a model's condition to a violation.
 [[nodiscard]] violation violation_of(const std::exception&);
 
 }  // namespace partita::cli
