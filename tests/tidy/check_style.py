@@ -12,6 +12,8 @@ import sys
 from dataclasses import dataclass, field
 from pathlib import Path
 
+import plain_language
+
 COLUMNS_MAX = 100
 FILE_LINES_MAX = 600
 FUNCTION_LINES_MAX = 90
@@ -313,6 +315,9 @@ def shape_findings(path, raw_lines, lines):
 def findings_of(path, text):
     """All findings in one file: (line, message)."""
     raw_lines = lines_of(text)
+    if path.endswith(".md"):
+        yield from plain_language.page_findings(raw_lines)
+        return
     if not path.endswith(CODE):
         yield from shape_findings(path, raw_lines, raw_lines)
         return
@@ -321,12 +326,20 @@ def findings_of(path, text):
     yield from ban_findings(path, raw_lines, code_lines)
     yield from include_findings(path, raw_lines)
     yield from function_findings(code_lines)
+    for match in NOT_CODE.finditer(text):
+        if match.group().startswith("/"):
+            for message in plain_language.word_findings(match.group()):
+                yield text.count("\n", 0, match.start()) + 1, message
+    if path.startswith(TOPS):
+        yield from plain_language.name_findings(code_lines)
     if path.endswith(".hpp") and not any("#pragma once" in line for line in raw_lines):
         yield 1, "no #pragma once; begin the header with it"
 
 
 def files_below(root):
     """The files to check. Under tests/ and examples/ only code: data there has its own format."""
+    for path in sorted([*root.glob("*.md"), *root.glob("bench/*.md"), *root.glob("docs/**/*.md")]):
+        yield path.relative_to(root).as_posix(), path
     for folder in FOLDERS + ("cmake", "tools"):
         for path in sorted((root / folder).rglob("*")):
             relative = path.relative_to(root).as_posix()
@@ -388,6 +401,12 @@ def self_cases():
     yield "columns", True, "sim/src/a.cpp", "x" * (COLUMNS_MAX + 1)
     yield "columns", False, "sim/src/a.cpp", "x" * COLUMNS_MAX
     yield "raw literal", False, "sim/src/a.cpp", 'f(R"(\n\t' + "x" * COLUMNS_MAX + '\n)");'
+    yield "word", True, "sim/src/a.cpp", "int x;  // Nobody reads it."
+    yield "word", False, "sim/src/a.cpp", 'f("nobody");  // sets `life`'
+    yield "word", True, "docs/a.md", "It waits for ever."
+    yield "word", False, "docs/a.md", "```\nfor ever\n```"
+    yield "name", True, "sim/src/a.cpp", "void f(const application& of);"
+    yield "name", False, "sim/src/a.cpp", "const auto offset = target.of;"
     yield "tab", True, "sim/src/a.cpp", "\tint x;"
     yield "blanks", True, "sim/src/a.cpp", "int x; "
     yield "unfinished", True, "sim/src/a.cpp", "// TO" + "DO: later"

@@ -1,0 +1,59 @@
+"""Finds literary words in comments and documentation, and vague names of local variables.
+
+String literals are not checked: findings and trace texts are stored in users' corpora and
+scenarios, so they cannot change.
+"""
+
+import re
+from collections.abc import Iterator
+
+WORDS = {
+    "mend(?:s|ed|ing)?": "fix",
+    "whoever": "the node or client that",
+    "whatever": "any, or regardless of",
+    "nobody": "no node, no client",
+    "somebody|anybody": "a node, any client",
+    "everybody": "all nodes",
+    "(?:is|are|was|be) told": "is notified, receives",
+    "becomes? of|befalls?": "happens to",
+    "life": "incarnation",
+    "(?:is|are) gone": "has left, has stopped",
+    "for good|for ever": "permanently, indefinitely",
+    "so many|so long": "this many, for this long",
+    "anew": "again",
+    "besides": "also, in addition to",
+    "meanwhile|by and by": "in the meantime, later",
+    "strikes?|struck": "injects, affected",
+    "parcels?": "message",
+    "post office": "echo server",
+    "namesakes?": "actor of the same name",
+}
+ANY_WORD = re.compile(r"(?<![\w.-])(?:" + "|".join(WORDS) + r")(?![\w(-])", re.IGNORECASE)
+QUOTED = re.compile(r"`[^`]*`")
+# Members are left out: their names are public or appear in traces.
+VAGUE_NAME = re.compile(
+    r"(?:\bauto[&*]*(?: const)?|[(,] ?const [\w:<>]+&) "
+    r"(made|given|told|known|seen|asked|kept|said|of|with|what|who)\b"
+)
+
+
+def word_findings(text: str) -> Iterator[str]:
+    for match in ANY_WORD.finditer(QUOTED.sub("", text)):
+        for pattern, replacement in WORDS.items():
+            if re.fullmatch(pattern, match.group().lower()):
+                yield f"'{match.group()}' is not plain English; use: {replacement}"
+
+
+def name_findings(code_lines: list[str]) -> Iterator[tuple[int, str]]:
+    for number, line in enumerate(code_lines, 1):
+        for name in VAGUE_NAME.findall(line):
+            yield number, f"'{name}' does not say what the value is; use a noun"
+
+
+def page_findings(lines: list[str]) -> Iterator[tuple[int, str]]:
+    """Checks the prose of a Markdown page, but not its code blocks."""
+    is_fenced = False
+    for number, line in enumerate(lines, 1):
+        is_fenced ^= line.startswith("```")
+        if not is_fenced and not line.startswith("    "):
+            yield from ((number, message) for message in word_findings(line))
