@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Draws what `tools/bench sockets --json` measured, and writes it beside the figures of the talk.
+"""Plots the output of `tools/bench sockets --json` and prints a comparison with the talk.
 
-usage: plots.py REPORT.json... DIRECTORY     SVG files and a README.md; gnuplot draws
+usage: plots.py REPORT.json... DIRECTORY     writes SVG files; needs gnuplot
 
 Where several reports have a row, the last one counts.
 """
@@ -152,31 +152,22 @@ def beside_the_talk(rows):
 
 
 def plots_of(rows):
-    """File name, caption, the rows it needs, how to draw them."""
+    """Yields the file name, the rows and the drawing function of each plot."""
     hol = sorted((row for row in rows if row["mode"] == "hol"), key=lambda row: row["rtt_ms"])
-    yield (
-        "throughput-rtt0.svg",
-        "Echoes on loopback: rate over the number of actors, one panel a payload.",
-        echoes(rows, 0),
-        lines_over_actors,
-    )
+    yield "throughput-rtt0.svg", echoes(rows, 0), lines_over_actors
     yield (
         "throughput-rtt20.svg",
-        "Echoes at a round trip of 20 ms: payload one way.",
         echoes(rows, 20),
         lambda of: clustered_bars(of, shape_of, "mb_per_s", "MB/s"),
     )
     for rtt_ms in (1, 20):
         yield (
             f"ring-rtt{rtt_ms}.svg",
-            "Echoes and a key-value store on a hash ring of three nodes: processor time a request, "
-            f"at a round trip of {rtt_ms} ms.",
             over_ring(rows, rtt_ms),
             lambda of: clustered_bars(of, service_of, "processor_us", "ms", 1e-3, TWO_LINES),
         )
     yield (
         "ping-p99.svg",
-        "A ping of 64 bytes beside four actors that send 8 MB each: 99th percentile.",
         hol,
         lambda of: clustered_bars(
             of,
@@ -189,7 +180,6 @@ def plots_of(rows):
     )
     yield (
         "beside-the-talk.svg",
-        "Times better than Distributed Erlang, as in the table below.",
         [row for row in rows if any(row["name"] in each.rows for each in deck.EXPERIMENTS)],
         beside_the_talk,
     )
@@ -202,35 +192,6 @@ def draw(path, commands):
     subprocess.run(["gnuplot"], input=script, text=True, check=True)
 
 
-def write_readme(path, reports, rows, drawn):
-    lines = ["# Plots of `tools/bench sockets`", ""]
-    for name, caption in drawn:
-        lines += [caption, "", f"![{caption}]({name})", ""]
-    lines += [
-        "## Beside the talk",
-        "",
-        "Times better than Distributed Erlang: Partisan in the talk, Partita in this run, and",
-        "Partisan 5.0.3 measured beside OTP 25, on one machine of two processors.",
-        "",
-        *deck.table(rows),
-        "",
-    ]
-    for report in reports:
-        counted = [row["name"] for row in report["rows"] if row in rows]
-        lines += [
-            f"## {', '.join(modes_of(counted))}: measured with",
-            "",
-            *(f"* {key}: {value}" for key, value in report["meta"].items()),
-            "",
-        ]
-    path.write_text("\n".join(lines), encoding="utf-8")
-
-
-def modes_of(names):
-    """The middle part of names, each once."""
-    return dict.fromkeys(name.split("/")[1] for name in names)
-
-
 def main(words):
     if len(words) < 2:
         print(__doc__.split("\n\n")[1].strip())
@@ -239,12 +200,10 @@ def main(words):
     rows = list({row["name"]: row for report in reports for row in report["rows"]}.values())
     directory = Path(words[-1])
     directory.mkdir(parents=True, exist_ok=True)
-    drawn = []
-    for name, caption, of_plot, commands in plots_of(rows):
+    for name, of_plot, commands in plots_of(rows):
         if any(label for row in of_plot for label in row["best"].values()):
             draw(directory / name, commands(of_plot))
-            drawn.append((name, caption))
-    write_readme(directory / "README.md", reports, rows, drawn)
+    print("\n".join(deck.table(rows)))
     return 0
 
 
