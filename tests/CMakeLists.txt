@@ -14,7 +14,7 @@ string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
 
 set(CMAKE_CXX_CLANG_TIDY "")  # GoogleTest's macros drown the findings
 
-# Where the tests find files and the program, whatever folder they are started in.
+# Paths of the test files and the program, independent of the working directory.
 configure_file(test_paths.hpp.in ${CMAKE_CURRENT_BINARY_DIR}/generated/test_paths.hpp @ONLY)
 
 function(partita_add_tests name)
@@ -58,6 +58,7 @@ function(partita_add_tests name)
         LINK GTest::gmock GTest::gtest_main rapidcheck_gtest)
     gtest_discover_tests(
         ${target} TEST_PREFIX ${name}. DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
+        NO_PRETTY_VALUES TEST_FILTER "-*DISABLED_*"
         WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} PROPERTIES LABELS ${name} TIMEOUT 600)
 endfunction()
 
