@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
 
 # Before project(), so that CMake's own -O3 never gets in: trials are bound by memory, not by
-# arithmetic, and -O2 keeps the build short. PARTITA_ASSERT stays on whatever NDEBUG says.
+# arithmetic, and -O2 keeps the build short. PARTITA_ASSERT stays on regardless of NDEBUG.
 if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_SOURCE_DIR)
     set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG" CACHE STRING "Flags of a release build")
     set(CMAKE_CXX_FLAGS_DEBUG "-Og -g -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS"

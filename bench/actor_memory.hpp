@@ -108,8 +108,7 @@ inline actor_memory measure(const actor_population& wanted) {
 
 }  // namespace detail
 
-/// Measures in a process of its own, so that its memory is nobody else's. Nothing when that process
-/// died.
+/// Measures in a separate process to isolate its memory use. Returns nothing if the process died.
 template <typename Measure>
 std::optional<actor_memory> memory_of(const Measure& measure) {
     int ends[2];

@@ -1,5 +1,5 @@
 // The trade-off of the talk (Scaling Lasp): the same counter over a server and from peer to peer.
-// How much is sent, in all and by whoever sends most, and how long a trial takes.
+// Measures the traffic, in total and of the busiest node, and how long a trial takes.
 
 #include <benchmark/benchmark.h>
 

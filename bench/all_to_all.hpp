@@ -14,7 +14,7 @@ struct token {
 };
 PARTITA_MESSAGE(token, round)
 
-/// Sends to everybody else whenever it has heard from as many as there are others.
+/// Sends to all other nodes each time it has received as many messages as it has peers.
 struct gossiper {
     using accepts = messages<token>;
     std::size_t heard = 0;

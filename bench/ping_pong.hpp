@@ -33,7 +33,7 @@ struct player {
     void on_message(context& self, const pong&) { self.send(self.sender(), ping{}); }
 };
 
-/// Pairs of actors, each on a node of its own, that play for ever.
+/// Pairs of actors, each on its own node, that exchange messages indefinitely.
 class ping_pong_world {
    public:
     struct options {

@@ -20,8 +20,8 @@ set(partita_packages
 
 # partita_find_target(TARGET [REQUIRED] [QUIET])
 #
-# Looks for the package of a target of the table, unless somebody has found it already. We do
-# without an OPTIONAL one.
+# Finds the package of a target in the table, unless it is already found. An OPTIONAL package may be
+# missing.
 function(partita_find_target target)
     set(row ${partita_packages})
     list(FILTER row INCLUDE REGEX "^${target} ")

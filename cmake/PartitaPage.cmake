@@ -1,7 +1,7 @@
 # partita_inline_page(FOLDER HEADER)
 #
 # Makes one HTML page without outside references of FOLDER/page.html, page.css, page.js and the d3
-# library, and puts it into a C++ header. All of it is read anew when one of the files changes.
+# library, and puts it into a C++ header. All of it is read again when one of the files changes.
 function(partita_inline_page folder header)
     find_file(PARTITA_D3 d3.min.js PATHS /usr/share/nodejs/d3/dist
               DOC "d3, which the page of `partita overlay` draws with")

@@ -33,8 +33,8 @@ apt() {
         apt-get -y -q -o DPkg::Lock::Timeout=300 "$@" </dev/null
 }
 
-# install_packages GROUP...: installs what is missing. The package lists are fetched anew only when
-# the ones at hand do not do; what apt says is shown only when that did not help either.
+# install_packages GROUP...: installs missing packages. Updates the package lists only if the first
+# attempt fails, and shows apt's output only if the second fails too.
 install_packages() {
     local missing log
     if ! command -v dpkg-query >/dev/null; then

@@ -16,7 +16,7 @@
 /// the rest costs.
 namespace partita::bench {
 
-/// Pairs of actors that send 64 bytes to and fro for ever.
+/// Pairs of actors that exchange 64 bytes indefinitely.
 class floor_simulator {
    public:
     enum class actors { handlers, fibers };

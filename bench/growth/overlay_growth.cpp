@@ -1,9 +1,8 @@
-// What an overlay of so many nodes costs: they join one after the other, run for some cycles, and
-// one flood reaches them all.
-// All join within five cycles, however many they are. Those that are there go on meanwhile: with
-// the same pause for all sizes, ten times as many nodes would do a hundred times as much.
-// One size a process, so that memory is that size's own. usage: overlay_growth NODES [OVERLAY
-// [CYCLES]]
+// Measures the cost of an overlay of NODES nodes: they join in turn, run for some cycles, and one
+// flood reaches them all. All nodes join within five cycles. Members keep running during the joins,
+// so with a fixed pause ten times the nodes would do a hundred times the work. Each process
+// measures one size, to isolate its memory use.
+// usage: overlay_growth NODES [OVERLAY [CYCLES]]
 
 #include <sys/resource.h>
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-/// The command line that every program of the socket benchmarks takes, whatever it measures:
+/// The command line that every program of the socket benchmarks takes:
 ///     X srv ADDRESS:PORT [OPTION...]                        until SIGTERM, or until stdin closes
 ///     X cli ADDRESS:PORT echo N BYTES COUNT REPETITIONS [OPTION...]
 ///     X cli ADDRESS:PORT hol N BYTES MILLISECONDS REPETITIONS [OPTION...]

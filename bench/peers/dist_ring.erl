@@ -52,7 +52,7 @@ open(Main, Partitions, Bytes) ->
     First = {0, binary:copy(<<"x">>, Bytes)},
     Main ! {opened, [{Each, spawn(fun() -> vnode(First, #{}) end)} || Each <- Partitions]}.
 
-%% Keys that nobody wrote have a value, too, so that every read moves a payload.
+%% Unwritten keys have a value, too, so that every read moves a payload.
 vnode(First, Written) ->
     receive
         {echo, From, Request, Data} ->

@@ -104,7 +104,7 @@ class floor_connection {
         last.owned = std::move(payload);
     }
 
-    /// False when the other side is gone.
+    /// Returns false if the peer has disconnected.
     bool flush() {
         for (std::size_t left = turn_bytes_; !output_.empty() && left > 0;) {
             iovec parts[parts_most];
@@ -119,7 +119,7 @@ class floor_connection {
         return true;
     }
 
-    /// Hands each frame that is complete to `handle`. False when the other side is gone.
+    /// Passes each complete frame to `handle`. Returns false if the peer has disconnected.
     template <class Handler>
     bool receive(Handler&& handle) {
         for (std::size_t left = turn_bytes_; left > 0;) {

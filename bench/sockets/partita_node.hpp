@@ -67,7 +67,7 @@ inline std::string own_address(const command& asked) {
     return text;
 }
 
-/// Says that the server can be used, and waits until nobody wants it any more.
+/// Reports that the server is ready, and waits for the request to stop.
 inline void serve_until_stdin_closes() {
     std::puts("ready");
     std::fflush(stdout);

@@ -75,7 +75,7 @@ struct stored {
 };
 PARTITA_MESSAGE(stored, request)
 
-/// Holds keys. Those that nobody wrote have a value, too, so that every read moves a payload.
+/// Holds keys. Unwritten keys have a value, too, so that every read moves a payload.
 class vnode {
    public:
     using accepts = messages<ring_echo, get, put>;

@@ -116,7 +116,7 @@ def named(node):
 
 class DistributedErlang:
     """BEAM nodes with default flags; with an epmd of their own on each side, on a port of its
-    own, a cookie drawn for the run, and nobody's home folder. They are killed: an emulator takes a
+    own, a cookie drawn for the run, and no user's home folder. They are killed: an emulator takes a
     second to end at SIGTERM, and has nothing to put in order."""
 
     def __init__(self, programs):

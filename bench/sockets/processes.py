@@ -1,4 +1,4 @@
-"""Processes that end: with the harness, whatever ends it, and never by name."""
+"""Child processes that always end with the harness and are never killed by name."""
 
 import ctypes
 import os
@@ -31,7 +31,7 @@ def dies_with_parent(cpu):
 
 class Child:
     """One process in a session of its own, so that Ctrl-C reaches only the harness. A context
-    manager: the process, and what it started in that session, is gone afterwards."""
+    manager: the process, and what it started in that session, are ended on exit."""
 
     def __init__(
         self,

@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
-      - run: cmake -B build && cmake --build build --target my-app # whatever makes your program
+      - run: cmake -B build && cmake --build build --target my-app # builds your program
       - uses: actions/upload-artifact@v4
         with: { name: program, path: build/my-app }
 

@@ -14,7 +14,7 @@ spec:
   backoffLimitPerIndex: 5
   podFailurePolicy:
     rules:
-      # A node that went away is nobody's fault.
+      # The loss of a node does not count as a failure.
       - action: Ignore
         onPodConditions:
           - type: DisruptionTarget

@@ -60,7 +60,7 @@ TEST(causal_order, lets_messages_pass_that_do_not_know_of_each_other) {
     EXPECT_FALSE(third.has(lost));
 }
 
-/// Whatever the order of receipt, each is delivered once, and after all that its sender had.
+/// In any order of receipt, each message is delivered once, after its causal predecessors.
 RC_GTEST_PROP(causal_order, delivers_everything_once_and_in_order, ()) {
     std::vector<causal_order> at(3, causal_order(bug{}));
     std::vector<text> all;

@@ -13,8 +13,8 @@ namespace {
 using namespace partita;
 using namespace std::chrono_literals;
 
-/// All that may strike at a message or an event but for orders: random_machines_test.cpp compares
-/// these with brute force. Here messages are late by a time.
+/// All faults at a message or an event except reordering, which random_machines_test.cpp compares
+/// with brute force. Here messages are delayed by a duration.
 fault_plan every_kind() {
     fault_plan plan;
     for (const fault_kind each : all_fault_kinds()) {

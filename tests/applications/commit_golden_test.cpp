@@ -77,8 +77,8 @@ TEST(commit_golden, static_powerset_of_three_phases) {
 /// Each message 3 s late or not, with n remote participants. When one of the 2n prepares and votes
 /// is late, the coordinator gives up after 1 s, and 4n messages follow that may be late as well: n
 /// aborts, n commits that the late votes bring about all the same, and their answers. The caller
-/// was told that it failed, and a commit is delivered whatever came before: each of these fails.
-/// When none is late, only the 2n messages of the second phase may be, and all deliver.
+/// received an error, and a commit is delivered even after an abort: each of these fails. When none
+/// is late, only the 2n messages of the second phase may be, and all deliver.
 TEST(commit_golden, delays_alone_break_two_phase_commit) {
     const application of = commit::lampson_2pc();
     for (int remote = 1; remote <= 2; ++remote) {
@@ -96,7 +96,7 @@ TEST(commit_golden, delays_alone_break_two_phase_commit) {
 
 /// A late prepare or vote makes the coordinator of three phases give up. By the time when it has
 /// all votes and precommits after all, it has all answers to the abort as well, and has forgotten
-/// the transaction: nobody delivers, in as many executions. What fails is a late precommit or its
+/// the transaction: no node delivers, in as many executions. What fails is a late precommit or its
 /// acknowledgement: then commits follow an abort, as above.
 TEST(commit_golden, delays_alone_break_three_phase_commit) {
     for (int remote = 1; remote <= 2; ++remote) {

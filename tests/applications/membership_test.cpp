@@ -20,7 +20,7 @@ struct hello {
 };
 PARTITA_MESSAGE(hello, who)
 
-/// Everybody is connected with the three nodes that it heard of last.
+/// Each node is connected to the three nodes that it heard of last.
 class latest final : public strategy_of<latest, hello> {
    public:
     void join(const peer_address& contact) override { say(contact, hello{self()}); }

@@ -47,7 +47,7 @@ class talk {
         at(id).campaign();
         settle();
     }
-    /// Until nobody has anything to say.
+    /// Runs until no node has a message to send.
     void settle() {
         for (bool quiet = false; !quiet;) {
             quiet = true;

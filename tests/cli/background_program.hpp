@@ -51,7 +51,7 @@ class background_program {
         if (process_ != 0) return;
         redirect(STDOUT_FILENO, out_);
         redirect(STDERR_FILENO, err_);
-        ::signal(SIGINT, SIG_DFL);  // whoever runs the tests in the background ignores it
+        ::signal(SIGINT, SIG_DFL);  // a background test run inherits SIG_IGN
         const int code = ::chdir((here / "").c_str()) == 0 ? main() : 127;
         std::cout.flush();
         ::_exit(code);

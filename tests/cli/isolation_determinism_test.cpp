@@ -33,8 +33,7 @@ class listener {
     void on_message(context&, const word&) {}
 };
 
-/// A command that sends words to another node, in whatever order or of whatever content `talk`
-/// makes.
+/// A command that sends words to another node. `talk` determines their order and content.
 application talking(sender talk) {
     command_definition go;
     go.usage = "go";

@@ -56,8 +56,8 @@ class pinger {
     defect wrong_;
 };
 
-/// n1 pings all others; at each of them the defect strikes. So every schedule over the two
-/// omissions of three nodes but the one that loses both is a failing one.
+/// n1 pings all others; each ping triggers the defect. So every schedule over the two omissions of
+/// three nodes but the one that loses both is a failing one.
 application planted(defect wrong) {
     command_definition go;
     go.usage = "go";
@@ -206,7 +206,7 @@ TEST(isolation, survives_a_stack_overflow_in_a_fiber) {
 
 /// What is said of a crash when nodes are started for the `nth` time; n1 comes back last.
 std::string told_of_start(int nth) {
-    const auto started = std::make_shared<int>(0);  // of the worker, which begins anew
+    const auto started = std::make_shared<int>(0);  // reset in each new worker
     const application broken = define_application("starting")
                                    .nodes({.least = 1, .most = 9, .usual = 3})
                                    .on_start([=](node&, const settings&) {

@@ -54,12 +54,12 @@ TEST(member_graph, names_who_is_isolated_apart_or_silent) {
         ElementsAre("only connected with each other: a b", "only connected with each other: c d"));
     const cluster_view down = view({{"a", "b c"}, {"b", "a"}}, "a b c", "c");
     EXPECT_THAT(wrong_with(down), ElementsAre("c does not answer, and is known to a b"));
-    // A connection that is there is shown, whether or not anybody answers at its other end.
+    // An existing connection is shown even if its other end does not answer.
     EXPECT_EQ(graph_text(down), "a: b c\nb: a\nc: (does not answer)\n");
 }
 
 TEST(member_graph, tells_each_one_sided_pair_once_where_there_are_most) {
-    // Nobody can dial d; then nobody can be dialled by d.
+    // First no node can dial d; then d can dial no node.
     EXPECT_THAT(wrong_with(view({{"a", "b"}, {"b", "a"}, {"d", "a b"}}, "a b d")),
                 ElementsAre("d sees a b, and is not seen from there"));
     EXPECT_THAT(wrong_with(view({{"a", "b d"}, {"b", "a d"}, {"d", ""}}, "a b d")),

@@ -72,8 +72,8 @@ TEST(recording, of_a_crash_and_a_partition_replays_equal) {
     EXPECT_TRUE(contains(run.out, "equal: ")) << run;
 }
 
-/// What an application takes from the clock, from timers and from news of its peers is in it too.
-/// All at once: most of the time they wait, and so many processes are load as well.
+/// The recording includes clock readings, timers and peer events. The cases run concurrently: they
+/// mostly wait, and the processes also add load.
 TEST(recording, of_each_stock_application_replays_equal) {
     std::vector<std::future<void>> all;
     for (const application& each : stock_applications()) {

@@ -1,5 +1,5 @@
-// A user's own application in the same program: one line of main. What goes wrong in it is told,
-// and never takes the program along.
+// A user's application in the same program, with a one-line main. Its failures are reported and
+// never end the program.
 
 #include "program_runs.hpp"
 
@@ -129,7 +129,7 @@ TEST(user_program, a_crash_of_the_application_is_a_finding) {
     EXPECT_TRUE(
         contains(run.out, "signal SIGSEGV while n3 handled ping{number: 1} from n1 (event "))
         << run;
-#ifndef NDEBUG  // without debug information nobody knows the line
+#ifndef NDEBUG  // without debug information the line is unknown
     EXPECT_TRUE(contains(run.out, ", at user_program_test.cpp:")) << run;
 #endif
     const auto found = call(here, crashes, "exhaust pings --json");

@@ -47,7 +47,7 @@ std::vector<std::string> ids_in(const std::string& told) {
     return ids;
 }
 
-// When to kill: so long after the writer has told so many ids.
+// When to kill the writer: a delay after it has reported a number of ids.
 struct moment {
     std::size_t ids = 0;
     std::chrono::microseconds pause{0};
@@ -295,8 +295,8 @@ TEST(durability, a_full_disk_keeps_what_was_added) {
     EXPECT_EQ(test::ids_of(*opened(scratch / "a", access::read).list()), added);
 }
 
-// Adds until it fails; says what was told last, how many there are, and whether all are still
-// there.
+// Adds entries until that fails. Returns the last report, the count, and whether all entries still
+// exist.
 std::string fill_up(const fs::path& file) {
     const bool existed = fs::exists(file);
     auto store = corpus::open(file, access::write);
@@ -324,7 +324,7 @@ std::string fill_up_from_an_empty_file(const fs::path& file) {
     return fill_up(file);
 }
 
-// What happens on a disk of so many bytes; "no mount" without the right to mount one.
+// What happens on a disk of the given size; "no mount" without the right to mount one.
 std::string on_a_disk_of(std::size_t bytes,
                          const std::function<std::string(const fs::path&)>& work) {
     const scratch_directory scratch;

@@ -1,6 +1,6 @@
 """A network of this process alone, whose machines are network namespaces, and which nftables cuts.
 
-Everything in it ends with the process, whatever ends that."""
+Everything in it ends when the process ends, for any reason."""
 
 import os
 import shutil

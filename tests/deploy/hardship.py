@@ -82,7 +82,7 @@ def trouble(nodes, network, seconds):
 
 
 def under_trouble(partita, nodes, network, history, seconds):
-    """The sizes of the first node meanwhile, and the keys that were written once."""
+    """The sizes of the first node during the run, and the keys that were written once."""
     clients = [Client(number, partita, nodes, history) for number in range(CLIENTS)]
     for client in clients:
         client.start()
@@ -103,7 +103,7 @@ def memory_slack(partita):
 
 
 def growth(node, before, sizes):
-    """What grew, in words. Files are counted once the connections of clients are gone."""
+    """What grew, in words. Files are counted once all clients have disconnected."""
     for _ in range(60):
         memory, files = size_of(node)
         if files <= before[1] + FILES_SLACK:

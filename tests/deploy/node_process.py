@@ -5,7 +5,7 @@ import subprocess
 
 
 class Node:
-    """One process at a time, with the same name, storage and (from the second life on) address.
+    """One process at a time, with the same name, storage and (after the first start) address.
 
     `inside` is a command that runs another one where the node is to live, `contacts` are addresses
     or nodes to join, `words` are further arguments of `partita node`."""
@@ -23,7 +23,7 @@ class Node:
             command += ["--join", contact.address if isinstance(contact, Node) else contact]
         with open(self.folder / (self.name + ".log"), "a", encoding="utf-8") as log:
             self.process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=log, text=True)
-        atexit.register(self.process.kill)  # whatever goes wrong here
+        atexit.register(self.process.kill)  # also after an error
         self.address = self.process.stdout.readline().split()[-1]
 
     def stop(self):

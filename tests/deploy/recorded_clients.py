@@ -29,7 +29,7 @@ class History:
 
 
 class Asker:
-    """One client: `partita ask` at one node after the other. After an outcome that nobody knows it
+    """One client: `partita ask` at one node after the other. After an unknown outcome it
     is another process of the history, for the old one may not be done yet."""
 
     def __init__(self, partita, history):
@@ -80,7 +80,7 @@ class Asker:
 
 class Client(threading.Thread):
     """Reads, writes and deletes what all others do, too, and now and then writes a key of its own,
-    which nobody writes again: `kept` has those that were acknowledged."""
+    which are not written again: `kept` has those that were acknowledged."""
 
     SHARED = [f"shared{number}" for number in range(16)]
 

@@ -2,7 +2,7 @@
 
     rolling_restart.py PARTITA FOLDER
 
-Nothing that was acknowledged may be lost. Exits 0 if so; what was lost is told.
+Nothing that was acknowledged may be lost. Exits 0 if so; prints any losses.
 """
 
 import pathlib

@@ -1,4 +1,4 @@
-// The table of faults: what every row must be good for. Whoever adds a row adds nothing here.
+// Requirements for every row of the fault table. A new row needs no change here.
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

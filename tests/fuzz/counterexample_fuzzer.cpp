@@ -1,6 +1,6 @@
-// Whatever bytes stand in a counterexample file, reading it gives a counterexample or one line of
-// error, and what was read is written as a file that reads the same. Whatever schedule reads makes
-// a counterexample that does, too: the fuzzer cannot find a SHA-256 by itself.
+// Parsing any bytes as a counterexample file returns a counterexample or a one-line error, and a
+// parsed value round-trips. Any valid schedule is also wrapped in a counterexample that must parse,
+// because the fuzzer cannot find a SHA-256 by itself.
 
 #include <cstddef>
 #include <cstdint>

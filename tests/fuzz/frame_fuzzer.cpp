@@ -10,8 +10,8 @@
 #include "net/frame.hpp"
 #include "net/handshake.hpp"
 
-/// Whatever bytes come off the wire, the decoders below the socket transport give a value that is
-/// written as the same bytes, or an error of one line; and no handshake succeeds with a stranger.
+/// For any input, the decoders of the socket transport return a value that encodes to the same
+/// bytes, or a one-line error. No handshake succeeds without the secret.
 namespace {
 
 using namespace partita::detail;
@@ -71,7 +71,7 @@ void check_step(const handshake_step& step) {
     require(!step.failed || is_line(step.failed->text));
 }
 
-/// Two who hold the secret, with whatever names the input gives them: fields end at a 0xff.
+/// Two peers that hold the secret, with names from the input. Fields end at 0xff.
 void shake_hands_between_odd_members(view input) {
     const auto next = [&] {
         const auto end = std::ranges::find(input, std::byte{0xff});

@@ -1,6 +1,6 @@
-// Whatever bytes stand in a history from outside, reading it gives operations that make sense or
-// one line of error, and what was read, a checker judges or refuses. The first byte says how: the
-// form, whether values are keyed, and which checker.
+// Parsing any bytes as an external history returns valid operations or a one-line error, and a
+// checker judges or rejects the result. The first byte selects the format, whether values are
+// keyed, and the checker.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
-// Whatever bytes stand in a scenario, reading it gives a scenario or one line of error. What was
-// read has its schedule in schedule_text, and rewritten as a trial shows it, it reads as the same
-// schedule, is as expected, and another rewrite changes nothing.
+// Parsing any bytes as a scenario returns a scenario or a one-line error. A parsed scenario has its
+// schedule in schedule_text. After a rewrite from a trial it has the same schedule and meets its
+// expectations, and a second rewrite changes nothing.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -7,7 +7,7 @@ namespace {
 
 class parity_of_a_chain : public parity {
    protected:
-    /// Until each is connected with those beside it, and with nobody else.
+    /// Waits until each node is connected to exactly its neighbours.
     void start(std::function<void(node&)> boot) {
         stage_->start({.nodes = 3, .boot = std::move(boot), .overlay = linked_with_the_one_before});
         ASSERT_TRUE(stage_->until([&] {

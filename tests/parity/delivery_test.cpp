@@ -16,7 +16,7 @@ texts numbers(std::initializer_list<int> values) {
     return all;
 }
 
-/// Every third message that leaves this node is lost, whatever it is.
+/// Drops every third outgoing message of this node, regardless of type.
 void omit_every_third(node& here) {
     here.hooks().install("omissions", [count = 0](direction way, const envelope&) mutable {
         if (way == direction::receive || ++count % 3 != 0) return disposition::pass();

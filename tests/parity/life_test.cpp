@@ -8,7 +8,7 @@ namespace {
 class parity_of_lives : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_lives, both_places, place_name);
 
-/// Ends as it is told.
+/// Exits as instructed.
 struct mortal {
     using accepts = messages<word>;
     void on_message(context& self, const word& how) {

@@ -10,7 +10,7 @@ namespace {
 class parity_of_messages : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_messages, both_places, place_name);
 
-/// Keeps who asked, and answers when it is told to.
+/// Stores the caller and replies on request.
 struct late_riser {
     using accepts = messages<number, test::tick>;
     std::vector<caller> asked;

@@ -17,11 +17,11 @@ namespace {
 using namespace std::chrono_literals;
 using testing::eventually;
 
-struct parcel {
+struct data_message {
     std::uint64_t value = 0;
     blob content;
 };
-PARTITA_MESSAGE(parcel, value, content)
+PARTITA_MESSAGE(data_message, value, content)
 
 /// What arrived, for another thread to look at.
 class arrivals {
@@ -42,9 +42,9 @@ class arrivals {
 };
 
 struct taker {
-    using accepts = messages<parcel>;
+    using accepts = messages<data_message>;
     arrivals* into;
-    void on_message(context&, const parcel& it) { into->add(it.value); }
+    void on_message(context&, const data_message& it) { into->add(it.value); }
 };
 
 std::vector<std::uint64_t> up_to(std::uint64_t last) {
@@ -75,7 +75,7 @@ class two_nodes_on_a_bad_network : public ::testing::Test {
             here.spawn_fiber("", [=, this](fiber_context& self) {
                 const blob content(std::string(bytes, 'p'));
                 for (std::uint64_t value = 1; value <= last; ++value) {
-                    self.send(test::at("n2", "taker"), parcel{value, content}, how);
+                    self.send(test::at("n2", "taker"), data_message{value, content}, how);
                     ++said_;
                     if (pause > duration{0}) self.sleep(pause);
                 }
@@ -133,7 +133,7 @@ TEST_F(two_nodes_on_a_bad_network, plain_messages_may_be_lost_by_resets_but_keep
         std::this_thread::sleep_for(30ms);
     }
     ASSERT_TRUE(eventually([this] { return connected(); }));
-    // What comes behind all that: whatever is still to come has come before it.
+    // A final marker: all outstanding messages arrive before it.
     say_numbers(1, 0, duration{0}, {.reliable = true});
     ASSERT_TRUE(eventually([this] { return came_.count() != 0 && came_.values().back() == 1; }));
     auto values = came_.values();

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-/// What the test program does besides running tests, and what it is told.
+/// The options of the test program, and its modes other than running tests.
 namespace partita::parity {
 
 /// `--node ...`: a node in a process of its own, until it is killed.

@@ -78,20 +78,20 @@ class last_lines {
     std::deque<std::string> lines_;
 };
 
-/// What one life of a node knows. Used on its thread.
+/// The state of one incarnation of a node. Used on the node's thread.
 struct ledger {
-    using numbered = std::pair<std::uint64_t, std::uint64_t>;  // life of the sender, value
+    using numbered = std::pair<std::uint64_t, std::uint64_t>;  // sender incarnation, value
     bool quiet = false;
     std::map<node_id, std::uint64_t> plain_sent;
     std::map<node_id, std::uint64_t> sure_sent;
     std::map<node_id, numbered> plain_came;
     std::map<node_id, numbered> sure_came;
-    /// Up to where all came, to this life or an earlier one.
+    /// All values up to this one reached this incarnation or an earlier one.
     std::map<node_id, numbered> sure_whole;
     std::uint64_t letters_came = 0;
 };
 
-/// Says something to everybody, every few milliseconds.
+/// Sends to all nodes every few milliseconds.
 class talker {
    public:
     using accepts = messages<tick, plain_number, sure_number, letter>;
@@ -122,7 +122,7 @@ class talker {
         ledger::numbered& whole = kept_->sure_whole[self.sender().node];
         const ledger::numbered now(it.life, it.value);
         if (whole.first < it.life) whole = {it.life, 0};
-        // What an earlier life got may be left out: its acknowledgement arrived.
+        // Values that an earlier incarnation acknowledged may be skipped.
         if (now <= last) complain(self, "a reliable message came twice, or late", last, now);
         if (it.value > whole.second + 1) complain(self, "a reliable one is lost", whole, now);
         last = now;
@@ -210,7 +210,7 @@ class disturbed_nodes {
             });
         }
     }
-    /// Nobody begins to say anything more; each ledger as it is then.
+    /// Stops new sends and returns a snapshot of each ledger.
     std::array<ledger, nodes> hush() {
         std::array<ledger, nodes> all;
         each_ledger([](ledger& it) { it.quiet = true; });
@@ -225,7 +225,7 @@ class disturbed_nodes {
         nodes_[at(number)]->run([&](node&) { copy = *ledgers_[at(number)]; });
         return copy;
     }
-    /// Whether each has all that the present life of each other node said reliably.
+    /// Whether each node has all reliable messages from the current incarnations of its peers.
     [[nodiscard]] bool all_arrived() {
         const std::array<ledger, nodes> now = hush();
         for (int from = 1; from <= nodes; ++from) {

@@ -54,7 +54,7 @@ struct packet {
     std::size_t message = 0;
     std::shared_ptr<const delivery_stamp> stamp;  // null: one of the others
     std::optional<acknowledgement> answer;
-    std::uint64_t lives = 0;  // news: `from` is in that life
+    std::uint64_t lives = 0;  // news: the incarnation of `from`
 };
 
 class network {
@@ -96,7 +96,7 @@ class network {
         std::map<stamped_id, std::size_t> held;
         std::set<std::size_t> past;
         std::set<std::size_t> delivered;
-        // (sender, its life, lane) -> the last message
+        // (sender, its incarnation, lane) -> the last message
         std::map<std::tuple<std::size_t, std::uint64_t, std::uint64_t>, std::size_t> last;
     };
 

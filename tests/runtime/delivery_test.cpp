@@ -379,7 +379,7 @@ TEST(delivery_core, of_a_node_with_a_later_life_sends_again_and_forgets_nothing_
     delivery_core behind(a, 5, unknown_lives());
     delivery_core other(b, 1, unknown_lives());
     behind.reconnected(b.node, 1, at(0s));
-    other.reconnected(a.node, 9, at(0s));  // a life of before
+    other.reconnected(a.node, 9, at(0s));  // an earlier incarnation
     const auto first = behind.send(b.node, lane_a, true, at(0s));
     EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), at(0s)),
               arrival::source_restarted);

@@ -123,7 +123,7 @@ std::string said_by_child(const std::function<std::string()>& body) {
     return said;
 }
 
-/// As if the disk were full once a file has so many bytes.
+/// Simulates a full disk once a file reaches the given size.
 class file_size_limit {
    public:
     explicit file_size_limit(rlim_t bytes) : handler_(std::signal(SIGXFSZ, SIG_IGN)) {
@@ -280,7 +280,7 @@ RC_GTEST_PROP(file_storage, a_failing_flush_at_any_point_costs_whole_syncs_only,
 
 TEST(file_storage, what_a_killed_writer_synced_is_there) {
     const storage_directory directory;
-    const std::string padding(40'000, 'p');  // the log is written anew every 20 syncs or so
+    const std::string padding(40'000, 'p');  // the log is rewritten every 20 syncs or so
     int reported = 0;
     for (int round = 0; round < 20; ++round) {
         int ends[2];
@@ -491,7 +491,7 @@ TEST(file_storage, a_failed_flush_fails_all_later_syncs_and_is_not_read_back) {
     EXPECT_EQ(contents(directory.path()), (entries{{"a", "1"}}));
 }
 
-/// Its next sync writes the log anew.
+/// Its next sync rewrites the log.
 std::unique_ptr<storage_port> about_to_be_rewritten(const fs::path& directory) {
     auto storage = opened(directory);
     storage->put("a", std::string(1'100'000, 'x'));

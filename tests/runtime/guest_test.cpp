@@ -89,7 +89,7 @@ TEST(guest, leaves_is_removed_and_joins_again) {
     EXPECT_FALSE(it.connected(1, 3));
 }
 
-/// Whatever gets lost or comes twice, some periods later all know what they are to know.
+/// Despite losses and duplicates, all nodes converge within a few periods.
 RC_GTEST_PROP(guest, hears_what_it_missed, (std::uint64_t seed)) {
     random_source random(seed);
     cluster it;

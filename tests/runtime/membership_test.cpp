@@ -14,7 +14,7 @@ using words = std::vector<std::string>;
 
 constexpr channel bulk{"bulk"};
 
-/// Callbacks that write down what they are told.
+/// Callbacks that record their notifications.
 struct listener {
     detail::peer_table table;
     words heard;

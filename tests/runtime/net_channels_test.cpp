@@ -9,7 +9,7 @@ namespace {
 
 using namespace partita::detail;
 
-/// In a process of its own: what peers invented is kept for ever.
+/// Runs in a separate process, because names that peers introduce are kept permanently.
 [[noreturn]] void invent_too_many() {
     keep_channel("declared");
     int invented = 0;

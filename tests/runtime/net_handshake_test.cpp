@@ -66,7 +66,7 @@ struct talk {
 
 using meddler = std::function<void(std::size_t, handshake_frame&)>;
 
-/// Carries frames until nobody says anything, each passed through `meddle` with its number.
+/// Relays frames until both ends are idle, passing each through `meddle` with its number.
 talk carry(dialling& from, accepting& to, const meddler& meddle = {}) {
     talk all;
     std::deque<passage> sent{{true, from.start()}};
@@ -96,7 +96,7 @@ bool is_line(const std::string& text) {
     });
 }
 
-/// Both ends know why there is no connection: one found out, the other was told.
+/// Both ends know why there is no connection: one detected it and notified the other.
 void expect_refused(const talk& given, refusal_code code, const std::string& part) {
     ASSERT_TRUE(given.dialler.failed && given.acceptor.failed);
     for (const auto& end : {given.dialler, given.acceptor}) {
@@ -392,7 +392,7 @@ TEST(net_handshake, one_flipped_bit_anywhere_ends_it) {
                 if (number == at) frame.body[bit / 8] ^= static_cast<std::byte>(1u << (bit % 8));
             });
             EXPECT_FALSE(bad.done()) << "frame " << at << " bit " << bit;
-            // Nobody believes it is connected, but for the acceptor whose last word was altered.
+            // Neither end is connected, except an acceptor whose last frame was altered.
             EXPECT_FALSE(bad.dialler.done);
             EXPECT_EQ(bad.acceptor.done, at == 3 && !bad.acceptor.failed);
             EXPECT_TRUE(bad.dialler.failed || bad.acceptor.failed);
@@ -463,7 +463,7 @@ TEST(net_handshake, a_failure_is_final) {
 TEST(net_handshake, another_version_is_told_from_noise) {
     auto hello = dialler().start();
     hello.body[4] = std::byte{2};
-    hello.body.resize(20);  // whatever else that version says
+    hello.body.resize(20);  // other fields of that version
     accepting to = acceptor();
     const auto end = to.on_frame(hello.kind, hello.body);
     EXPECT_EQ(end.failed->code, refusal_code::wrong_version);

@@ -153,7 +153,7 @@ class counting {
 
 class nodes_that_come_back : public ::testing::Test {
    protected:
-    /// n2 in that life, which joins n1, at any address.
+    /// The given incarnation of n2, which joins n1 from any address.
     [[nodiscard]] std::unique_ptr<socket_node> second(std::uint64_t life,
                                                       const socket_node& first) {
         auto options = node_called("n2", log, {contact_at(first.self().address)});
@@ -215,7 +215,7 @@ TEST_F(nodes_that_come_back, go_on_as_a_later_life_also_when_it_is_others_that_d
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     options.listen = n1->self().address;
     options.incarnation = 800;
-    options.overlay_with = node_called("n1", log).overlay_with;  // it knows nobody
+    options.overlay_with = node_called("n1", log).overlay_with;  // it knows no peers
     n1.reset();
     n1 = opened(options);
     EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();
@@ -232,7 +232,7 @@ TEST_F(nodes_that_come_back, are_told_from_a_second_node_of_their_name) {
     EXPECT_TRUE(eventually([&] { return log.count("another node called n2") != 0; })) << log.text();
     EXPECT_TRUE(are_connected(*n1, *fresh)) << log.text();
     EXPECT_TRUE(eventually([&] { return !is_connected(*old, n1->id()); })) << log.text();
-    // It has the name as soon as the other one is gone.
+    // It gets the name as soon as the other node has stopped.
     fresh.reset();
     EXPECT_TRUE(are_connected(*n1, *old)) << log.text();
 }
@@ -262,7 +262,7 @@ class generous {
     std::atomic<int>& told_;
 };
 
-/// Sends more reliable messages than may be kept, and is told of the rest.
+/// Sends more reliable messages than can be buffered, and is notified of the excess.
 class hasty {
    public:
     using accepts = messages<undelivered>;

@@ -12,7 +12,7 @@
 #include "raw_peer.hpp"
 #include "socket_cluster.hpp"
 
-// Who has not proved that he belongs here costs little, and keeps nobody out.
+// An unauthenticated peer uses few resources and does not block other peers.
 
 namespace {
 
@@ -38,8 +38,8 @@ TEST(waiting_room, lets_the_oldest_of_the_largest_crowd_go) {
     EXPECT_EQ(room.enter(8, "d"), 6U) << "now c is the crowd";
 }
 
-/// How many of so many newcomers it takes to throw out "0", the first in the order of text, who
-/// came last into a full room where everybody has an address of his own.
+/// How many of the new connections it takes to evict "0", which sorts first and was the last to
+/// enter a full table of distinct addresses.
 int newcomers_outlasted(strangers& all, std::uint64_t from, int most) {
     for (std::uint64_t other = from; other < from + 50; ++other)
         (void)all.enter(other, std::to_string(other));

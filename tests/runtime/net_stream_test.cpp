@@ -170,7 +170,7 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
     RC_ASSERT(pool.in_use() == 0U);
 }
 
-/// What a causal message must not overtake, where so many nodes have told all of each other.
+/// The dependencies of a causal message when this many nodes all know of each other.
 causal_past past_of(std::uint64_t nodes) {
     causal_past made;
     for (std::uint64_t row = 1; row <= nodes; ++row) {

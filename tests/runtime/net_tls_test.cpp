@@ -205,7 +205,7 @@ TEST_F(net_tls, two_members_of_one_authority_connect_by_tls_1_3_and_know_each_ot
 }
 
 TEST_F(net_tls, what_follows_the_handshake_at_once_is_left_in_the_socket) {
-    // A poller would not report it otherwise, and the acceptor would wait for it for ever.
+    // A poller would not report it otherwise, and the acceptor would wait indefinitely.
     const session pair(n1_, n2_);
     (void)pair.dialler->handshake();
     (void)pair.acceptor->handshake();
@@ -303,7 +303,7 @@ TEST_F(net_tls, an_older_tls_is_turned_away) {
     EXPECT_THAT(refusal_of(older.get(), session(n1_, n2_)), HasSubstr("unsupported protocol"));
 }
 
-/// A flood of such handshakes would keep everybody else out.
+/// A flood of such handshakes would block all other peers.
 TEST_F(net_tls, a_key_exchange_that_costs_much_is_turned_away) {
     std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> costly(SSL_CTX_new(TLS_client_method()));
     SSL_CTX_set1_groups_list(costly.get(), "P-521:P-384");

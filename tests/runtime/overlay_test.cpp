@@ -489,7 +489,7 @@ TEST(client_server, a_server_that_comes_back_before_it_was_missed_has_its_client
     EXPECT_EQ(second.next_hop(n(3)), n(1));
 }
 
-/// Whatever servers are up, each route between two connected clients ends within three hops.
+/// With any set of live servers, a route between two connected clients has at most three hops.
 RC_GTEST_PROP(client_server, every_route_arrives, (std::uint64_t seed)) {
     random_source random(seed);
     cluster it;

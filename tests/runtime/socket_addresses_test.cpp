@@ -39,14 +39,14 @@ class nodes_that_listen_everywhere : public ::testing::Test {
 
 TEST_F(nodes_that_listen_everywhere, are_reached_where_they_come_from) {
     const auto n1 = opened(node_called("n1", log));
-    // What it says leads to ::1, where nobody listens.
+    // The announced address resolves to ::1, which has no listener.
     const auto n2 = on_machine("n2", "127.0.0.1", "[::]", {contact_at(n1->self().address)});
     EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();
 }
 
 TEST_F(nodes_that_listen_everywhere, are_reached_where_discovery_finds_them) {
     const auto n1 = on_machine("n1", "127.0.0.2", "0.0.0.0");
-    // It comes from 127.0.0.1, as all do on this machine, and nobody listens there.
+    // Like all local connections it comes from 127.0.0.1, which has no listener.
     const auto n2 = on_machine("n2", "127.0.0.3", "0.0.0.0", {contact_at("127.0.0.2" + port)});
     ASSERT_TRUE(eventually([&] { return log.count("n1: no connection to") != 0; })) << log.text();
     n1->run([&](node& here) { here.join(contact_at("127.0.0.3" + port)); });
@@ -59,7 +59,7 @@ TEST_F(nodes_that_listen_everywhere, do_not_dial_themselves_again_and_again) {
     std::this_thread::sleep_for(300ms);  // six times the longest pause between attempts
     EXPECT_LE(n1->count().refused, 2U) << "once a lane";
     EXPECT_LE(log.count("a connection ended"), 1U) << log.text();
-    // A name may lead elsewhere later on; that it does not yet is told once.
+    // A name may resolve differently later; the current failure is reported once.
     const auto n2 = on_machine("n2", "localhost", "0.0.0.0", {contact_at("localhost" + port)});
     ASSERT_TRUE(eventually([&] { return n2->count().refused > 5; }));
     EXPECT_EQ(log.count("n2: a connection ended"), 1U) << log.text();

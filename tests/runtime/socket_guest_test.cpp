@@ -9,8 +9,8 @@
 #include "raw_peer.hpp"
 #include "socket_cluster.hpp"
 
-// Guests ask a node without being one. Whatever they do, the node goes on, and they are told what
-// is wrong or find their connection closed.
+// Guests are clients that are not nodes. The node survives any guest input, and either returns an
+// error or closes the connection.
 
 namespace {
 

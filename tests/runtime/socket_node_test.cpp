@@ -17,12 +17,12 @@ using namespace partita;
 using namespace partita::testing;
 using namespace std::chrono_literals;
 
-struct parcel {
+struct data_message {
     std::uint64_t sender = 0;
     std::uint64_t number = 0;
     blob content;
 };
-PARTITA_MESSAGE(parcel, sender, number, content)
+PARTITA_MESSAGE(data_message, sender, number, content)
 struct receipt {
     std::uint64_t number = 0;
     std::uint64_t digest = 0;
@@ -31,23 +31,23 @@ PARTITA_MESSAGE(receipt, number, digest)
 
 constexpr channel wide{"wide"};
 
-/// Answers each parcel with the digest of its content.
-class post_office {
+/// Answers each message with the digest of its content.
+class digest_server {
    public:
-    using accepts = messages<parcel>;
-    void on_message(context& self, const parcel& it) {
+    using accepts = messages<data_message>;
+    void on_message(context& self, const data_message& it) {
         self.reply(self.caller(), receipt{it.number, digest_of(it.content.bytes())});
     }
 };
 
-/// Takes down in which order the parcels of each sender came.
+/// Records the order in which the messages of each sender arrive.
 class ledger {
    public:
-    using accepts = messages<parcel>;
+    using accepts = messages<data_message>;
     explicit ledger(std::map<std::uint64_t, std::vector<std::uint64_t>>& seen,
                     std::atomic<std::size_t>& count)
         : seen_(seen), count_(count) {}
-    void on_message(context&, const parcel& it) {
+    void on_message(context&, const data_message& it) {
         seen_[it.sender].push_back(it.number);
         ++count_;
     }
@@ -57,14 +57,14 @@ class ledger {
     std::atomic<std::size_t>& count_;
 };
 
-/// Sends one parcel reliably, and takes down what becomes of it.
-class careful_sender {
+/// Sends one message reliably and records the outcome.
+class one_shot_sender {
    public:
     using accepts = messages<undelivered, receipt>;
-    careful_sender(blob content, std::promise<undelivered>& told)
+    one_shot_sender(blob content, std::promise<undelivered>& told)
         : content_(std::move(content)), told_(told) {}
     void on_start(context& self) {
-        self.send(actor_id::named(node_id("n1"), "office"), parcel{1, 1, content_},
+        self.send(actor_id::named(node_id("n1"), "server"), data_message{1, 1, content_},
                   {.reliable = true});
     }
     void on_message(context&, const undelivered& it) { told_.set_value(it); }
@@ -82,16 +82,16 @@ std::string content_of(std::size_t bytes) {
     return content;
 }
 
-void start_office(node& here) { here.spawn<post_office>("office"); }
+void start_server(node& here) { here.spawn<digest_server>("server"); }
 
-/// Calls the office of n1 from a fiber on that node, and waits for the receipt.
-tl::expected<receipt, call_error> sent(socket_node& from, const parcel& it,
+/// Calls the server of n1 from a fiber on that node, and waits for the receipt.
+tl::expected<receipt, call_error> sent(socket_node& from, const data_message& it,
                                        const send_options& options = {}) {
     std::promise<tl::expected<receipt, call_error>> answer;
     from.post([&](node& here) {
         here.spawn_fiber("", [&](fiber_context& self) {
             answer.set_value(
-                self.call<receipt>(actor_id::named(node_id("n1"), "office"), it, 10s, options));
+                self.call<receipt>(actor_id::named(node_id("n1"), "server"), it, 10s, options));
         });
     });
     return answer.get_future().get();
@@ -115,7 +115,7 @@ class socket_nodes : public ::testing::Test {
 };
 
 TEST_F(socket_nodes, that_know_one_address_find_each_other_and_call) {
-    const auto n1 = opened(node_called("n1", log), start_office);
+    const auto n1 = opened(node_called("n1", log), start_server);
     const auto n2 = second(*n1, node_called("n2", log));
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     const auto answer = sent(*n2, {1, 7, blob("hello")});
@@ -131,14 +131,14 @@ TEST_F(socket_nodes, have_a_time_that_means_something_to_other_machines) {
         here.spawn_fiber(
             "", [&](fiber_context& self) { told.set_value(self.now().time_since_epoch()); });
     });
-    // Whatever is right about the clock of this machine, it was not started in 1970.
+    // Even if its clock is inaccurate, this machine was not started in 1970.
     constexpr auto year = std::chrono::hours(24 * 365);
     const duration calendar = std::chrono::system_clock::now().time_since_epoch();
     EXPECT_LT(std::chrono::abs(told.get_future().get() - calendar), year);
 }
 
 TEST_F(socket_nodes, carry_contents_of_every_size_unharmed) {
-    const auto n1 = opened(node_called("n1", log), start_office);
+    const auto n1 = opened(node_called("n1", log), start_server);
     const auto n2 = second(*n1, node_called("n2", log));
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     for (const std::size_t bytes : {0UL, 1UL, 100UL, 4'095UL, 4'096UL, 16'383UL, 16'384UL, 65'537UL,
@@ -154,30 +154,30 @@ TEST_F(socket_nodes, carry_contents_of_every_size_unharmed) {
 TEST_F(socket_nodes, send_no_message_that_is_too_long_and_lose_none_behind_it) {
     auto options = node_called("n1", log);
     options.limits.frame_bytes_max = 5'000;
-    const auto n1 = opened(options, start_office);
+    const auto n1 = opened(options, start_server);
     options.name = "n2";
     const auto n2 = second(*n1, options);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     const blob too_long(content_of(5'000));
     n2->run([&](node& here) {
         here.spawn_fiber("", [&](fiber_context& self) {
-            self.send(actor_id::named(node_id("n1"), "office"), parcel{1, 1, too_long});
+            self.send(actor_id::named(node_id("n1"), "server"), data_message{1, 1, too_long});
         });
     });
     EXPECT_TRUE(sent(*n2, {1, 2, blob(content_of(4'800))}));
     std::promise<undelivered> told;
-    n2->run([&](node& here) { here.spawn<careful_sender>("", too_long, told); });
+    n2->run([&](node& here) { here.spawn<one_shot_sender>("", too_long, told); });
     const undelivered news = told.get_future().get();
     EXPECT_EQ(news.tries, 0U);
     EXPECT_EQ(news.reason, "longer than a message may be");
     EXPECT_EQ(n1->count().malformed, 0U) << log.text();
-    EXPECT_EQ(log.count("longer than frame_bytes_max: parcel to n1"), 1U) << log.text();
+    EXPECT_EQ(log.count("longer than frame_bytes_max: data_message to n1"), 1U) << log.text();
 }
 
 TEST_F(socket_nodes, compress_what_a_channel_says_and_unpack_it) {
     auto options = node_called("n1", log);
     options.channels = {{.name = "wide", .compression = 3}};
-    const auto n1 = opened(options, start_office);
+    const auto n1 = opened(options, start_server);
     options.name = "n2";
     const auto n2 = second(*n1, options);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
@@ -206,7 +206,7 @@ TEST_F(socket_nodes, keep_the_order_of_each_sender_over_eight_connections) {
                 const auto to = actor_id::named(node_id("n1"), "ledger");
                 for (std::uint64_t number = 0; number < parcels; ++number) {
                     const blob content(content_of(number % 7 == 0 ? 50'000 : 10));
-                    self.send(to, parcel{sender, number, content}, {.channel = wide});
+                    self.send(to, data_message{sender, number, content}, {.channel = wide});
                     if (number % 20 == 0) self.sleep(1ms);
                 }
             });
@@ -228,11 +228,11 @@ void spend(duration time) {
     }
 }
 
-/// Holds the first parcel for a moment, and takes longer than that over the second.
+/// Delays the first message briefly, and takes longer than that delay to handle the second.
 void hold_the_first(node& here, direction where) {
     here.hooks().install("late", [where](direction way, const envelope& message) {
-        parcel it;
-        if (way != where || message.type->hash != message_type_of<parcel>.hash ||
+        data_message it;
+        if (way != where || message.type->hash != message_type_of<data_message>.hash ||
             !decode(message.payload, it)) {
             return disposition::pass();
         }
@@ -258,7 +258,7 @@ TEST_P(hooks_of_socket_nodes, hold_what_comes_behind_until_the_held_one_has_left
     n2->run([](node& here) {
         here.spawn_fiber("", [](fiber_context& self) {
             for (std::uint64_t number = 0; number < 4; ++number)
-                self.send(actor_id::named(node_id("n1"), "ledger"), parcel{1, number, {}});
+                self.send(actor_id::named(node_id("n1"), "ledger"), data_message{1, number, {}});
         });
     });
     ASSERT_TRUE(eventually([&] { return count == 4; })) << count;
@@ -277,7 +277,7 @@ TEST_F(socket_nodes, wait_with_what_is_sent_before_there_is_a_connection) {
     };
     auto options = node_called("n1", log);
     options.overlay_with = both;
-    auto n1 = opened(options, start_office);
+    auto n1 = opened(options, start_server);
     const peer_spec first = n1->self();
     n1.reset();
     options.name = "n2";
@@ -286,19 +286,19 @@ TEST_F(socket_nodes, wait_with_what_is_sent_before_there_is_a_connection) {
     std::promise<tl::expected<receipt, call_error>> answer;
     n2->post([&](node& here) {
         here.spawn_fiber("", [&](fiber_context& self) {
-            const auto office = actor_id::named(node_id("n1"), "office");
-            answer.set_value(self.call<receipt>(office, parcel{1, 1, blob("early")}, 9s));
+            const auto office = actor_id::named(node_id("n1"), "server");
+            answer.set_value(self.call<receipt>(office, data_message{1, 1, blob("early")}, 9s));
         });
     });
     ASSERT_TRUE(eventually([&] { return log.count("no connection to") != 0; }));
     options.name = "n1";
     options.listen = first.address;
-    n1 = opened(options, start_office);
+    n1 = opened(options, start_server);
     EXPECT_TRUE(answer.get_future().get());
 }
 
 TEST_F(socket_nodes, connect_again_when_a_peer_comes_back_and_tell_of_both) {
-    auto n1 = opened(node_called("n1", log), start_office);
+    auto n1 = opened(node_called("n1", log), start_server);
     const std::string address = n1->self().address;
     const auto n2 = second(*n1, node_called("n2", log));
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
@@ -313,7 +313,7 @@ TEST_F(socket_nodes, connect_again_when_a_peer_comes_back_and_tell_of_both) {
         ASSERT_TRUE(eventually([&] { return downs == time; })) << log.text();
         auto options = node_called("n1", log);
         options.listen = address;
-        n1 = opened(options, start_office);
+        n1 = opened(options, start_server);
         ASSERT_TRUE(eventually([&] { return ups == time; })) << log.text();
         ASSERT_TRUE(sent(*n2, {1, 1, blob("again")})) << log.text();
     }
@@ -329,7 +329,7 @@ TEST_F(socket_nodes, that_a_cut_keeps_apart_lose_each_other_until_it_heals) {
         options.passes = [&](node_id from, node_id) { return !cut || from == node_id("n2"); };
         return options;
     };
-    const auto n1 = opened(on_that_network("n1"), start_office);
+    const auto n1 = opened(on_that_network("n1"), start_server);
     const auto n2 = second(*n1, on_that_network("n2"));
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     cut = true;
@@ -344,7 +344,7 @@ TEST_F(socket_nodes, that_a_cut_keeps_apart_lose_each_other_until_it_heals) {
 TEST_F(socket_nodes, with_different_secrets_refuse_each_other_and_say_so) {
     auto options = node_called("n1", log);
     options.security.secret = "the secret of the first node";
-    const auto n1 = opened(options, start_office);
+    const auto n1 = opened(options, start_server);
     options.name = "n2";
     options.security.secret = "another secret, of the second";
     const auto n2 = second(*n1, options);
@@ -355,7 +355,7 @@ TEST_F(socket_nodes, with_different_secrets_refuse_each_other_and_say_so) {
 }
 
 TEST_F(socket_nodes, of_different_clusters_refuse_each_other) {
-    const auto n1 = opened(node_called("n1", log), start_office);
+    const auto n1 = opened(node_called("n1", log), start_server);
     auto options = node_called("n2", log);
     options.cluster = "elsewhere";
     const auto n2 = second(*n1, options);
@@ -407,7 +407,7 @@ TEST_F(socket_nodes, run_actors_of_one_node_on_several_threads) {
     auto options = node_called("n1", log);
     options.threads = 3;
     options.channels = {{.name = "wide", .parallelism = 4}};
-    const auto n1 = opened(options, start_office);
+    const auto n1 = opened(options, start_server);
     options.name = "n2";
     const auto n2 = second(*n1, options);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
@@ -428,9 +428,10 @@ TEST_F(socket_nodes, run_actors_of_one_node_on_several_threads) {
         n2->post_to(thread, [&](node& here) {
             here.spawn_fiber("", [&](fiber_context& self) {
                 for (std::uint64_t number = 0; number < 100; ++number) {
-                    const auto answer = self.call<receipt>(
-                        actor_id::named(node_id("n1"), "office"),
-                        parcel{1, number, blob(content_of(number * 100))}, 10s, {.channel = wide});
+                    const auto answer =
+                        self.call<receipt>(actor_id::named(node_id("n1"), "server"),
+                                           data_message{1, number, blob(content_of(number * 100))},
+                                           10s, {.channel = wide});
                     if (answer && answer->number == number) ++answers;
                     if (!answer) ++errors.at(static_cast<std::size_t>(answer.error()));
                 }

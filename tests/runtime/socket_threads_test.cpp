@@ -266,7 +266,7 @@ TEST_F(socket_nodes_of_several_threads, tell_monitors_on_any_thread_why_an_actor
         });
     });
     const int expected = static_cast<int>(2 * threads * watched.size());
-    // An actor that was gone before it was watched is told of as well, by another reason.
+    // An actor that exited before it was watched is also reported, with a different reason.
     EXPECT_TRUE(eventually([&] { return told % 1000 + told / 1000 == expected; })) << told;
     EXPECT_GT(told % 1000, 0);
     n1_.reset();

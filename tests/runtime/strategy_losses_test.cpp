@@ -30,7 +30,7 @@ struct account {
     std::atomic<int> asked{0}, found{0}, lost{0}, heard{0}, first_heard{0};
 };
 
-/// Asks for one node, and again whenever that is lost, so many times.
+/// Requests one node, and repeats the request after each loss, up to the given count.
 class insistent final : public strategy_of<insistent, numbered> {
    public:
     insistent(account& told, peer_address wanted, asks_by how, int most)

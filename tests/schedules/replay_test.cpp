@@ -26,8 +26,7 @@ schedule with(const std::string& lines) {
     return parsed.value_or(schedule{});
 }
 
-/// A program reduced to the sites it meets, whatever the schedule, and the line whose deviation
-/// makes it fail.
+/// A program reduced to a fixed list of sites, and the line whose deviation makes it fail.
 struct program {
     label_list sites;
     std::string culprit;
@@ -170,7 +169,7 @@ TEST(replay, without_an_expected_failure_something_of_the_deviations_must_be_lef
 }
 
 TEST(replay, prefers_one_edit_that_mends_two_deviations) {
-    // Whoever omits a #1 keeps b from happening; moving a's deviation away brings b's sites back.
+    // Omitting a #1 prevents b; moving a's deviation away brings b's sites back.
     const auto now = [](const schedule& given) {
         trial_report report;
         std::set<std::string> carried;

@@ -147,7 +147,7 @@ TEST(exhaust_dynamic, finds_367_failing_of_1431_executions_of_3pc) {
 }
 
 /// The abort to one participant is lost, and what kept the coordinator from committing is a
-/// precommit to another or anyone's precommit_ack: the one commits alone after the caller was told
+/// precommit to another or anyone's precommit_ack: the one commits alone after the caller received
 /// `error`.
 TEST(exhaust_dynamic, names_the_15_minimal_failures_of_3pc) {
     std::set<std::set<std::string>> expected;

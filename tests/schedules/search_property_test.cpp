@@ -233,7 +233,7 @@ random_protocol any_protocol(std::size_t messages_max) {
     return made;
 }
 
-/// As if all parts had been one search. `executions` cannot be told from sums.
+/// As if all parts had been one search. `executions` cannot be derived from sums.
 certificate sum_of(const std::vector<certificate>& parts) {
     certificate sum;
     const auto add = [](std::vector<std::uint64_t>& to, const std::vector<std::uint64_t>& more) {

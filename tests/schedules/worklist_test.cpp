@@ -139,7 +139,7 @@ TEST(exhaust_worklist, enforces_only_the_last_cause_as_the_original_did) {
         numbered_runner trials(ping_pong);
         return search(trials, described, {.original_causality = original}).trials;
     };
-    // Nobody says hello, so a ping has no cause: possible is only what omits it and both pongs.
+    // No node sends hello, so a ping has no cause: a feasible schedule omits it and both pongs.
     EXPECT_EQ(trials_run(last, false), 1u);
     EXPECT_EQ(trials_run(last, true), 5u);
     EXPECT_EQ(trials_run(first, false), 5u);

@@ -310,7 +310,7 @@ TEST(name, peers_are_namesakes) {
     EXPECT_EQ(it.numbers("n3"), (numbers{8}));
 }
 
-/// n1 watches the actor "watched" of n2 and notes what it is told.
+/// n1 watches the actor "watched" of n2 and records the notifications.
 small_world watching(const std::function<void(context&, const number&)>& watched,
                      const fiber_function& besides = {}) {
     return small_world(2, [=](node& here) {

@@ -7,7 +7,7 @@
 
 #include <small_world.hpp>
 
-// What the hooks and the clock of a node can do to its messages and actors, besides losing them.
+// Effects of a node's hooks and clock on its messages and actors, other than loss.
 
 namespace {
 

@@ -486,7 +486,7 @@ TEST(lanes, a_new_connection_does_not_wait_behind_the_old_one) {
             return found == all.end() ? duration(-1) : found->second;
         };
         EXPECT_EQ(arrived(3), 13ms);
-        // The sender begins anew when it is the one that crashed.
+        // The sender starts over if it is the node that crashed.
         EXPECT_EQ(arrived(4), crashed == "n2" ? 13ms : 10ms + 2ms + 8'000ms + 1ms + 1ms);
     }
 }

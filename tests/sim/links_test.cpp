@@ -24,7 +24,7 @@ struct mortal {
     }
 };
 
-/// Links and traps as it is told to, and notes what it is told of others.
+/// Links and traps as instructed, and records notifications about other actors.
 struct trapper {
     using accepts = messages<exited, word>;
     std::vector<actor_id> others;
@@ -49,7 +49,7 @@ void tell(node& here, actor_id to, std::string how, duration after = 10ms) {
     });
 }
 
-/// n2 has a mortal "m"; n1 runs this, and then the mortal is told.
+/// n2 has a mortal "m"; n1 runs this, and then "m" receives its instruction.
 small_world with_mortal(std::string how, const std::function<void(node&)>& on_n1,
                         const world_options& options = {}) {
     return small_world(

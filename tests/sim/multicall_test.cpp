@@ -195,7 +195,7 @@ TEST(multicall, counts_a_repeated_reply_once) {
     EXPECT_EQ(it.words(), (texts{"n2 21", "n3 31", "n4 41"}));
 }
 
-/// Requests what it is told to, and notes what comes of it.
+/// Sends requests as instructed and records the results.
 struct requester {
     using accepts = messages<number, request_failed>;
     std::vector<std::pair<actor_id, question>> asks;

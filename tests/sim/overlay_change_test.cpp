@@ -29,7 +29,7 @@ std::vector<node_id> all_nodes() {
     return all;
 }
 
-/// Each node is told of all, or of the server n1.
+/// Each node is given all nodes, or only the server n1.
 world_options begun_with(const std::string& overlay) {
     world_options options;
     options.overlay = [overlay](const peer_spec& self, std::uint64_t incarnation) {
@@ -126,8 +126,8 @@ TEST_P(from_one_to_the_next, no_message_is_lost_and_nobody_is_missed) {
 
 std::vector<changes> all_changes() {
     const std::string mesh = "full-mesh";
-    // Between overlays whose connections do not come and go, not even those that nobody repeats.
-    // With views of less than four, six nodes may part for good (docs/overlays.md).
+    // Between overlays with stable connections, this includes messages that are never resent. With
+    // views smaller than four, six nodes may split permanently (docs/overlays.md).
     std::vector<changes> all{{"static", "client-server"},
                              {"client-server", "hyparview"},
                              {"hyparview:active=4,passive=4", "hyparview:active=5,passive=4"},
@@ -158,7 +158,7 @@ void expect_all_moved(small_world& it) {
             const std::int64_t own = self.node().name()[1] - '0';
             for (const node_id to : all_nodes())
                 self.send(actor_id::named(to, "recorder"), number{-own}, {.reliable = true});
-            self.sleep(20s);  // those who wait for an answer are gone with their actor
+            self.sleep(20s);  // pending calls end with their actor
         });
     }
     EXPECT_EQ(strategies.size(), 1U);

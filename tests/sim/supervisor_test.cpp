@@ -14,7 +14,7 @@ using namespace partita;
 using namespace partita::test;
 using texts = std::vector<std::string>;
 
-/// Notes that it began, and ends as it is told.
+/// Records its start and exits as instructed.
 struct worker {
     using accepts = messages<word>;
     std::string name;

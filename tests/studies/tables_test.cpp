@@ -70,7 +70,7 @@ TEST(published_tables, gossip_over_scamp_reaches_all_when_it_goes_to_all_of_a_vi
     expect_within(100, 100, rows, "to all of the view: delivered, %");
 }
 
-/// A random graph of degree five falls apart when three quarters are gone, and not before.
+/// A random graph of degree five stays connected until three quarters of its nodes are removed.
 TEST(published_tables, hyparview_holds_together_until_most_are_gone) {
     const auto rows = table("hyparview");
     expect_within(95, 100, rows, "40 % gone, not noticed: reached, %");

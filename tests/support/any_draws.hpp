@@ -15,7 +15,7 @@ inline std::size_t any_below(std::size_t n) {
 }
 inline bool any_chance(std::size_t percent) { return any_below(100) < percent; }
 
-/// Whatever is drawn in the body: it neither throws nor fails an RC_ASSERT.
+/// Checks that the body neither throws nor fails an RC_ASSERT for any drawn values.
 inline void expect_always(const std::function<void()>& body) { EXPECT_TRUE(rc::check(body)); }
 
 }  // namespace partita::test

@@ -17,8 +17,8 @@
 /// that claims to have seen it all.
 namespace partita::test {
 
-/// Hashes what actors and clients live through: neither faults themselves nor messages that reach
-/// nobody, for schedules that differ in nothing else are one execution.
+/// Hashes what actors and clients observe. Faults and undelivered messages are excluded, because
+/// schedules that differ only in those are one execution.
 class life final : public observer {
    public:
     event_id record(const trace_event& event) override {

@@ -61,7 +61,7 @@ using outcome_map = std::map<std::string, example>;
 }
 
 /// Crashes each node, and restarts it at once, between any two events of the undisturbed trial.
-/// Within one instant only messages between nodes can be told apart: schedules cannot express a
+/// Within one instant only messages between nodes can be distinguished: schedules cannot express a
 /// crash inside a handler, or between two timers of one instant.
 class crash_moments {
    public:

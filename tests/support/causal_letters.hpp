@@ -15,7 +15,7 @@
 /// promises is judged by something that is not the runtime.
 namespace partita::parity {
 
-/// The last letter known from one life of a node to another node.
+/// The last known message from one incarnation of a node to another node.
 struct last_letter {
     node_id from;
     std::uint64_t life = 0;
@@ -25,7 +25,7 @@ struct last_letter {
 };
 PARTITA_MESSAGE(last_letter, from, life, to, number)
 
-/// The how-manieth of its sender, in that life, to its destination.
+/// Sequence number per sender incarnation and destination.
 struct letter {
     std::uint64_t life = 0;
     std::uint64_t number = 0;
@@ -34,7 +34,7 @@ struct letter {
 };
 PARTITA_MESSAGE(letter, life, number, hops, after)
 
-/// One per node and life. Letters may be lost, but none may come before one that it follows.
+/// One per incarnation of a node. Messages may be lost, but must arrive in causal order.
 class correspondence {
    public:
     correspondence(node_id self, std::uint64_t life) : self_(self), life_(life) {}
@@ -61,7 +61,7 @@ class correspondence {
 
    private:
     using way = std::pair<node_id, node_id>;
-    using known_letter = std::pair<std::uint64_t, std::uint64_t>;  // life of the sender, number
+    using known_letter = std::pair<std::uint64_t, std::uint64_t>;  // sender incarnation, number
 
     /// Of several lives of a sender only the last matters to the next letters.
     void learn(const last_letter& it) {

@@ -305,7 +305,7 @@ class commit_run {
     }
 
     /// The February version looks the transaction up in the coordinator's table, so that only node
-    /// 1 finds one, whatever became of it unless all acknowledged; its questions lead nowhere.
+    /// 1 finds one, in any state, unless all acknowledged; its queries have no effect.
     void participant_timer(int self) {
         switch (kind_) {
             case protocol::two_phase:

@@ -10,7 +10,7 @@
 
 namespace partita::oracle {
 
-/// Runs sets of omissions in this process, whatever the schedule below them.
+/// Runs sets of omissions in this process, regardless of the base schedule.
 class commit_runner final : public runner {
    public:
     commit_runner(protocol kind, int nodes, std::size_t batch = 64)

@@ -60,8 +60,8 @@ class cluster {
     void cut(const std::function<bool(const packet&)>& lost) { lost_ = lost; }
     void heal() { lost_ = {}; }
 
-    /// Makes every connection that somebody wants, and delivers all there is, until both are done.
-    /// False when it does not come to an end.
+    /// Opens all requested connections and delivers all messages until none remain. Returns false
+    /// if that does not terminate.
     bool settle(random_source* shuffle = nullptr) {
         for (int turns = 0; turns < 20'000; ++turns) {
             if (connect_next()) continue;

@@ -87,7 +87,7 @@ class stage {
    public:
     virtual ~stage() = default;
     virtual void start(const cast&) = 0;
-    /// Everything in its memory is gone; what it stored is not.
+    /// The node loses its memory but keeps its storage.
     virtual void stop(const std::string& name) = 0;
     virtual void restart(const std::string& name) = 0;
     /// Runs `action` with that node, now.

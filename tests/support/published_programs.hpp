@@ -179,7 +179,7 @@ struct manager_state {
 };
 PARTITA_MESSAGE(manager_state, decision, prepared)
 
-/// Prepares or aborts, whichever it is told first.
+/// Prepares or aborts, depending on which request arrives first.
 class resource {
    public:
     using accepts = messages<work_done, work_failed, decision_made>;

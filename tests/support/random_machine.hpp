@@ -261,8 +261,8 @@ class machine {
     return answers == "--" ? response::unknown("timeout") : response::ok(answers);
 }
 
-/// The application of this seed. Its workload is two commands that overlap. Every trial ends by
-/// itself, whatever the faults.
+/// The application of this seed. Its workload is two commands that overlap. Every trial terminates
+/// under any faults.
 [[nodiscard]] inline application random_machine(std::uint64_t seed) {
     random_source random(seed);
     const std::string first = std::to_string(random.between(10, 99));

@@ -46,7 +46,7 @@ class raw_socket {
             bytes = bytes.subspan(static_cast<std::size_t>(sent));
         }
     }
-    /// False: the other side closed before so many came.
+    /// Returns false if the peer closed before enough bytes arrived.
     [[nodiscard]] bool read(std::span<std::byte> into) const {
         while (!into.empty()) {
             const ssize_t got = ::recv(descriptor_, into.data(), into.size(), 0);
@@ -55,7 +55,7 @@ class raw_socket {
         }
         return true;
     }
-    /// Blocks until the other side closes; what it sends meanwhile is dropped.
+    /// Blocks until the peer closes, and discards incoming data.
     void wait_for_close() const {
         std::array<std::byte, 4096> ignored{};
         while (::recv(descriptor_, ignored.data(), ignored.size(), 0) > 0) {
@@ -123,7 +123,7 @@ class raw_frames {
     detail::frame_sequence sent_;
 };
 
-/// Calls itself by that name, shakes hands with whoever connects, and never reads again.
+/// Completes the handshake with any peer under the given name, then stops reading.
 class deaf_peer {
    public:
     explicit deaf_peer(std::string name)

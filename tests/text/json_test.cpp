@@ -13,7 +13,7 @@ namespace {
 
 using namespace partita;
 
-/// What is wrong with a text for somebody who reads it in a certain way.
+/// Returns the error that the given reader reports for a text.
 template <typename Read>
 std::string refusal(std::string_view text, const Read& read, const json_bounds& bounds = {}) {
     const auto done = read_json(text, "a.json", bounds, [&](const json_reader& root) {

@@ -49,7 +49,7 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
                     {std::string(action.form->verb), site_label(label), words_of(action)});
                 std::map<fault_kind, std::uint32_t> used;
                 std::set<std::string> struck;
-                std::set<std::string> cut;  // for good, and so not again
+                std::set<std::string> cut;  // permanently, so never cut twice
                 bool allowed = may_join(more.deviations.back(), next.deviations);
                 for (const deviation& each : more.deviations) {
                     const site_action what = parse_action(each).value();

@@ -57,7 +57,7 @@ class diarist final : public foreign_actor {
     void returned() override {
         if (std::exchange(told_, page_[0]) != page_[0]) self().note(says{page_});
     }
-    /// For ever: a beat a tick, and after 2 s one that is different.
+    /// Sends one beat per tick indefinitely, and a different one after 2 s.
     void tick() {
         self().send_peers(self().members(), beat{self().now() < time_point(2s) ? 1 : 2});
         after(100ms, [this] { tick(); });

@@ -71,7 +71,7 @@ application founding(std::size_t nodes) {
                   [](const settings& with) { return with.number("nodes") == 3; }}});
 }
 
-/// In how many of so many trials, with all faults, somebody knew the first nodes.
+/// Counts the trials, with all faults enabled, in which some node knew the initial nodes.
 std::uint64_t settled_in(std::uint64_t trials, std::size_t nodes) {
     const application model = founding(nodes);
     fault_plan plan = fault_plan::usual();

@@ -161,7 +161,7 @@ application counting() {
         });
 }
 
-/// What a search found: the violations and the notes of all its trials, whatever the nodes' names.
+/// The violations and notes of all trials of a search, ignoring node names.
 class collected_outcomes final : public runner {
    public:
     collected_outcomes(const application& target, const fault_plan& plan)

@@ -112,7 +112,8 @@ class state_collector {
                  const std::vector<resource_state>& chosen) {
         if (chosen.size() == all.size()) {
             std::vector<resource_state> visible = chosen;
-            // Whether an aborted resource was told to is no part of the published state.
+            // The published state does not record whether an aborted resource received an abort
+            // request.
             for (resource_state& each : visible) each.knows_decision = false;
             states_.emplace(manager, std::move(visible));
             return;

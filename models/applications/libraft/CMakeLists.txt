@@ -1,4 +1,4 @@
-# Only where libraft-dev is; and apart from the others, so that nobody who links those needs it.
+# Built only if libraft-dev is installed. Separate, so that the other applications do not need it.
 if(NOT TARGET PkgConfig::libraft)
     return()
 endif()
