@@ -10,10 +10,12 @@
 namespace partita {
 
 void command::refuse(std::size_t index, const std::string& expectation) const {
-    throw bad_argument(
+    bad_argument refusal(
         "'" + to_text(step{command{node, name, arguments}}) + "': expected " + expectation +
         ", found " +
         (index < arguments.size() ? "'" + escaped(arguments[index]) + "'" : "nothing"));
+    if (index < arguments.size()) refusal.word = arguments[index];
+    throw refusal;
 }
 
 const std::string& command::word(std::size_t index) const {

@@ -127,13 +127,12 @@ class text_parser {
                 return tl::unexpected(*error_);
             }
         }
-        if (!app_line_) {
+        if (output_.app_line == 0) {
             ++place_.line;
             refuse(1, "expected `app NAME`, found the end of the text");
             return tl::unexpected(*error_);
         }
-        return located_schedule{std::move(schedule_), std::move(step_lines_),
-                                std::move(deviation_lines_)};
+        return std::move(output_);
     }
 
    private:
@@ -169,8 +168,8 @@ class text_parser {
         if (!check_braces(*tokens) || !read_directive(*tokens)) {
             return false;
         }
-        step_lines_.resize(schedule_.steps.size(), place_.line);
-        deviation_lines_.resize(schedule_.deviations.size(), place_.line);
+        output_.step_lines.resize(output_.schedule.steps.size(), place_.line);
+        output_.deviation_lines.resize(output_.schedule.deviations.size(), place_.line);
         return true;
     }
 
@@ -201,7 +200,7 @@ class text_parser {
         if (is_bare(first, "app")) {
             return read_app(tokens);
         }
-        if (!app_line_) {
+        if (output_.app_line == 0) {
             return refuse(first.column,
                           "expected `app NAME` before all other lines, found " + shown(first.text));
         }
@@ -218,7 +217,7 @@ class text_parser {
             return is_wait || is_fault ? refuse_ordinal(tokens[index])
                                        : read_deviation(tokens, index);
         }
-        if (schedule_.steps.size() == bounds_.steps_max) {
+        if (output_.schedule.steps.size() == bounds_.steps_max) {
             return refuse(tokens[0].column,
                           "more than " + std::to_string(bounds_.steps_max) + " steps");
         }
@@ -264,9 +263,9 @@ class text_parser {
     }
 
     bool read_app(const words& tokens) {
-        if (app_line_) {
-            return refuse(tokens[0].column,
-                          "a second `app` line; the first is line " + std::to_string(*app_line_));
+        if (output_.app_line != 0) {
+            return refuse(tokens[0].column, "a second `app` line; the first is line " +
+                                                std::to_string(output_.app_line));
         }
         if (tokens.size() < 2) {
             return refuse(end_column_, "expected the name of an application after `app`");
@@ -279,8 +278,8 @@ class text_parser {
         if (!check_name(tokens[1], "the name of an application")) {
             return false;
         }
-        app_line_ = place_.line;
-        schedule_.application.name = tokens[1].text;
+        output_.app_line = place_.line;
+        output_.schedule.application.name = tokens[1].text;
         return read_parameters(tokens);
     }
 
@@ -288,7 +287,7 @@ class text_parser {
         for (std::size_t index = 2; index < tokens.size(); index += 3) {
             const auto& key = tokens[index];
             const auto& value = tokens[index + 2];  // after the `=`
-            if (!schedule_.application.parameters.emplace(key.text, value.text).second) {
+            if (!output_.schedule.application.parameters.emplace(key.text, value.text).second) {
                 return refuse(key.column, "the parameter " + shown(key.text) + " is given twice");
             }
         }
@@ -310,7 +309,7 @@ class text_parser {
         if (!duration) {
             return refuse(tokens[1].column, duration.error().message);
         }
-        schedule_.steps.emplace_back(wait_step{*duration});
+        output_.schedule.steps.emplace_back(wait_step{*duration});
         return true;
     }
 
@@ -318,7 +317,7 @@ class text_parser {
         if (tokens.size() != 1) {
             return refuse(tokens[1].column, "expected nothing after `await`");
         }
-        schedule_.steps.emplace_back(await_step{});
+        output_.schedule.steps.emplace_back(await_step{});
         return true;
     }
 
@@ -330,7 +329,7 @@ class text_parser {
         if (!check_name(tokens[1], "the name of a property")) {
             return false;
         }
-        schedule_.steps.emplace_back(check_step{tokens[1].text});
+        output_.schedule.steps.emplace_back(check_step{tokens[1].text});
         return true;
     }
 
@@ -341,7 +340,8 @@ class text_parser {
         if (!check_name(tokens[1], "the name of a fault")) {
             return false;
         }
-        schedule_.steps.emplace_back(fault_step{tokens[1].text, texts(tokens, 2, tokens.size())});
+        output_.schedule.steps.emplace_back(
+            fault_step{tokens[1].text, texts(tokens, 2, tokens.size())});
         return true;
     }
 
@@ -360,7 +360,7 @@ class text_parser {
         const std::size_t name = has_node ? 1 : 0;
         const bool background = tokens.size() > name + 1 && is_bare(tokens.back(), background_mark);
         const std::size_t end = tokens.size() - (background ? 1 : 0);
-        schedule_.steps.emplace_back(
+        output_.schedule.steps.emplace_back(
             command{node, tokens[name].text, texts(tokens, name + 1, end), background});
         return true;
     }
@@ -381,7 +381,7 @@ class text_parser {
     }
 
     bool read_deviation(const words& tokens, std::size_t ordinal) {
-        if (schedule_.deviations.size() == bounds_.deviations_max) {
+        if (output_.schedule.deviations.size() == bounds_.deviations_max) {
             return refuse(tokens[0].column,
                           "more than " + std::to_string(bounds_.deviations_max) + " deviations");
         }
@@ -394,7 +394,7 @@ class text_parser {
                 return false;
             }
         }
-        schedule_.deviations.push_back(
+        output_.schedule.deviations.push_back(
             {tokens[0].text, site_label(site), texts(tokens, ordinal + 1, tokens.size())});
         return true;
     }
@@ -434,10 +434,7 @@ class text_parser {
     parse_bounds bounds_;
     std::size_t end_column_ = 1;
     bool version_allowed_ = true;
-    std::optional<std::size_t> app_line_;
-    schedule schedule_;
-    std::vector<std::size_t> step_lines_;
-    std::vector<std::size_t> deviation_lines_;
+    located_schedule output_;
     std::optional<error> error_;
 };
 

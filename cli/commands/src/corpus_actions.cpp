@@ -138,8 +138,8 @@ int export_entries(const corpus_action& action, const std::string& id,
 int add_file(const session& invocation, const corpus_action& action, const std::string& file,
              const isolation_options& isolation) {
     const stored_schedule read = read_schedule(file);
-    const application& app = application_of(invocation, file, read.schedule);
-    check_file(app, file, read.schedule);
+    const application& app = application_of(invocation, read);
+    check_file(app, read);
     const schedule input = meant_by(app, read);
     const outcome result = run_isolated(app, input, isolation);
     process_runner trials(app, {}, isolation);

@@ -60,7 +60,7 @@ std::vector<replayed> replay_in(const std::string& program,
         const std::string name = std::string(20 - number.size(), '0') + number + ".schedule";
         const auto& found = inputs[index].finding;
         files.push_back(place.path() / name);
-        write_file(files.back(), found ? to_text(*found) : read_text_file(inputs[index].name).text);
+        write_file(files.back(), found ? to_text(*found) : inputs[index].text);
     }
     const std::string errors = place.path() / "errors";
     const std::string output =

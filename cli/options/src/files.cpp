@@ -87,7 +87,7 @@ bool is_file(const std::string& name) {
 
 std::string read_file(const fs::path& file, std::size_t bytes_max) {
     if (file == "-") {
-        // Cached, because error reporting reads the input again.
+        // Cached, because `replay` first checks whether the input is a recording.
         static const std::string bytes = read_all(std::cin, "standard input", bytes_max);
         return bytes;
     }

@@ -35,13 +35,13 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
                        const isolation_options& isolation) {
     const auto found = find_application(invocation, input.schedule.application.name);
     const bool may_be_stale = input.finding.has_value();
-    if (!found) {
-        if (may_be_stale) return stale(input, found.error().message);
-        (void)application_of(invocation, input.name, input.schedule);  // throws with the position
-    }
-    if (!may_be_stale) check_file(**found, input.name, input.schedule);
-    if (auto checked = check(**found, input.schedule); !checked)
+    if (!may_be_stale) {
+        check_file(application_of(invocation, input), input);
+    } else if (!found) {
+        return stale(input, found.error().message);
+    } else if (auto checked = check(**found, input.schedule); !checked) {
         return stale(input, checked.error().message);
+    }
     replayed result;
     result.of = application_for(**found, input);
     process_runner trials(*result.of, {}, isolation);

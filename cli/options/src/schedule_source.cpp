@@ -1,5 +1,6 @@
 #include <partita/options/schedule_source.hpp>
 
+#include <algorithm>
 #include <sstream>
 
 #include <partita/corpus/corpus.hpp>
@@ -19,69 +20,56 @@ bool is_json(std::string_view text) {
     return begin != std::string_view::npos && text[begin] == '{';
 }
 
-/// Returns the column of the word that the error quotes, or else of the first word.
-std::size_t column_of(std::string_view line, const std::string& message) {
-    const std::size_t prefix_end = message.find("': ");
-    const std::size_t open =
-        message.find('\'', prefix_end == std::string::npos ? 0 : prefix_end + 3);
-    const std::size_t close = message.find('\'', open + 1);
-    std::size_t offset = std::string_view::npos;
-    if (open != std::string::npos && close != std::string::npos) {
-        offset = line.find(message.substr(open + 1, close - open - 1));
+/// Returns the line of the part that an error names, or else the `app` line.
+std::size_t line_in(const scenario& story, const error& cause) {
+    using kind = scenario_directive::kind;
+    if (cause.part == schedule_part::app_line) return story.app_line;
+    const kind wanted = cause.part == schedule_part::steps ? kind::takes_step : kind::deviates;
+    for (const scenario_block& block : story.blocks) {
+        for (const scenario_directive& each : block.directives)
+            if (each.what == wanted && each.index == cause.index) return each.line;
     }
-    if (offset == std::string_view::npos) offset = line.find_first_not_of(" \t");
-    return offset == std::string_view::npos ? 1 : offset + 1;
+    return story.app_line;
 }
 
-[[noreturn]] void refuse(const fs::path& file, const std::string& text, std::size_t number,
-                         const std::string& message) {
-    std::istringstream lines(text);
+/// parse_counterexample keeps no lines and sorts the deviations, so its text is parsed again.
+std::size_t line_in_export(const stored_schedule& read, const error& cause) {
+    const located_schedule file = need(locate_schedule(read.text, read.name));
+    if (cause.part == schedule_part::app_line) return file.app_line;
+    if (cause.part == schedule_part::steps) return file.step_lines.at(cause.index);
+    const auto& deviations = file.schedule.deviations;
+    const auto it = std::ranges::find(deviations, read.schedule.deviations.at(cause.index));
+    return file.deviation_lines.at(static_cast<std::size_t>(it - deviations.begin()));
+}
+
+/// Throws with the position of the offending word, or else of the first word of its line.
+[[noreturn]] void refuse(const stored_schedule& read, const error& cause) {
+    if (cause.part == schedule_part::none || is_json(read.text))
+        throw failure(read.name + ": " + cause.message);
+    const std::size_t number =
+        read.story ? line_in(*read.story, cause) : line_in_export(read, cause);
+    std::istringstream lines(read.text);
     std::string line;
     for (std::size_t index = 0; index < number; ++index) std::getline(lines, line);
-    throw failure(file.string() + ":" + std::to_string(number) + ":" +
-                  std::to_string(column_of(line, message)) + ": " + message);
-}
-
-/// Checks each part of a schedule alone; throws with its line.
-void check_parts(const application& application, const fs::path& file, const std::string& text,
-                 const located_schedule& read) {
-    const auto alone = [&](const schedule& part, std::size_t line) {
-        auto checked = check_schedule(application, part);
-        if (checked) checked = check_nodes(application, part);
-        if (!checked) refuse(file, text, line, checked.error().message);
-    };
-    for (std::size_t index = 0; index < read.step_lines.size(); ++index) {
-        alone({read.schedule.application, {read.schedule.steps[index]}, {}},
-              read.step_lines[index]);
-    }
-    for (std::size_t index = 0; index < read.deviation_lines.size(); ++index) {
-        alone({read.schedule.application, {}, {read.schedule.deviations[index]}},
-              read.deviation_lines[index]);
-    }
-}
-
-std::size_t app_line_in(const std::string& text) {
-    std::istringstream lines(text);
-    std::string line;
-    for (std::size_t number = 1; std::getline(lines, line); ++number) {
-        if (line.starts_with("app ")) return number;
-    }
-    return 1;
+    std::size_t offset = line.find(cause.word);
+    if (cause.word.empty() || offset == std::string::npos) offset = line.find_first_not_of(" \t");
+    throw failure(read.name + ":" + std::to_string(number) + ":" + std::to_string(offset + 1) +
+                  ": " + cause.message);
 }
 
 }  // namespace
 
 stored_schedule read_schedule(const fs::path& file) {
-    const std::string text = read_text_file(file).text;
     stored_schedule read;
+    read.text = read_text_file(file).text;
     read.name = file.string();
-    if (is_json(text)) {
-        read.schedule = need(parse_schedule_json(text, read.name));
-    } else if (text.starts_with("# id:")) {
-        read.finding = need(parse_counterexample(text, read.name));
+    if (is_json(read.text)) {
+        read.schedule = need(parse_schedule_json(read.text, read.name));
+    } else if (read.text.starts_with("# id:")) {
+        read.finding = need(parse_counterexample(read.text, read.name));
         read.schedule = read.finding->schedule;
     } else {
-        read.story = need(parse_scenario(text, read.name));
+        read.story = need(parse_scenario(read.text, read.name));
         read.schedule = read.story->schedule;
     }
     return read;
@@ -102,13 +90,10 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
     return found;
 }
 
-const application& application_of(const session& invocation, const fs::path& file,
-                                  const schedule& input) {
-    const auto found = find_application(invocation, input.application.name);
-    if (found) return **found;
-    const std::string text = read_text_file(file).text;
-    if (is_json(text)) throw failure(file.string() + ": " + found.error().message);
-    refuse(file, text, app_line_in(text), found.error().message);
+const application& application_of(const session& invocation, const stored_schedule& read) {
+    const auto found = find_application(invocation, read.schedule.application.name);
+    if (!found) refuse(read, fail_in(schedule_part::app_line, 0, found.error()).value());
+    return **found;
 }
 
 static bool lacks_steps(const application& application, const stored_schedule& read) {
@@ -127,27 +112,9 @@ std::string note_on_steps(const application& application, const stored_schedule&
     return read.name + " has no steps: the usual workload of " + application.name + " runs\n";
 }
 
-void check_file(const application& application, const fs::path& file, const schedule& whole) {
-    const auto checked = check_input(application, whole);
-    if (checked) return;
-    // The file is well-formed, so look for the line that causes the error.
-    const std::string text = read_text_file(file).text;
-    if (is_json(text)) throw failure(file.string() + ": " + checked.error().message);
-    if (!settings_of(application, whole.application)) {
-        refuse(file, text, app_line_in(text), checked.error().message);
-    }
-    if (const auto read = locate_schedule(schedule_text(text))) {
-        check_parts(application, file, text, *read);
-        for (std::size_t index = 0; index < read->step_lines.size(); ++index) {
-            const auto* const request = std::get_if<command>(&read->schedule.steps[index]);
-            if (request &&
-                checked.error().message.starts_with(
-                    "'" + to_text(command{request->node, request->name, request->arguments}) +
-                    "':"))
-                refuse(file, text, read->step_lines[index], checked.error().message);
-        }
-    }
-    throw failure(file.string() + ": " + checked.error().message);
+void check_file(const application& application, const stored_schedule& read) {
+    if (const auto checked = check_input(application, read.schedule); !checked)
+        refuse(read, checked.error());
 }
 
 }  // namespace partita::cli

@@ -74,14 +74,18 @@ std::set<std::string> types_sent(const application& application, const schedule&
 
 result<void> check_nodes(const application& application, const schedule& input) {
     const auto config = settings_of(application, input.application);
-    if (!config) return tl::unexpected(config.error());
+    if (!config) return fail_in(schedule_part::app_line, 0, config.error());
     std::vector<std::string> names;
     for (const node_id node : nodes_of(*config)) names.push_back(node.name());
-    for (const deviation& each : input.deviations) {
+    for (std::size_t index = 0; index < input.deviations.size(); ++index) {
+        const deviation& each = input.deviations[index];
         for (const std::string& node : nodes_in(each.site.text())) {
             if (std::find(names.begin(), names.end(), node) != names.end()) continue;
-            return fail(error_code::unknown_name, "'" + to_text(each) + "': unknown node '" + node +
-                                                      "': expected n1 to " + names.back());
+            return fail_in(schedule_part::deviations, index,
+                           {error_code::unknown_name,
+                            "'" + to_text(each) + "': unknown node '" + node +
+                                "': expected n1 to " + names.back(),
+                            node});
         }
     }
     return {};
@@ -111,10 +115,17 @@ result<void> check_message_types(const application& application, const schedule&
 
 namespace {
 
-/// Empty if there is none. Discards the output of this process.
-std::string first_bad_argument(application probe, const schedule& commands) {
-    ::dup2(::dup2(::open("/dev/null", O_WRONLY), STDOUT_FILENO), STDERR_FILENO);
+struct argument_error {
     std::string message;
+    std::string word;
+    std::uint64_t index = 0;  ///< of the command
+};
+PARTITA_MESSAGE(argument_error, message, word, index)
+
+/// Discards the output of this process.
+std::optional<argument_error> first_bad_argument(application probe, const schedule& commands) {
+    ::dup2(::dup2(::open("/dev/null", O_WRONLY), STDOUT_FILENO), STDERR_FILENO);
+    std::optional<argument_error> first;
     probe.start = nullptr;
     probe.script = nullptr;
     probe.properties.clear();
@@ -122,19 +133,23 @@ std::string first_bad_argument(application probe, const schedule& commands) {
     probe.overlay_usual = "none";
     probe.bounds = {.command_max = duration{1}, .settle_max = duration{0}};
     for (command_definition& each : probe.commands) {
-        each.run = [&message, body = each.run](fiber_context& self, const command& request,
-                                               const settings& parameters) {
+        each.run = [&, body = each.run](fiber_context& self, const command& request,
+                                        const settings& parameters) {
             try {
                 (void)body(self, request, parameters);
             } catch (const bad_argument& error) {
-                if (message.empty()) message = error.what();
+                const auto index =
+                    std::ranges::find(commands.steps, step{request}) - commands.steps.begin();
+                if (!first)
+                    first =
+                        argument_error{error.what(), error.word, static_cast<std::uint64_t>(index)};
             } catch (const std::exception&) {  // the trial reports it
             }
             return response::unknown("");
         };
     }
     (void)run(probe, commands, {.detail = trace_detail::notes, .record_sites = false});
-    return message;
+    return first;
 }
 
 }  // namespace
@@ -145,18 +160,23 @@ result<void> check_input(const application& application, const schedule& input) 
     constexpr std::size_t commands_max = 1'000;  // each needs a stack; the trial checks the others
     schedule commands{input.application, {}, {}};
     commands.application.parameters.erase("overlay");
-    for (const step& each : input.steps) {
+    std::vector<std::size_t> step_indices;
+    for (std::size_t index = 0; index < input.steps.size(); ++index) {
+        const step& each = input.steps[index];
         const auto* const request = std::get_if<command>(&each);
         if (request == nullptr || request->arguments.empty() ||
             commands.steps.size() == commands_max)
             continue;
         std::get<command>(commands.steps.emplace_back(each)).background = true;
+        step_indices.push_back(index);
     }
     if (commands.steps.empty()) return {};
-    const auto message = call_in_worker<std::string>(
+    const auto reply = call_in_worker<std::optional<argument_error>>(
         [&] { return first_bad_argument(application, commands); }, std::chrono::seconds(2));
-    if (message && !message->empty()) return fail(error_code::bad_input, *message);
-    return {};
+    if (!reply || !*reply) return {};
+    const auto& [message, word, index] = **reply;
+    return fail_in(schedule_part::steps, step_indices.at(index),
+                   {error_code::bad_input, message, word});
 }
 
 }  // namespace partita::cli

@@ -154,11 +154,11 @@ subject subject_of(const session& invocation, const trial_options& options) {
                       options.target);
     }
     const bool from_file_only = file && *file == options.target;
-    const application& app = from_file_only ? application_of(invocation, *file, read->schedule)
+    const application& app = from_file_only ? application_of(invocation, *read)
                                             : *need(find_application(invocation, options.target));
     subject target{app, undisturbed(app), words_for(options, file)};
     if (read) {
-        check_file(target.of, *file, read->schedule);
+        check_file(target.of, *read);
         target.base = meant_by(target.of, *read);
         target.note = note_on_steps(target.of, *read);
         target.story = std::move(read->story);

@@ -34,8 +34,8 @@ std::vector<fs::path> scenario_files_in(const fs::path& directory) {
 std::string play_file(const session& invocation, const std::string& file) try {
     stored_schedule read = read_schedule(file);
     if (!read.story || !read.story->has_expectations()) return file + ": expected a line ----";
-    const application& app = application_of(invocation, file, read.schedule);
-    check_file(app, file, read.schedule);
+    const application& app = application_of(invocation, read);
+    check_file(app, read);
     read.story->note_formats = app.told;
     const outcome result = run_isolated(app, meant_by(app, read), {});
     const auto difference = mismatch(*read.story, result);

@@ -49,9 +49,10 @@ class preparer {
             const std::string& name = action->arguments.text;
             const auto same = [&](const message_rewrite& rewrite) { return rewrite.name == name; };
             if (std::none_of(application_.rewrites.begin(), application_.rewrites.end(), same)) {
-                return fail(error_code::unknown_name, "deviation '" + to_text(each) +
-                                                          "': application " + application_.name +
-                                                          " has no rewrite '" + name + "'");
+                return fail(error_code::unknown_name,
+                            "deviation '" + to_text(each) + "': application " + application_.name +
+                                " has no rewrite '" + name + "'",
+                            name);
             }
         }
         if (action->form->argument == fault_word::rest) {
@@ -95,9 +96,10 @@ class preparer {
     }
     [[nodiscard]] tl::unexpected<error> unknown_node(const std::string& name,
                                                      const std::string& line) const {
-        return fail(error_code::unknown_name, "'" + line + "': unknown node '" + name +
-                                                  "': expected n1 to n" +
-                                                  std::to_string(nodes_.size()));
+        return fail(error_code::unknown_name,
+                    "'" + line + "': unknown node '" + name + "': expected n1 to n" +
+                        std::to_string(nodes_.size()),
+                    name);
     }
     [[nodiscard]] result<prepared_step> prepare_check(const check_step& check,
                                                       const std::string& line) const {
@@ -108,7 +110,8 @@ class preparer {
         return fail(error_code::unknown_name,
                     "'" + line + "': application " + application_.name + " has no property '" +
                         check.property + "': expected " +
-                        (names.empty() ? "none, since it declares none" : "one of " + names));
+                        (names.empty() ? "none, since it declares none" : "one of " + names),
+                    check.property);
     }
     /// How to write the fault that an unknown command resembles; empty if there is none.
     [[nodiscard]] std::string fault_hint(const command& unknown) const {
@@ -128,13 +131,15 @@ class preparer {
         const command_definition* const definition = application_.find_command(command.name);
         if (definition == nullptr) {
             if (const std::string hint = fault_hint(command); !hint.empty())
-                return fail(error_code::unknown_name, "'" + line + "': '" + command.name +
-                                                          "' is not a command: did you mean " +
-                                                          hint + "?");
+                return fail(error_code::unknown_name,
+                            "'" + line + "': '" + command.name +
+                                "' is not a command: did you mean " + hint + "?",
+                            command.name);
             return fail(error_code::unknown_name,
                         "'" + line + "': application " + application_.name + " has no command '" +
                             command.name + "': expected one of " +
-                            joined_names(application_.commands, &command_definition::name));
+                            joined_names(application_.commands, &command_definition::name),
+                        command.name);
         }
         if (definition->on_node == command.node.empty()) {
             return fail(error_code::bad_input,
@@ -208,7 +213,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
                                                   application.name + "'");
     }
     auto config = settings_of(application, input.application);
-    if (!config) return tl::unexpected(config.error());
+    if (!config) return fail_in(schedule_part::app_line, 0, config.error());
     prepared_schedule output;
     output.application = &application;
     output.settings = std::move(*config);
@@ -222,7 +227,7 @@ result<prepared_schedule> prepare(const application& application, const schedule
     const preparer resolver(application, output.settings);
     for (const step& each : input.steps) {
         auto entry = resolver.prepare_step(each);
-        if (!entry) return tl::unexpected(entry.error());
+        if (!entry) return fail_in(schedule_part::steps, output.steps.size(), entry.error());
         if (const auto* fault = std::get_if<read_fault>(&*entry);
             fault != nullptr && !fault->ends && row_of(fault->kind).makes_faulty) {
             for (const node_id id : fault->faulty()) output.faulty.push_back(id);
@@ -232,7 +237,8 @@ result<prepared_schedule> prepare(const application& application, const schedule
     std::set<std::string> crash_sites;
     for (const deviation& each : input.deviations) {
         auto entry = resolver.prepare_deviation(each);
-        if (!entry) return tl::unexpected(entry.error());
+        if (!entry)
+            return fail_in(schedule_part::deviations, output.decisions.size(), entry.error());
         if (entry->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
             return fail(error_code::bad_input, "deviation '" + to_text(each) +
                                                    "': another one crashes the node there already");

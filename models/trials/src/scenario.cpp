@@ -260,8 +260,11 @@ result<scenario> parse_scenario(std::string_view text, std::string_view source,
     if (!input) return tl::unexpected(input.error());
     auto blocks = reader.blocks(*input, source);
     if (!blocks) return tl::unexpected(blocks.error());
-    return scenario{std::string(source), std::string(text), std::move(input->schedule),
-                    std::move(*blocks)};
+    return scenario{.source = std::string(source),
+                    .text = std::string(text),
+                    .schedule = std::move(input->schedule),
+                    .blocks = std::move(*blocks),
+                    .app_line = input->app_line};
 }
 
 std::string schedule_text(std::string_view text) {

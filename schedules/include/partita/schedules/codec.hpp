@@ -47,6 +47,7 @@ struct located_schedule {
     partita::schedule schedule;
     std::vector<std::size_t> step_lines;
     std::vector<std::size_t> deviation_lines;
+    std::size_t app_line = 0;
 };
 /// Like parse_schedule(), but keeps line numbers.
 [[nodiscard]] result<located_schedule> locate_schedule(std::string_view text,

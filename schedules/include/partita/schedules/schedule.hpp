@@ -25,6 +25,7 @@ struct application_reference {
 class bad_argument : public std::invalid_argument {
    public:
     using std::invalid_argument::invalid_argument;
+    std::string word;  ///< the argument, if known
 };
 
 /// A step of the workload that the application declares: `n1 write x 1`, `join n1 n2`. `node` is

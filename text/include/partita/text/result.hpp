@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <tl/expected.hpp>
 
@@ -15,19 +16,33 @@ enum class error_code {
     conflict,      ///< an identifier prefix that fits more than one entry
 };
 
+enum class schedule_part { none, app_line, steps, deviations };
+
 /// An expected failure as data. `message` is one line: what is wrong, where (file, line, column),
 /// and what was expected instead. It never ends in a full stop or a newline.
 struct error {
     error_code code = error_code::bad_input;
     std::string message;
+    std::string word{};                        ///< the offending word of the input, if known
+    schedule_part part = schedule_part::none;  ///< set by the checks of a parsed schedule
+    std::size_t index = 0;                     ///< of that step or deviation, from 0
 };
 
 /// A value or an error.
 template <typename T>
 using result = tl::expected<T, error>;
 
-[[nodiscard]] inline tl::unexpected<error> fail(error_code code, std::string message) {
-    return tl::unexpected<error>(error{code, std::move(message)});
+[[nodiscard]] inline tl::unexpected<error> fail(error_code code, std::string message,
+                                                std::string word = {}) {
+    return tl::unexpected<error>(error{code, std::move(message), std::move(word)});
+}
+
+/// Attributes an error to one part of a schedule.
+[[nodiscard]] inline tl::unexpected<error> fail_in(schedule_part part, std::size_t index,
+                                                   error cause) {
+    cause.part = part;
+    cause.index = index;
+    return tl::unexpected<error>(std::move(cause));
 }
 
 }  // namespace partita

@@ -19,6 +19,7 @@ struct stored_schedule {
     std::optional<scenario> story;          ///< set for hand-written text
     std::string name;                       ///< the path or id prefix that the user gave
     bool in_corpus = false;
+    std::string text{};  ///< of the file
 };
 
 /// Throws failure with file, line and column.
@@ -29,14 +30,13 @@ struct stored_schedule {
                                             const std::string& corpus);
 
 /// Returns the schedule's application. If unknown, throws failure with the file and line.
-[[nodiscard]] const application& application_of(const session&, const std::filesystem::path&,
-                                                const schedule&);
+[[nodiscard]] const application& application_of(const session&, const stored_schedule&);
 
 /// Returns the schedule to run. A hand-written one without steps gets the default workload; only
 /// then does `note_on_steps` return a notice.
 [[nodiscard]] schedule meant_by(const application&, const stored_schedule&);
 [[nodiscard]] std::string note_on_steps(const application&, const stored_schedule&);
 /// Throws failure with the offending line if the application cannot run the schedule.
-void check_file(const application&, const std::filesystem::path&, const schedule&);
+void check_file(const application&, const stored_schedule&);
 
 }  // namespace partita::cli

@@ -51,6 +51,7 @@ struct scenario {
     /// application::told. If empty, `show notes` shows all notes with their fields.
     std::vector<told_note> note_formats{};
     std::size_t steps_before = 0;  ///< that the trial takes before those of the scenario
+    std::size_t app_line = 0;      ///< in the file, from 1
 
     /// Whether any block has expected output.
     [[nodiscard]] bool has_expectations() const;
