@@ -142,9 +142,9 @@ void require_met(const decision_set& set, const trial_report& report) {
     const auto count = static_cast<std::ptrdiff_t>(std::min(report.met.size(), set.size()));
     const auto met_count = std::count(report.met.end() - count, report.met.end(), true);
     if (static_cast<std::size_t>(met_count) < set.size()) {
-        throw std::logic_error("a trial met " + std::to_string(met_count) + " of the " +
-                               counted(set.size(), "decision") +
-                               " that were offered to it: it is not a function of its schedule");
+        throw trial_diverged("a trial met " + std::to_string(met_count) + " of the " +
+                             counted(set.size(), "decision") +
+                             " that were offered to it: it is not a function of its schedule");
     }
 }
 

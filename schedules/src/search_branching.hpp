@@ -12,7 +12,7 @@
 /// Breadth-first search over decision sets, in batches.
 namespace partita::detail {
 
-/// Throws std::logic_error if the trial missed an offered decision, which means that it is
+/// Throws trial_diverged if the trial missed an offered decision, which means that it is
 /// nondeterministic.
 void require_met(const decision_set&, const trial_report&);
 

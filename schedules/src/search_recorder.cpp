@@ -39,8 +39,7 @@ bool minimal_sets::add(std::span<const decision_number> numbers) {
         const auto [child, is_new] = children_.insert(edge_of(current, number));
         if (is_new) {
             if (ends_set_.size() >= UINT32_MAX) {
-                throw std::length_error(
-                    "more minimal failing sets than an index of 2^32 nodes holds");
+                throw interrupted("more minimal failing sets than an index of 2^32 nodes holds");
             }
             child = static_cast<node>(ends_set_.size());
             ends_set_.push_back(false);

@@ -289,7 +289,7 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
             .run(*baseline);
         // A search that ran to its end must have accounted for every subset.
         if (!record.is_cut_by_stop() && rule.subsets() != sizes) {
-            throw std::logic_error(
+            throw trial_diverged(
                 "a decision of the undisturbed run is not offered every time its site is met: "
                 "search without the reduction");
         }

@@ -354,7 +354,7 @@ TEST(exhaust_static, refuses_a_reduction_that_would_miscount) {
         return report;
     });
     EXPECT_EQ(exhaust_static(trials, {}).schedules, 6u);
-    EXPECT_THROW((void)exhaust_static(trials, {}, {.reduce = true}), std::logic_error);
+    EXPECT_THROW((void)exhaust_static(trials, {}, {.reduce = true}), trial_diverged);
 }
 
 TEST(exhaust_dynamic, refuses_a_trial_that_does_not_meet_what_was_offered) {
@@ -363,7 +363,7 @@ TEST(exhaust_dynamic, refuses_a_trial_that_does_not_meet_what_was_offered) {
         if (set.size() > 1) report.met.back() = false;
         return report;
     });
-    EXPECT_THROW((void)exhaust_dynamic(trials, {}), std::logic_error);
+    EXPECT_THROW((void)exhaust_dynamic(trials, {}), trial_diverged);
     EXPECT_NO_THROW((void)exhaust_dynamic(trials, {}, {.decisions_max = 1}));
 }
 

@@ -123,7 +123,7 @@ unit_outcome run_unit(const session&, const exhaustive_search& search, const uni
         result.unit.digest = found.digest;
         result.unit.note = "bound: " + in_words(search.plan);
         if (place.index == 0) trials.compare_with_twin();
-    } catch (const std::logic_error& problem) {
+    } catch (const trial_diverged& problem) {
         leak = nondeterminism{base, {0, problem.what(), "a trial of it"}};
     }
     if (found.lost != 0) {

@@ -278,7 +278,7 @@ search_result search(const exhaust_arguments& args, const subject& target, const
         if (!at_once)
             std::for_each(result.found.minimal_failing.begin(), result.found.minimal_failing.end(),
                           failing);
-    } catch (const std::logic_error& error) {
+    } catch (const trial_diverged& error) {
         // The search detected nondeterminism before the sentinel did.
         if (!trials.leak())
             result.leak = nondeterminism{target.base, {0, error.what(), "a trial of it"}};

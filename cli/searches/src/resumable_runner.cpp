@@ -134,7 +134,7 @@ bool resumable_runner::read(const trial_request& request) {
     record_header record;
     std::memcpy(&record, block_.data() + taken_, sizeof record);
     if (record.request != digest_of(request)) {
-        throw std::logic_error("the search asks for other trials than when it wrote " + file_);
+        throw trial_diverged("the search asks for other trials than when it wrote " + file_);
     }
     frame_reader(std::span(block_).subspan(taken_ + sizeof record, record.bytes)).take(report_);
     taken_ += sizeof record + record.bytes;

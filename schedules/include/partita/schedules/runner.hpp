@@ -4,6 +4,7 @@
 #include <exception>
 #include <functional>
 #include <span>
+#include <stdexcept>
 #include <utility>
 
 #include <partita/schedules/trial.hpp>
@@ -17,6 +18,11 @@ struct interrupted : std::exception {
     explicit interrupted(const char* cause) : reason(cause) {}
     [[nodiscard]] const char* what() const noexcept override { return reason; }
     const char* reason = "interrupted";  ///< a literal
+};
+
+/// Thrown when a search observes that a trial is not a function of its schedule.
+struct trial_diverged : std::logic_error {
+    using logic_error::logic_error;
 };
 
 /// Runs trials of one application for searches, shrinks and replays. Implementations run them in
@@ -43,7 +49,7 @@ class runner {
     /// How many requests keep this runner busy: searches hand over batches of this size.
     [[nodiscard]] virtual std::size_t batch_size() const = 0;
 
-    /// Runs one trial. Throws std::logic_error if the runner has stopped.
+    /// Runs one trial. Throws trial_diverged if the runner has stopped because of nondeterminism.
     [[nodiscard]] trial_report run_one(const trial_request&);
 };
 

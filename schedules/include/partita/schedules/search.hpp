@@ -108,14 +108,14 @@ struct certificate {
 };
 
 /// Tries every subset of the decisions that `base` offers (Partisan's powerset), smallest first,
-/// then in site order. A subset has at most one alternative per site. Throws std::logic_error if
+/// then in site order. A subset has at most one alternative per site. Throws trial_diverged if
 /// the requirement of `reduce` is violated.
 [[nodiscard]] certificate exhaust_static(runner&, const schedule& base, const exhaust_options& = {},
                                          const progress_function& = {},
                                          const failing_function& = {});
 
 /// Branches on each decision actually offered: every distinct execution once, fewest decisions
-/// first. Throws std::logic_error when a trial does not meet a decision that was offered to it: the
+/// first. Throws trial_diverged when a trial does not meet a decision that was offered to it: the
 /// application is then not a function of its schedule.
 [[nodiscard]] certificate exhaust_dynamic(runner&, const schedule& base,
                                           const exhaust_options& = {},
