@@ -156,7 +156,8 @@ campaign_unit unit_in(const store::statement& row) {
     unit.failing = count_in(row, 3);
     unit.inconclusive = count_in(row, 4);
     unit.digest = parse_hex(row.text(5)).value_or(0);
-    for (const unit_end each : {unit_end::cut_short, unit_end::nondeterministic}) {
+    unit.end = unit_end::cut_short;  // an unknown word must not count as complete
+    for (const unit_end each : {unit_end::complete, unit_end::nondeterministic}) {
         if (row.text(6) == to_text(each)) unit.end = each;
     }
     unit.note = row.text(7);

@@ -244,9 +244,11 @@ std::vector<node_id> read_fault::faulty() const {
 }
 
 std::vector<node_id> cut_off_by(const std::vector<std::vector<node_id>>& groups) {
-    const auto largest = std::max_element(
-        groups.begin(), groups.end(),
-        [](const auto& one, const auto& other) { return one.size() <= other.size(); });
+    // The last of the largest groups.
+    const auto largest =
+        std::minmax_element(groups.begin(), groups.end(), [](const auto& one, const auto& other) {
+            return one.size() < other.size();
+        }).second;
     std::vector<node_id> all;
     for (auto each = groups.begin(); each != groups.end(); ++each) {
         if (each != largest) all.insert(all.end(), each->begin(), each->end());

@@ -20,10 +20,12 @@ foreign_actor::~foreign_actor() {
 }
 
 void* foreign_actor::allocate_cleared(std::size_t count, std::size_t size) {
+    if (size != 0 && count > SIZE_MAX / size) throw std::bad_alloc();
     return std::memset(allocate(count * size), 0, count * size);
 }
 
 void* foreign_actor::resize(void* old, std::size_t size) {
+    if (size > SIZE_MAX - sizeof(block)) throw std::bad_alloc();
     block* const original = old == nullptr ? nullptr : static_cast<block*>(old) - 1;
     block header{&current_->blocks_, current_->blocks_.previous};
     if (original != nullptr) header = *original;

@@ -162,6 +162,8 @@ class rehearsal::sandbox final : private clock_port,
         handler_cell cell(origin.body->copy());
         cell.id = origin.id;
         cell.name = origin.name;
+        if (!origin.name.empty())
+            cell.name_digest = actor_id::named(origin.id.node, origin.name).local;
         cell.take(home, envelopes_.copy(message), event_kind::deliver);
         if (!cell.alive || home.delivery || home.by_tree) is_isolated_ = false;
         if (!is_isolated_) {

@@ -44,7 +44,8 @@ class simulated_storage final : public storage_port {
         return all;
     }
     file_port& files() override {
-        if (!files_) files_.emplace(node_, *watcher_);
+        static const disk_watcher no_watcher;  // for a handler that continues after the crash
+        if (!files_) files_.emplace(node_, watcher_ == nullptr ? no_watcher : *watcher_);
         return *files_;
     }
     void write(const storage_batch&, envelope_ptr receipt, clock_port&) override;

@@ -50,7 +50,7 @@ std::optional<std::string> canonical_decimal(std::string_view text) {
     if (take_one_of(text, ".")) digits += take_digits(text);
     if (!text.empty()) {
         if (!take_one_of(text, "eE")) return std::nullopt;
-        take_one_of(text, "+");
+        if (take_one_of(text, "+") && text.starts_with('-')) return std::nullopt;
         const auto exponent = parse_number<int>(text, -400, 400);
         if (!exponent) return std::nullopt;
         point += *exponent;

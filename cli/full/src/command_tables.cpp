@@ -84,13 +84,14 @@ int print_tables(const tables_arguments& args) {
             print(std::string(each->name) + ": " + std::string(each->about) + "\n  (" +
                   std::string(each->source) + ")\n" + part);
         }
-        if (args.list) continue;
         std::vector<std::string> rows;
-        each->make({args.seed, static_cast<double>(args.scale) / 100, [&](const study_row& row) {
-                        missed += row.holds() ? 0 : 1;
-                        rows.push_back(row_as_json(row));
-                        if (!args.json) print(printed_row(row));
-                    }});
+        if (!args.list)
+            each->make(
+                {args.seed, static_cast<double>(args.scale) / 100, [&](const study_row& row) {
+                     missed += row.holds() ? 0 : 1;
+                     rows.push_back(row_as_json(row));
+                     if (!args.json) print(printed_row(row));
+                 }});
         objects.push_back(json_object{}
                               .text("table", each->name)
                               .text("source", each->source)

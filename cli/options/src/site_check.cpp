@@ -18,7 +18,7 @@
 namespace partita::cli {
 namespace {
 
-/// Intended limit on probe trials, each of which omits one message.
+/// Limit on probe trials, each of which omits one message.
 constexpr std::size_t probes_max = 256;
 
 /// The word before the ordinal.
@@ -60,7 +60,7 @@ std::set<std::string> types_sent(const application& application, const schedule&
     for (const std::string_view label : undisturbed) {
         const bool at_node =
             label.find(" at ") != std::string::npos || label.find(" after ") != std::string::npos;
-        if (at_node || probes++ == probes_max) continue;
+        if (at_node || probes++ >= probes_max) continue;
         probe.deviations = {{"omit", site_label(label), {}}};
         add_types(sites_of(), types);
     }

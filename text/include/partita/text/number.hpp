@@ -17,7 +17,7 @@ namespace partita {
 /// Parses all of `text` as a decimal number in [minimum, maximum]. Signed types allow a `-`.
 template <typename Number = std::uint64_t>
 [[nodiscard]] std::optional<Number> parse_number(
-    std::string_view text, Number minimum = std::numeric_limits<Number>::min(),
+    std::string_view text, Number minimum = std::numeric_limits<Number>::lowest(),
     Number maximum = std::numeric_limits<Number>::max()) {
     Number number = 0;
     const char* const end = text.data() + text.size();
