@@ -22,7 +22,7 @@ constexpr std::array custom_sites{site_form{
     .argument = fault_word::rest,
     .required = true,
     .own = nullptr,
-    .about = "a fault of the application's own begins, on that node if it strikes single ones",
+    .about = "a custom fault begins, on that node if it affects single nodes",
     .offered =
         [](const site_offer& offer) {
             std::vector<fault_arguments> all;

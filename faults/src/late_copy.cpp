@@ -24,22 +24,22 @@ constexpr std::array late_copy_windows{window_form{
         return std::vector{duplication(words.node.name(), words.peer ? words.peer->name() : "")};
     }}};
 
-constexpr std::array late_copy_sites{site_form{
-    .verb = "duplicate",
-    .place = site_place::leaving,
-    .keyword = "by",
-    .argument = fault_word::time,
-    .required = true,
-    .own = nullptr,
-    .about = "it arrives twice, a copy that much later: what was sent meanwhile comes first",
-    .offered = offered_by_size<fault_kind::late_copy>,
-    .fits = fits_every_message,
-    .act = [](const fault_arguments& words, const passing&,
-              nemesis&) { return repeat_later(words); },
-    .weaker =
-        [](const fault_arguments&, const site_label& site, const site_label&) {
-            return std::vector{deviation{"duplicate", site, {}}};
-        }}};
+constexpr std::array late_copy_sites{
+    site_form{.verb = "duplicate",
+              .place = site_place::leaving,
+              .keyword = "by",
+              .argument = fault_word::time,
+              .required = true,
+              .own = nullptr,
+              .about = "a copy arrives after that delay; messages sent in between arrive first",
+              .offered = offered_by_size<fault_kind::late_copy>,
+              .fits = fits_every_message,
+              .act = [](const fault_arguments& words, const passing&,
+                        nemesis&) { return repeat_later(words); },
+              .weaker =
+                  [](const fault_arguments&, const site_label& site, const site_label&) {
+                      return std::vector{deviation{"duplicate", site, {}}};
+                  }}};
 
 constexpr std::array late_copy_sizes{duration(usually)};
 

@@ -217,12 +217,12 @@ constexpr std::array partition_sites{
                   [](const fault_arguments&, const site_label& site, const site_label&) {
                       return std::vector{deviation{"isolate", site, {}}};
                   }},
-    cut_site("mute", "from then on nobody hears the node", fits_one_way<true, false>,
+    cut_site("mute", "all later messages from the node are lost", fits_one_way<true, false>,
              cut_one_way<direction::send>,
              [](const fault_arguments& words, const site_label& site, const site_label& message) {
                  return weaker_cut("mute", words, site, message);
              }),
-    cut_site("deafen", "from then on it hears nobody", fits_one_way<false, true>,
+    cut_site("deafen", "all later messages to the node are lost", fits_one_way<false, true>,
              cut_one_way<direction::receive>,
              [](const fault_arguments& words, const site_label& site, const site_label& message) {
                  return weaker_cut("deafen", words, site, message);

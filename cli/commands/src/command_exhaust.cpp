@@ -112,7 +112,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
     });
     if (args.reduce && of_nodes) {
         throw failure(
-            "--reduce: expected faults of messages only: what befalls a node decides "
+            "--reduce: expected faults of messages only: a fault of a node decides "
             "which of its events still come");
     }
     if (args.symmetry && args.part) throw failure("--symmetry: expected no --part");

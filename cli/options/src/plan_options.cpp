@@ -161,7 +161,7 @@ fault_plan at_sites(fault_plan plan, const plan_options& options) {
         if (!row_of(kind).sites.empty()) continue;
         if (cli::names(options, kind)) {
             throw failure("--kinds " + std::string(to_text(kind)) +
-                          ": expected faults that strike at a message or an event of a node; those "
+                          ": expected faults that occur at a message or an event of a node; those "
                           "between steps are for 'explore'");
         }
         (void)plan.allow(kind, 0);

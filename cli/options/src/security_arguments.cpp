@@ -20,7 +20,7 @@ std::string secret_in(const std::string& file) {
     constexpr mode_t others = S_IROTH | S_IWOTH;
     if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
         (status.st_mode & others) != 0) {
-        complain(file + ": everybody on this machine may read the secret (chmod 600)");
+        complain(file + ": all users of this machine can read the secret (chmod 600)");
     }
     return secret;
 }

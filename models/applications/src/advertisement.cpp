@@ -28,12 +28,12 @@ constexpr planted_bug planted[] = {
      "wait 2s\n"
      "fault crash n2\n"
      "fault restart n2\n"},
-    {"V3", "told-once", "news are told once, whether they were heard or not",
+    {"V3", "told-once", "updates are sent once and never repeated",
      "Demers et al. 1987, section 1.2: direct mail",
      "app advertisement bug=told-once nodes=3\n"
      "fault partition { n2 } { n1 n3 }\n"
      "wait 6s\n"},
-    {"V4", "does-not-wait", "a client goes on though nobody hears of it",
+    {"V4", "does-not-wait", "a client continues without an acknowledgement",
      "Meiklejohn and Van Roy, PPDP 2015, section 6: it is shown too often by who is offline",
      "app advertisement bug=does-not-wait nodes=3\n"
      "fault partition { n2 } { n1 n3 }\n"

@@ -32,7 +32,7 @@ n3 add &
 n1 add
 skew n1 at receive n3 -> n1 ask #2 by +750ms
 )"},
-    {"L4", "forgets-number", "the numbers of leases begin anew when n1 restarts",
+    {"L4", "forgets-number", "lease numbers are reset when n1 restarts",
      "Burrows, Chubby, 2006, section 2.4", R"(app leased-lock bug=forgets-number
 n3 add &
 n2 add

@@ -302,10 +302,11 @@ application to_all() {
         .always("reliable",
                 "what a node that stays up has, all deliver that stay up and are connected with it",
                 all_deliver)
-        .always({{"thrifty", "when all had one broadcast in peace, the next costs a message a node",
-                  one_message_a_node, by_actor},
-                 {"asks-the-living", "nobody asks a node for a message that it knows to be gone",
-                  only_the_living_are_asked, by_actor}})
+        .always(
+            {{"thrifty", "when all had one broadcast in peace, the next costs a message a node",
+              one_message_a_node, by_actor},
+             {"asks-the-living", "no node requests a message from a node that it knows has left",
+              only_the_living_are_asked, by_actor}})
         .bounds(bounds);
 }
 

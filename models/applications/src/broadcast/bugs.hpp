@@ -11,7 +11,7 @@ inline constexpr planted_bug bugs[] = {
      "app broadcast by=actor nodes=2 bug=asks-once\n"
      "n1 broadcast 1\n"
      "omit n2 -> n1 graft #1\n"},
-    {"B2", "deaf-to-prune", "who is told to hand on no more does so all the same",
+    {"B2", "deaf-to-prune", "a node keeps forwarding after a prune",
      "n0-computer/iroh-gossip 0abface: the eager relation has to be symmetric",
      "app broadcast by=actor nodes=3 bug=deaf-to-prune\n"
      "n1 broadcast 1\n"
@@ -33,7 +33,7 @@ inline constexpr planted_bug bugs[] = {
      "n1 broadcast 1\n"
      "wait 1s\n"
      "n2 broadcast 2\n"},
-    {"B5", "asks-the-dead", "who is gone stays among those to be asked for a message",
+    {"B5", "asks-the-dead", "a node that has left is still asked for missing messages",
      "Leitao et al. 2007, algorithm 3: NeighborDown removes it from `missing`",
      "app broadcast by=actor nodes=2 bug=asks-the-dead\n"
      "n1 broadcast 1\n"

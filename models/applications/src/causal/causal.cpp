@@ -195,7 +195,7 @@ application bss() {
         .commands_most(16)
         .clients_most(4)
         .workload({"n1 broadcast 1", "n2 reply 2"})
-        .always("causal-order", "nobody delivers a message before what happened before it",
+        .always("causal-order", "no node delivers a message before its causal predecessors",
                 delivers_in_causal_order)
         .always("no-duplication", "a node delivers a message once", delivers_once)
         .always("no-creation", "only what was broadcast is delivered", delivers_what_was_made)

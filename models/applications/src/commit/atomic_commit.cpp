@@ -154,14 +154,13 @@ std::optional<finding> nonblocking(const evidence& trial) {
 
 std::vector<property> commitment_properties() {
     // A reversal comes first: it makes decisions differ, too.
-    return {
-        {"AC2", "nobody reverses a decision", no_reversal},
-        {"AC1", "all that decide decide the same", agreement},
-        {"AC3", "what is committed had everybody's yes", unanimity},
-        {"AC4", "without failures, what had everybody's yes is committed", no_idle_abort},
-        {"AC5", "who can be told a decision is", termination},
-        {"nonblocking", "nobody that is up ends in doubt; this protocol does block", nonblocking,
-         [](const settings& settings) { return settings.is("require", "nonblocking"); }}};
+    return {{"AC2", "no node reverses a decision", no_reversal},
+            {"AC1", "all that decide decide the same", agreement},
+            {"AC3", "a commit requires that all nodes voted yes", unanimity},
+            {"AC4", "without failures, a unanimous yes is committed", no_idle_abort},
+            {"AC5", "every node that can learn the decision does", termination},
+            {"nonblocking", "no running node ends in doubt; this protocol does block", nonblocking,
+             [](const settings& settings) { return settings.is("require", "nonblocking"); }}};
 }
 
 // ---- client commands ---------------------------------------------------------------------------
@@ -204,7 +203,7 @@ application atomic_commit() {
         .nodes({.least = 2, .most = 9, .usual = 3})
         .option({"require",
                  "promised",
-                 "what is checked besides AC1 to AC5",
+                 "what is checked in addition to AC1 to AC5",
                  {"promised", "nonblocking"}})
         .option({"resend", "on", "decisions are sent until acknowledged; off: once", {"on", "off"}})
         .option(bug::option())

@@ -91,7 +91,7 @@ crash n1 at receive n3 -> n1 vote_cast #1
 
 /// Bugs that Partisan's lampson_2pc and skeen_3pc have without a `bug` parameter.
 inline constexpr planted_bug lampson_bugs[] = {
-    {"T2", "commit-sent-once", "the caller is told ok, and no commit is sent again",
+    {"T2", "commit-sent-once", "the caller receives ok, and a lost commit is not resent",
      "Partisan protocols/lampson_2pc.erl", R"(app lampson-2pc nodes=4
 n1 broadcast 42
 omit n1 -> n3 commit #1

@@ -105,7 +105,7 @@ application_builder commit_application(std::string_view name, std::string_view s
         .nodes({.least = 2, .most = 16, .usual = 4})
         .option({"late-commit",
                  "delivered",
-                 "what becomes of a commit that comes after an abort; Partisan delivers it",
+                 "how a commit after an abort is handled; Partisan delivers it",
                  {"delivered", "ignored"}})
         .model(common::used_values{})
         .command(common::with_new_value(0, {.usage = "broadcast VALUE",

@@ -24,7 +24,7 @@ command_definition with_new_value(std::size_t argument, command_definition defin
 
 command_definition idle_command(std::vector<std::string> durations) {
     return {.usage = "idle DURATION",
-            .about = "nothing for so long, so that news can spread",
+            .about = "waits for this long, so that updates can spread",
             .run =
                 [](fiber_context& self, const command& request) {
                     const auto time = parse_duration(request.arguments[0]);

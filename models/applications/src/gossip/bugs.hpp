@@ -12,7 +12,7 @@ inline constexpr planted_bug bugs[] = {
      "n1 put x 1\n"
      "wait 1s\n"
      "n1 delete x\n"},
-    {"G2", "early-collection", "a certificate is forgotten when its time is over, whoever lacks it",
+    {"G2", "early-collection", "an expired certificate is deleted even if a node lacks it",
      "Demers et al. 1987, section 2.1: dormant certificates; moby/libnetwork#1307",
      "app gossip nodes=2 protocol=anti-entropy bug=early-collection\n"
      "n1 put x 1\n"

@@ -28,7 +28,7 @@ inline constexpr planted_bug bugs[] = {
      "n2 read x\n"
      "omit n1 -> n2 put_object #1\n"
      "omit n1 -> n3 put_object #1\n"},
-    {"P11", "no-query", "a writer asks nobody for the last timestamp",
+    {"P11", "no-query", "a writer does not query the last timestamp",
      "Lynch and Shvartsman, Robust emulation of shared memory, 1997",
      "app kv atomic=on bug=no-query\n"
      "n2 write x 1\n"
@@ -49,7 +49,7 @@ inline constexpr planted_bug bugs[] = {
 
 /// Bugs in hints and read repair, which alone ensure convergence if no node crashes.
 inline constexpr planted_bug repair_bugs[] = {
-    {"P3", "blind-repair", "a read repair overwrites whatever is there",
+    {"P3", "blind-repair", "a read repair overwrites any stored value",
      "Partisan, protocols/alsberg_day_acked.erl",
      "app kv bug=blind-repair exchange=off consistency=eventual\n"
      "n2 read x &\n"

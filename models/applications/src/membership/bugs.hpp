@@ -27,7 +27,7 @@ inline constexpr planted_bug hyparview_bugs[] = {
      "lasp-lang/partisan#75: nodes that start together make islands",
      "app membership nodes=7 overlay=hyparview-first-contact seed=16791\n"},
     {"H7", "hyparview-tests-when-sending",
-     "who is gone keeps its place until a shuffle is sent there, and others are refused it",
+     "a node that has left blocks its slot until a shuffle is sent to it",
      "Leitao, Pereira, Rodrigues, DSN 2007, section 5: whether the failure detector is that slow",
      "app membership nodes=7 overlay=hyparview-tests-when-sending:shuffle_every=30s\n"
      "fault crash n3\n"},

@@ -258,7 +258,7 @@ application_builder tested_by(std::function<promises(const settings&)> limits) {
         .command(command_named("join", "it belongs again", true))
         .workload({"wait 10s"})
         .always("connected", "there is a way from each node to each", all_are_connected)
-        .always("in-step", "no view has who is gone", views_are_in_step)
+        .always("in-step", "no view contains a node that has left", views_are_in_step)
         .always("bounds", "views are as promised",
                 [limits = std::move(limits)](const evidence& trial) {
                     return promises_are_kept(trial, limits(trial.settings));

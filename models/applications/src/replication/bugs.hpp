@@ -11,7 +11,7 @@ inline constexpr planted_bug bugs[] = {
 n1 write x 1
 omit n1 -> n2 replicate #1
 )"},
-    {"P2", "arrival-order", "a backup takes entries as they arrive, whatever their place",
+    {"P2", "arrival-order", "a backup takes entries in order of arrival, not by position",
      "Partisan protocols/alsberg_day.erl", R"(app primary-backup variant=acked bug=arrival-order
 n3 write x 1 &
 n1 write y 2
@@ -35,7 +35,7 @@ n1 write x 1
 n1 write x 1
 omit n1 -> n2 replicate #1
 )"},
-    {"P6", "no-recheck", "who is left after a change of view has all, but nobody looks",
+    {"P6", "no-recheck", "pending writes are not checked again after a view change",
      "Partisan protocols/alsberg_day_acked_membership.erl",
      R"(app primary-backup variant=membership bug=no-recheck
 n1 write x 1
@@ -48,7 +48,7 @@ fault partition { n1 } { n2 n3 }
 n1 read x
 n2 write x 1
 )"},
-    {"P8", "no-transfer", "a new primary begins with its own log, whatever others have",
+    {"P8", "no-transfer", "a new primary ignores the logs of other nodes",
      "Partisan protocols/alsberg_day_acked_membership.erl",
      R"(app primary-backup variant=membership bug=no-transfer
 n1 write x 1

@@ -48,7 +48,7 @@ constexpr std::array statements{
     statement{"read KEY", "its value", "SELECT value FROM pair WHERE key = ?1", false},
     statement{"checkpoint", "copies the WAL, if there is one, into the database",
               "PRAGMA wal_checkpoint(TRUNCATE)", false},
-    statement{"vacuum", "writes the whole database anew", "VACUUM", false},
+    statement{"vacuum", "rewrites the whole database", "VACUUM", false},
 };
 #undef PARTITA_COPIES
 
