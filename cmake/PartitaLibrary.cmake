@@ -10,7 +10,14 @@
 function(partita_add_library name)
     cmake_parse_arguments(
         PARSE_ARGV 1 arg "INTERNAL" "PRECOMPILED" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
-    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/src/*.cpp)
+    set(include_root ${CMAKE_CURRENT_SOURCE_DIR}/include)
+    if(arg_INTERNAL AND NOT EXISTS ${include_root})
+        # Headers are next to the sources, and are included by their path: <cli/options/files.hpp>.
+        set(include_root ${PROJECT_SOURCE_DIR})
+        file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
+    else()
+        file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/src/*.cpp)
+    endif()
 
     set(target partita_${name})
     if(sources)
@@ -44,8 +51,7 @@ function(partita_add_library name)
     target_compile_options(${target} ${scope} -ffp-contract=off)
     target_link_libraries(${target} ${scope} ${arg_PUBLIC})
     target_include_directories(
-        ${target} ${scope} $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
-        $<INSTALL_INTERFACE:include>)
+        ${target} ${scope} $<BUILD_INTERFACE:${include_root}> $<INSTALL_INTERFACE:include>)
 
     set_property(GLOBAL APPEND PROPERTY PARTITA_LIBRARIES ${name})
     if(NOT arg_INTERNAL)

@@ -12,5 +12,5 @@ foreach(file IN ITEMS CMakeLists.txt README.md main.cpp .gitignore .github/workf
     file(READ ${path} text)
     string(APPEND starter_files "{\"${file}\", R\"~~~(${text})~~~\"},\n")
 endforeach()
-configure_file(src/starter_files.hpp.in generated/starter_files.hpp @ONLY)
+configure_file(starter_files.hpp.in generated/starter_files.hpp @ONLY)
 target_include_directories(partita_commands PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

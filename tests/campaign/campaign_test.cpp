@@ -6,8 +6,8 @@
 #include <gtest/gtest.h>
 
 #include <any_draws.hpp>
-#include <partita/campaign/campaign.hpp>
-#include <partita/report/failure.hpp>
+#include <cli/campaign/campaign.hpp>
+#include <cli/report/failure.hpp>
 #include <partita/text/list.hpp>
 #include <relay_application.hpp>
 #include <temporary_directory.hpp>

@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
-#include <partita/campaign/engines.hpp>
-#include <partita/report/failure.hpp>
+#include <cli/campaign/engines.hpp>
+#include <cli/report/failure.hpp>
 
 namespace partita::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include <any_draws.hpp>
-#include <partita/campaign/shell_words.hpp>
+#include <cli/campaign/shell_words.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {

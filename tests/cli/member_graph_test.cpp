@@ -1,6 +1,6 @@
 // Who sees whom, as `partita members --graph` tells it.
 
-#include <partita/nodes/member_graph.hpp>
+#include <cli/nodes/member_graph.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

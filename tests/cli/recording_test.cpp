@@ -11,7 +11,7 @@
 #include <partita/runtime/overlay.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include <partita/cluster/recording.hpp>
+#include <cli/cluster/recording.hpp>
 
 namespace partita::test {
 namespace {

@@ -72,7 +72,7 @@ OUTSIDE = ("runtime/src/net/", "runtime/discovery/")
 # Where a third party may be included: prefixes of paths.
 THIRD_PARTIES = {
     "nlohmann/": ("text/src/",),
-    "pugixml.hpp": ("cli/report/src/",),
+    "pugixml.hpp": ("cli/report/",),
     "boost/asio": ("runtime/src/net/",),
     "boost/": ("runtime/",),
     "openssl/": ("runtime/src/net/", "corpus/src/"),
@@ -245,7 +245,7 @@ def include_findings(path, raw_lines):
         room = room_of(path)
         if room is None:
             continue
-        ours = re.match(r"partita/(\w+)/", name)
+        ours = re.match(r"(?:partita|cli)/(\w+)/", name)
         own = {room.split("/")[-1], "cli" if room == "cli/commands" else "text", "text"}
         if ours and ours.group(1) in ROOMS and ours.group(1) not in LAW[room] | own:
             allowed = ", ".join(sorted(LAW[room] | own))
@@ -389,6 +389,7 @@ def self_cases():
     yield "law", False, "sim/src/a.cpp", "#include <partita/runtime/ids.hpp>"
     yield "law", True, "corpus/src/a.cpp", "#include <partita/runtime/ids.hpp>"
     yield "law", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
+    yield "law", True, "cli/report/a.cpp", "#include <cli/options/files.hpp>"
     yield "umbrella", True, "sim/src/a.cpp", "#include <partita/partita.hpp>"
     yield "third party", True, "schedules/include/a.hpp", guard + "#include <nlohmann/json.hpp>"
     yield "third party", False, "text/src/a.cpp", "#include <nlohmann/json.hpp>"

@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
+#include <cli/options/files.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <cli/report/terminal.hpp>
 #include <overlay_page.hpp>
-#include <partita/options/files.hpp>
-#include <partita/options/trial_options.hpp>
-#include <partita/report/failure.hpp>
-#include <partita/report/session.hpp>
-#include <partita/report/terminal.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <partita/sim/latency.hpp>

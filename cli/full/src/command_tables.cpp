@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include <partita/report/failure.hpp>
-#include <partita/report/session.hpp>
-#include <partita/report/terminal.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <cli/report/terminal.hpp>
 #include <partita/studies/tables.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>

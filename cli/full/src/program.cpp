@@ -1,9 +1,9 @@
 #include <partita/cli/program.hpp>
 
-#include <partita/commands/command_line.hpp>
+#include <cli/commands/command_line.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
 #include <partita/discovery/discovery.hpp>
-#include <partita/report/failure.hpp>
-#include <partita/report/terminal.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/socket_node.hpp>
 

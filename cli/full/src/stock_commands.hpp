@@ -1,7 +1,7 @@
 #pragma once
 
-#include <partita/options/declaration.hpp>
-#include <partita/report/session.hpp>
+#include <cli/options/declaration.hpp>
+#include <cli/report/session.hpp>
 
 /// The sub-commands about stock applications and studies.
 namespace partita::cli {

@@ -5,7 +5,7 @@
 
 #include <partita/schedules/codec.hpp>
 
-#include <partita/report/failure.hpp>
+#include <cli/report/failure.hpp>
 
 namespace partita::cli {
 namespace {

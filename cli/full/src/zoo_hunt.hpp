@@ -8,9 +8,9 @@
 
 #include <partita/applications/zoo.hpp>
 
-#include <partita/options/trial_options.hpp>
+#include <cli/options/trial_options.hpp>
 
-#include <partita/searches/exploration.hpp>
+#include <cli/searches/exploration.hpp>
 
 namespace partita::cli {
 

@@ -3,11 +3,11 @@
 
 #include <partita/runtime/overlay.hpp>
 
-#include <partita/options/plan_options.hpp>
-#include <partita/options/reproduction.hpp>
-#include <partita/report/failure.hpp>
-#include <partita/report/outcome_text.hpp>
-#include <partita/report/terminal.hpp>
+#include <cli/options/plan_options.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>

@@ -1,6 +1,6 @@
 #include <partita/cli/program.hpp>
 
-#include <partita/commands/command_line.hpp>
+#include <cli/commands/command_line.hpp>
 
 int partita::run_program(int argc, char** argv, std::vector<application> applications) {
     return cli::run_command_line(argc, argv, std::move(applications), {});

@@ -9,7 +9,7 @@
 #include <partita/schedules/search.hpp>
 #include <partita/trials/run.hpp>
 
-#include <partita/report/outcome_text.hpp>
+#include <cli/report/outcome_text.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>

@@ -4,11 +4,11 @@
 
 #include <partita/schedules/codec.hpp>
 
-#include <partita/options/files.hpp>
-#include <partita/options/replaying.hpp>
-#include <partita/report/failure.hpp>
-#include <partita/report/outcome_text.hpp>
-#include <partita/report/terminal.hpp>
+#include <cli/options/files.hpp>
+#include <cli/options/replaying.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
 #include "test_name.hpp"
 
 namespace partita {

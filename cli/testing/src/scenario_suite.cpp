@@ -6,9 +6,9 @@
 
 #include <partita/trials/scenario.hpp>
 
-#include <partita/options/schedule_source.hpp>
-#include <partita/report/failure.hpp>
-#include <partita/report/session.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
 #include <partita/workers/isolation.hpp>
 #include "test_name.hpp"
 

@@ -1,0 +1,215 @@
+#include <cli/campaign/campaign.hpp>
+
+#include <algorithm>
+#include <functional>
+
+#include <CLI/CLI.hpp>
+
+#include <cli/campaign/shell_words.hpp>
+#include <cli/options/files.hpp>
+#include <cli/report/failure.hpp>
+#include <partita/corpus/corpus.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint64_t units_max = 1'000'000;
+
+/// The options of a line: only those that affect the results. Options that control execution belong
+/// to the command that runs the campaign.
+struct line_arguments {
+    trial_options trial;
+    plan_options plan;
+    std::string seeds = "1";
+    std::uint64_t trials = 10'000;
+    std::uint64_t commands = 0;
+    std::uint64_t parts = 1;
+    std::string from;
+};
+
+struct seed_range {
+    std::uint64_t first = 1;
+    std::uint64_t last = 1;
+};
+
+seed_range seeds_in(const std::string& text) {
+    const std::size_t dots = std::min(text.find(".."), text.size());
+    const auto first = parse_number(text.substr(0, dots));
+    const auto last = dots == text.size() ? first : parse_number(text.substr(dots + 2));
+    if (!first || !last || *last < *first || *last - *first >= units_max) {
+        throw failure("--seeds " + text +
+                      ": expected a number, or a range such as 1..100 of up to " +
+                      grouped(units_max));
+    }
+    return {*first, *last};
+}
+
+random_search read_explore(const session& invocation, const line_arguments& args) {
+    if (args.commands != 0 && (args.trial.file || !args.trial.lines.empty()))
+        throw failure("--commands: with --schedule or --with, the workload is fixed");
+    subject target = subject_of(invocation, args.trial);
+    const fault_plan plan =
+        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.of, args.plan),
+                     target.of, target.base.application, args.plan);
+    const auto [first, last] = seeds_in(args.seeds);
+    return {std::move(target), plan, first, last, args.trials, args.commands};
+}
+
+exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
+    subject target = subject_of(invocation, args.trial);
+    const fault_plan plan = exhaustive_plan_of(args.plan, target.of);
+    if (kinds_of(plan).empty())
+        throw failure("--kinds: expected at least one fault that may happen");
+    return {std::move(target), plan, args.parts};
+}
+
+regression_search read_regress(const line_arguments& args, const fs::path& directory) {
+    const fs::path path = directory / args.from;
+    regression_search search;
+    if (fs::is_directory(path)) {
+        for (const fs::path& file : schedule_files_in(path)) {
+            search.all.push_back(read_schedule(file));
+            search.commands.push_back({"replay", (fs::path(args.from) / file.filename()).string()});
+        }
+        return search;
+    }
+    const corpus store = need(corpus::open(path, corpus::access::read));
+    for (counterexample& each : need(store.list())) {
+        stored_schedule& stored = search.all.emplace_back();
+        stored.schedule = each.schedule;
+        stored.name = each.id;
+        stored.in_corpus = true;
+        search.commands.push_back({"replay", each.id, "--corpus", args.from});
+        stored.finding = std::move(each);
+    }
+    return search;
+}
+
+void declare_all(declaration& parser, line_arguments& args) {
+    constexpr number_range any{1, UINT64_MAX};
+    declaration random = parser.sub("explore", "", "");
+    declare(random, args.trial);
+    declare(random, args.plan);
+    random.word({"--seeds,--seed", "FIRST..LAST", ""}, args.seeds);
+    random.number({"--trials", "N", ""}, any, args.trials);
+    random.number({"--commands", "N", ""}, {1, 10'000}, args.commands);
+    declaration exhaustive = parser.sub("exhaust", "", "");
+    declare(exhaustive, args.trial);
+    declare(exhaustive, args.plan);
+    exhaustive.number({"--parts", "N", ""}, {1, 100'000}, args.parts);
+    parser.sub("regress", "", "").word({"FILE|DIR", "", "", true}, args.from);
+}
+
+/// Parses the words like a command line.
+std::string parse_words(std::vector<std::string> words, line_arguments& args) {
+    CLI::App root;
+    root.set_help_flag("");
+    root.require_subcommand(1);
+    declaration parser(root);
+    declare_all(parser, args);
+    std::reverse(words.begin(), words.end());  // CLI11 expects reverse order
+    try {
+        root.parse(std::move(words));
+    } catch (const CLI::ParseError& error) {
+        if (root.get_subcommands().empty())
+            throw failure("expected explore, exhaust or regress, and what they take");
+        throw failure(root.get_subcommands().front()->get_name() + ": " + error.what());
+    }
+    return root.get_subcommands().front()->get_name();
+}
+
+campaign_line read_line(const session& invocation, const word_line& line,
+                        const fs::path& directory) {
+    line_arguments args;
+    const std::string verb = parse_words(line.words, args);
+    if (args.trial.file) args.trial.file = (directory / *args.trial.file).string();
+    campaign_line entry{line.number, line.words, regression_search{}, 0};
+    if (verb == "explore") {
+        random_search search = read_explore(invocation, args);
+        entry.units = search.last_seed - search.first_seed + 1;
+        entry.search = std::move(search);
+    } else if (verb == "exhaust") {
+        entry.units = args.parts;
+        entry.search = read_exhaust(invocation, args);
+    } else {
+        regression_search search = read_regress(args, directory);
+        entry.units = search.all.size();
+        entry.search = std::move(search);
+    }
+    return entry;
+}
+
+/// Returns the external input that the line depends on.
+std::string read_by(const campaign_line& line) {
+    if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
+        return to_json(search->what.base);
+    if (const auto* const search = std::get_if<random_search>(&line.search))
+        return search->what.has_schedule ? to_json(search->what.base) : "";
+    std::string all;
+    if (const auto* const search = std::get_if<regression_search>(&line.search)) {
+        for (const stored_schedule& each : search->all)
+            all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
+    }
+    return all;
+}
+
+/// An error may quote multi-line text.
+std::string one_line(std::string text) {
+    std::replace_if(
+        text.begin(), text.end(),
+        [](char character) { return character == '\n' || character == '\r'; }, ' ');
+    return text;
+}
+
+}  // namespace
+
+campaign parse_campaign(const session& invocation, std::string_view text, const std::string& source,
+                        const fs::path& directory) {
+    campaign result;
+    std::string all;
+    for (const word_line& each : need(shell_words(text, source))) {
+        try {
+            result.lines.push_back(read_line(invocation, each, directory));
+            result.units += result.lines.back().units;
+            if (result.units > units_max)
+                throw failure("more than " + grouped(units_max) + " units of work");
+        } catch (const std::exception& error) {
+            throw failure(source + ":" + std::to_string(each.number) + ": " +
+                          one_line(error.what()));
+        }
+        all +=
+            content_digest(shell_line(each.words)) + content_digest(read_by(result.lines.back()));
+    }
+    if (result.lines.empty()) {
+        throw failure(source +
+                      ": expected a line such as 'explore kv --seeds 1..100 --trials 1000'");
+    }
+    result.digest = content_digest(all);
+    return result;
+}
+
+campaign read_campaign(const session& invocation, const fs::path& file) {
+    return parse_campaign(invocation, read_text_file(file).text, file.string(), file.parent_path());
+}
+
+unit_place unit_at(const campaign& work, std::uint64_t number) {
+    for (const campaign_line& each : work.lines) {
+        if (number < each.units) return {&each, number};
+        number -= each.units;
+    }
+    throw std::out_of_range("no such unit of work");
+}
+
+std::vector<campaign_search> searches_of(const campaign& work) {
+    std::vector<campaign_search> all;
+    for (const campaign_line& each : work.lines)
+        all.push_back({shell_line(each.words), each.units});
+    return all;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include <partita/corpus/campaign_results.hpp>
+
+#include <cli/options/plan_options.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/session.hpp>
+#include <partita/faults/plan.hpp>
+
+/// A campaign is a text file with one search per line, in command-line syntax. Each search is split
+/// into units of work.
+///
+///     explore kv --seeds 1..100 --trials 100
+///     exhaust skeen-3pc --nodes 4 --parts 16
+///     regress regressions
+namespace partita::cli {
+
+/// `explore`: one unit per seed.
+struct random_search {
+    subject what;
+    fault_plan plan;
+    std::uint64_t first_seed = 1;
+    std::uint64_t last_seed = 1;
+    std::uint64_t trials = 10'000;  ///< per seed
+    std::uint64_t commands = 0;
+};
+
+/// `exhaust`: one unit per part; see search_part.
+struct exhaustive_search {
+    subject what;
+    fault_plan plan;
+    std::uint64_t parts = 1;
+};
+
+/// `regress`: one unit per counterexample.
+struct regression_search {
+    std::vector<stored_schedule> all;
+    std::vector<std::vector<std::string>> commands;  ///< to replay each; relative to the campaign
+};
+
+struct campaign_line {
+    std::size_t number = 0;  ///< in the file, from 1
+    std::vector<std::string> words;
+    std::variant<random_search, exhaustive_search, regression_search> search;
+    std::uint64_t units = 0;
+};
+
+struct campaign {
+    std::vector<campaign_line> lines;
+    /// Covers the lines and the files they read, but not comments or whitespace.
+    std::string digest;
+    std::uint64_t units = 0;
+};
+
+/// Reads and validates a campaign. Paths in it are relative to its directory. Throws failure with
+/// the file and line.
+[[nodiscard]] campaign read_campaign(const session&, const std::filesystem::path&);
+/// Like read_campaign, but parses `text`. `source` names it in errors.
+[[nodiscard]] campaign parse_campaign(const session&, std::string_view text,
+                                      const std::string& source,
+                                      const std::filesystem::path& directory);
+
+/// A unit of work: a line and an index within it.
+struct unit_place {
+    const campaign_line* line = nullptr;
+    std::uint64_t index = 0;
+};
+/// Returns unit `number`, counted from 0. Requires: the unit exists.
+[[nodiscard]] unit_place unit_at(const campaign&, std::uint64_t number);
+
+/// Returns the lines in the form stored in results.
+[[nodiscard]] std::vector<campaign_search> searches_of(const campaign&);
+
+}  // namespace partita::cli

@@ -1,0 +1,227 @@
+#include <cli/campaign/campaign_report.hpp>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <span>
+
+#include <cli/options/files.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/report/failure.hpp>
+#include <partita/corpus/corpus.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/schedules/signature.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::cli {
+namespace {
+
+constexpr std::size_t shown_max = 20;
+
+bool fails(const counterexample& found) {
+    return found.status == counterexample_status::open ||
+           found.status == counterexample_status::reproduces;
+}
+
+bool is_plainer(const counterexample& left, const counterexample& right) {
+    return std::pair(fault_count(left.schedule), left.id) <
+           std::pair(fault_count(right.schedule), right.id);
+}
+
+/// The sums over the units of one search.
+struct search_sums {
+    std::uint64_t units = 0;
+    std::uint64_t trials = 0;
+    std::uint64_t failing = 0;
+    std::uint64_t inconclusive = 0;
+    std::string bound;
+    std::vector<const campaign_unit*> open;  ///< incomplete units
+};
+
+search_sums sums_of(const campaign_results& all, std::uint64_t first, std::uint64_t end) {
+    search_sums sums;
+    for (const campaign_unit& each : all.units) {
+        if (each.number < first || each.number >= end) continue;
+        ++sums.units;
+        sums.trials += each.trials;
+        sums.failing += each.failing;
+        sums.inconclusive += each.inconclusive;
+        each.end == unit_end::complete ? void(sums.bound = each.note) : sums.open.push_back(&each);
+    }
+    return sums;
+}
+
+/// Indents all lines but the first and strips trailing newlines.
+std::string indented_lines(std::string text) {
+    while (text.ends_with('\n')) text.pop_back();
+    for (std::size_t offset = text.find('\n'); offset != text.npos;
+         offset = text.find('\n', offset + 1))
+        text.insert(offset + 1, "        ");
+    return text;
+}
+
+/// Calls `visit` with each search and its sums.
+template <typename Visitor>
+void for_each_search(const campaign_results& all, const Visitor& visit) {
+    std::uint64_t first = 0;
+    for (const campaign_search& each : all.searches) {
+        visit(each, sums_of(all, first, first + each.units));
+        first += each.units;
+    }
+}
+
+std::string shards_in_words(const campaign_results& all) {
+    const auto missing = missing_shards(all);
+    if (missing.empty()) return "all shards are in\n";
+    const auto listed = std::span(missing).first(std::min(missing.size(), shown_max));
+    return std::to_string(all.shards.size()) + " of " + counted(all.shards[0].count, "shard") +
+           ", missing " +
+           joined_names(listed, [](const campaign_shard& each) { return to_text(each); }) +
+           (listed.size() < missing.size() ? " and more" : "") + "\n";
+}
+
+/// Returns the first file that contains `id`.
+const std::string& file_with(const campaign_report& report, const std::string& id) {
+    const auto place =
+        std::find_if(report.files.begin(), report.files.end(), [&](const auto& file) {
+            const auto& found = file.results.found;
+            return std::any_of(found.begin(), found.end(),
+                               [&](const counterexample& each) { return each.id == id; });
+        });
+    return place == report.files.end() ? report.files.front().name : place->name;
+}
+
+std::string shortest_id(const std::string& file, const std::string& id) {
+    const auto store = corpus::open(file, corpus::access::read);
+    return store ? short_id(*store, id) : id;
+}
+
+}  // namespace
+
+std::vector<const counterexample*> campaign_report::news() const {
+    std::map<std::string, const counterexample*> plainest;
+    for (const counterexample& each : all.found) {
+        if (!fails(each)) continue;
+        const std::string signature = signature_of(each.schedule, each.violation);
+        if (known.contains(signature)) continue;
+        const counterexample*& best = plainest[signature];
+        if (best == nullptr || is_plainer(each, *best)) best = &each;
+    }
+    std::vector<const counterexample*> found;
+    for (const auto& [signature, each] : plainest) found.push_back(each);
+    std::sort(found.begin(), found.end(),
+              [](const auto* left, const auto* right) { return is_plainer(*left, *right); });
+    return found;
+}
+
+int exit_code_of(const campaign_report& report) {
+    const campaign_results& all = report.all;
+    const auto any = [&](unit_end end) {
+        return std::any_of(all.units.begin(), all.units.end(),
+                           [&](const campaign_unit& each) { return each.end == end; });
+    };
+    if (any(unit_end::nondeterministic)) return exit_code::nondeterministic;
+    const auto found = report.news();
+    const bool violated = std::any_of(found.begin(), found.end(), [](const auto* each) {
+        return each->verdict == verdict::violated;
+    });
+    if (violated) return exit_code::violated;
+    const bool open = !found.empty() || any(unit_end::cut_short) || !all.shards.empty();
+    return open ? exit_code::inconclusive : exit_code::holds;
+}
+
+campaign_report read_report(const std::vector<std::string>& files) {
+    campaign_report report;
+    for (const std::string& file : files)
+        report.files.push_back({file, need(read_campaign_results(file))});
+    report.all = need(merged(report.files));
+    return report;
+}
+
+std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
+    std::vector<counterexample> all;
+    if (std::filesystem::is_directory(corpus_or_directory)) {
+        for (const auto& file : schedule_files_in(corpus_or_directory)) {
+            if (auto read = read_schedule(file); read.finding) all.push_back(*read.finding);
+        }
+    } else {
+        all = need(need(corpus::open(corpus_or_directory, corpus::access::read)).list());
+    }
+    std::set<std::string> signatures;
+    for (const counterexample& each : all) {
+        // Recompute it: the stored signature may come from another version.
+        if (each.status != counterexample_status::fixed)
+            signatures.insert(signature_of(each.schedule, each.violation));
+    }
+    return signatures;
+}
+
+std::string progress_in_words(const campaign_results& all) {
+    std::string text = shards_in_words(all);
+    for_each_search(all, [&](const campaign_search& search, const search_sums& sums) {
+        text += search.line + "\n    " + grouped(sums.units) + " of " +
+                counted(search.units, "unit") + ", " + counted(sums.trials, "trial") + ", " +
+                grouped(sums.failing) + " failing";
+        if (sums.inconclusive != 0) text += ", " + grouped(sums.inconclusive) + " inconclusive";
+        text += (sums.bound.empty() ? "" : "; " + sums.bound) + "\n";
+        for (const campaign_unit* each : sums.open)
+            text += "    " + each->command + ": " + indented_lines(each->note) + "\n";
+    });
+    return text;
+}
+
+std::string news_in_words(const session& store, const campaign_report& report) {
+    const auto found = report.news();
+    const std::string qualifier = report.known.empty() ? "" : "new ";
+    if (found.empty()) return "nothing " + qualifier + "found\n";
+    std::string text = "found " + grouped(found.size()) + " " + qualifier +
+                       (found.size() == 1 ? "signature:\n" : "signatures:\n");
+    for (const counterexample* each : std::span(found).first(std::min(found.size(), shown_max))) {
+        text += "  " + shortest_id(file_with(report, each->id), each->id) + "  " +
+                each->schedule.application.name + "  " + each->violation.property + ": " +
+                each->violation.kind + ": " + each->violation.explanation + "\n";
+    }
+    if (found.size() > shown_max) text += "  and " + grouped(found.size() - shown_max) + " more\n";
+    const std::string& file = file_with(report, found.front()->id);
+    return text + replay_line(store, shortest_id(file, found.front()->id), file);
+}
+
+std::string json_of(const campaign_report& report) {
+    std::vector<std::string> searches;
+    for_each_search(report.all, [&](const campaign_search& search, const search_sums& sums) {
+        std::vector<std::string> open;
+        for (const campaign_unit* each : sums.open) {
+            open.push_back(json_object{}
+                               .text("command", each->command)
+                               .text("end", to_text(each->end))
+                               .text("note", each->note)
+                               .done());
+        }
+        searches.push_back(json_object{}
+                               .text("search", search.line)
+                               .number("units", search.units)
+                               .number("done", sums.units)
+                               .number("trials", sums.trials)
+                               .number("failing", sums.failing)
+                               .number("inconclusive", sums.inconclusive)
+                               .raw("open", json_array(open))
+                               .done());
+    });
+    std::vector<std::string> missing;
+    for (const campaign_shard& each : missing_shards(report.all)) missing.push_back(to_text(each));
+    std::vector<std::string> found;
+    for (const counterexample* each : report.news()) found.push_back(to_json(*each));
+    return json_object{}
+               .text("campaign", report.all.campaign)
+               .raw("missing", json_texts(missing))
+               .raw("searches", json_array(searches))
+               .raw("found", json_array(found))
+               .done() +
+           "\n";
+}
+
+}  // namespace partita::cli

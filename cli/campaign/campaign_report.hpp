@@ -1,0 +1,39 @@
+#pragma once
+
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include <cli/report/session.hpp>
+#include <partita/corpus/campaign_results.hpp>
+
+namespace partita::cli {
+
+/// Campaign results and the files they came from.
+struct campaign_report {
+    std::vector<named_results> files;
+    campaign_results all;  ///< all files merged
+    /// Signatures of known failures, which news() omits.
+    std::set<std::string> known{};
+
+    /// Returns one new failure per signature: fewest faults first, then lowest id.
+    [[nodiscard]] std::vector<const counterexample*> news() const;
+};
+/// Returns 0 for no new failure, 1 for a new failure, 3 for nondeterminism, 4 if work remains.
+[[nodiscard]] int exit_code_of(const campaign_report&);
+
+/// Reads and merges result files. Throws failure.
+[[nodiscard]] campaign_report read_report(const std::vector<std::string>& files);
+
+/// Returns the signatures in a corpus or a directory of exported files, except those of fixed
+/// entries. Throws failure.
+[[nodiscard]] std::set<std::string> known_signatures(const std::string& corpus_or_directory);
+
+/// `6 of 8 shards, missing 3/8, 5/8`, then a line for each search.
+[[nodiscard]] std::string progress_in_words(const campaign_results&);
+/// Lists the new failures, then the command that replays the first.
+[[nodiscard]] std::string news_in_words(const session&, const campaign_report&);
+[[nodiscard]] std::string json_of(const campaign_report&);
+
+}  // namespace partita::cli

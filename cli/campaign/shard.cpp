@@ -1,0 +1,189 @@
+#include <cli/campaign/shard.hpp>
+
+#include <algorithm>
+#include <fstream>
+#include <iterator>
+#include <stdexcept>
+
+#include <cli/options/replaying.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/report/provenance.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/workers/interruptions.hpp>
+
+#include <cli/searches/exploration.hpp>
+#include <cli/searches/findings.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Limits the counterexamples stored per part of an exhaustive search. All are counted.
+constexpr std::size_t kept_max = 100;
+
+struct unit_outcome {
+    campaign_unit unit;
+    std::vector<counterexample> found;
+};
+
+/// Omits the date so that results are reproducible.
+provenance undated(std::string strategy, std::string seed = {}) {
+    provenance origin = provenance_of(std::move(strategy), std::move(seed));
+    origin.found_at.clear();
+    return origin;
+}
+
+void take_leak(const std::optional<nondeterminism>& leak, unit_outcome& result) {
+    if (!leak) return;
+    result.unit.end = unit_end::nondeterministic;
+    result.unit.note = in_words(*leak);
+    result.found.clear();
+}
+
+/// Returns the words of a line without the named options and their values.
+std::vector<std::string> words_without(const campaign_line& line,
+                                       const std::vector<std::string>& names) {
+    std::vector<std::string> words;
+    for (std::size_t index = 0; index < line.words.size(); ++index) {
+        const std::string& word = line.words[index];
+        const std::string name = word.substr(0, word.find('='));
+        if (std::find(names.begin(), names.end(), name) == names.end()) {
+            words.push_back(word);
+        } else if (name == word) {
+            ++index;
+        }
+    }
+    return words;
+}
+
+// ---- the three kinds of searches ---------------------------------------------------------------
+
+unit_outcome run_unit(const session&, const random_search& search, const unit_place& place,
+                      const isolation_options& isolation) {
+    const std::uint64_t seed = search.first_seed + place.index;
+    const application& app = search.what.of;
+    explore_options options;
+    options.seed = seed;
+    options.trials_max = search.trials;
+    options.commands_max = search.commands;
+    if (search.what.has_schedule) options.base = search.what.base;
+    const exploration summary =
+        explore_isolated({app, search.what.base.application, search.plan, options, true,
+                          progress_no_form, place.index == 0},
+                         isolation);
+    unit_outcome result;
+    std::vector<std::string> words = words_without(*place.line, {"--seeds", "--seed"});
+    words.insert(words.end(), {"--seed", std::to_string(seed)});
+    result.unit.command = shell_line(words);
+    result.unit.trials = summary.outcome.trials;
+    result.unit.inconclusive = summary.outcome.inconclusive;
+    result.unit.digest = summary.outcome.digest;
+    result.unit.failing = summary.outcome.found ? 1 : 0;
+    if (summary.smallest) {
+        const trial_report& report = summary.smallest->report;
+        result.found.push_back(
+            make_counterexample(summary.smallest->smallest, report.verdict,
+                                report.violation.value_or(violation{"bounds", "inconclusive", ""}),
+                                report.trace_hash, undated("random", std::to_string(seed))));
+    }
+    take_leak(leak_in(app, summary, isolation), result);
+    return result;
+}
+
+/// Stores the findings of one part. Minimality is known only when it ends.
+void keep(const certificate& found, findings& store, const process_runner& trials,
+          const schedule& base) {
+    for (const failing_trial& each : found.minimal_failing) {
+        store.add(each, [&](const decision_set& set) { return trials.describe({&base, set}); });
+    }
+}
+
+unit_outcome run_unit(const session&, const exhaustive_search& search, const unit_place& place,
+                      const isolation_options& isolation) {
+    const schedule& base = search.what.base;
+    const search_part part{static_cast<std::uint32_t>(place.index),
+                           static_cast<std::uint32_t>(search.parts)};
+    process_runner trials(search.what.of, plan_for_search(search.plan), isolation);
+    findings store(search.what.of, isolation, {"", false, kept_max, "dynamic", {}});
+    unit_outcome result;
+    result.unit.command =
+        shell_line(words_without(*place.line, {"--parts"})) +
+        (part.count == 1 ? ""
+                         : " --part " + to_text(campaign_shard{place.index + 1, search.parts}));
+    std::optional<nondeterminism> leak;
+    certificate found;
+    try {
+        found = exhaust_dynamic(trials, base,
+                                {.decisions_max = decisions_most(search.plan), .part = part});
+        keep(found, store, trials, base);
+        result.unit.trials = found.trials;
+        result.unit.failing = found.failing;
+        result.unit.inconclusive = found.inconclusive;
+        result.unit.digest = found.digest;
+        result.unit.note = "bound: " + in_words(search.plan);
+        if (place.index == 0) trials.compare_with_twin();
+    } catch (const trial_diverged& problem) {
+        leak = nondeterminism{base, {0, problem.what(), "a trial of it"}};
+    }
+    if (found.lost != 0) {
+        result.unit.end = unit_end::cut_short;
+        result.unit.note =
+            "nothing tried beyond " + counted(found.lost, "trial") + " that ended their worker";
+    }
+    result.found = store.all();
+    for (counterexample& each : result.found) each.provenance.found_at.clear();
+    for (const auto& each : {leak, store.leak(), trials.leak()}) take_leak(each, result);
+    return result;
+}
+
+unit_outcome run_unit(const session& invocation, const regression_search& search,
+                      const unit_place& place, const isolation_options& isolation) {
+    const stored_schedule& input = search.all[place.index];
+    const replayed trial = replay_stored(invocation, input, isolation);
+    const trial_report& report = trial.outcome.report;
+    unit_outcome result;
+    result.unit.command = shell_line(search.commands[place.index]);
+    result.unit.trials = 1;
+    result.unit.failing = trial.reproduces() ? 1 : 0;
+    result.unit.digest = report.trace_hash;
+    if (trial.is_stale()) {
+        result.unit.end = unit_end::cut_short;
+        result.unit.note = "stale: " + joined(trial.outcome.edits);
+    }
+    if (input.finding) {
+        result.found.push_back(*input.finding);
+    } else if (trial.reproduces()) {
+        result.found.push_back(make_counterexample(input.schedule, report.verdict,
+                                                   *report.violation, report.trace_hash,
+                                                   undated("scenario")));
+    }
+    for (counterexample& each : result.found) each.status = status_of(trial);
+    return result;
+}
+
+}  // namespace
+
+campaign_results run_shard(const session& invocation, const campaign& campaign,
+                           const campaign_shard& shard, const isolation_options& isolation) {
+    campaign_results all{campaign.digest, program_identity(), searches_of(campaign), {}, {}, {}};
+    if (shard.count > 1) all.shards = {shard};
+    for (const std::uint64_t number : units_of(shard, campaign.units)) {
+        const unit_place place = unit_at(campaign, number);
+        unit_outcome result = std::visit(
+            [&](const auto& search) { return run_unit(invocation, search, place, isolation); },
+            place.line->search);
+        if (interruptions::came() != 0) throw interrupted{};
+        result.unit.number = number;
+        add_unit(all, std::move(result.unit), result.found);
+    }
+    return all;
+}
+
+std::string program_identity() {
+    std::ifstream file("/proc/self/exe", std::ios::binary);
+    const std::string bytes{std::istreambuf_iterator<char>(file), {}};
+    return build_in_words() + ", " + content_digest(bytes).substr(0, 16);
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,359 @@
+#include <cli/cluster/recording_replay.hpp>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/runtime/membership.hpp>
+#include <partita/runtime/overlay_change.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/options/site_check.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/number.hpp>
+#include <partita/workers/worker.hpp>
+
+namespace partita::cli {
+namespace {
+
+constexpr const char* what_may_differ =
+    "what may differ: what the application has of threads, clocks and randomness of its own\n";
+
+// ---- recorded network --------------------------------------------------------------------------
+
+using identity = std::tuple<node_id, node_id, std::uint64_t /*channel*/, std::uint64_t /*type*/,
+                            std::uint64_t /*ordinal*/>;
+
+std::optional<identity> identity_of(const recorded_event& event) {
+    if (event.ordinal == 0 || event.source == event.destination) return std::nullopt;
+    return identity{node_id(event.source), node_id(event.destination), channel(event.channel).hash,
+                    name_hash(event.type), event.ordinal};
+}
+
+struct known_fate {
+    std::vector<time_point> arrivals;
+    std::size_t next = 0;  // index into `arrivals`
+};
+
+/// A relayed message has one arrival per link.
+using passage = std::pair<identity, node_id>;
+
+/// The fate of each message, for world_options::fate.
+class recorded_fates {
+   public:
+    explicit recorded_fates(const recording& input) {
+        for (const deviation& each : input.schedule.deviations) {
+            copies_are_made_ = copies_are_made_ || each.action == "duplicate";
+        }
+        for (const recorded_node& each : input.nodes) take_down(each);
+    }
+
+    [[nodiscard]] message_fate of(const envelope& message) {
+        const identity key{message.source.node, message.destination.node, message.channel.hash,
+                           message.type->hash, message.ordinal};
+        known_fate& entry = fates_[{key, message.link_to}];
+        const auto reason = reasons_.find(key);
+        message_fate fate{
+            {}, reason == reasons_.end() ? "lost" : std::string_view(reason->second), {}};
+        if (const auto content = contents_.find(key); content != contents_.end())
+            fate.content = content->second;
+        // If the schedule duplicates messages, each copy takes one arrival.
+        const std::size_t most = copies_are_made_ ? entry.next + 1 : entry.arrivals.size();
+        while (entry.next < std::min(most, entry.arrivals.size())) {
+            fate.arrivals.push_back(entry.arrivals[entry.next++]);
+        }
+        return fate;
+    }
+
+   private:
+    /// Messages arrive as recorded. Lasting faults are not applied again, so the fate must include
+    /// their effects.
+    void take_down(const recorded_node& node) {
+        std::set<identity> late;
+        for (const recorded_event& each : node.events) {
+            const auto key = identity_of(each);
+            if (!key) continue;
+            known_fate& entry = fates_[{*key, node_id(node.name)}];
+            const bool reached = each.kind == event_kind::deliver || each.kind == event_kind::drop;
+            if (each.kind == event_kind::rewrite) {
+                contents_[*key].assign(each.payload);
+            } else if (each.kind == event_kind::arrive || (reached && late.erase(*key) != 0)) {
+                entry.arrivals.push_back(each.at);
+            } else if (each.kind == event_kind::drop &&
+                       (each.source == node.name || entry.arrivals.empty())) {
+                reasons_[*key] = each.text;
+            } else if (each.text == "receive omission" || each.text == "ingress delay") {
+                reasons_[*key] = each.text;
+                if (!entry.arrivals.empty()) entry.arrivals.pop_back();
+                if (each.kind == event_kind::delay) late.insert(*key);
+            }
+        }
+    }
+
+    std::map<passage, known_fate> fates_;
+    std::map<identity, std::string> reasons_;
+    std::map<identity, payload> contents_;
+    bool copies_are_made_ = false;
+};
+
+std::vector<recorded_change> changes_in(const recording& input) {
+    constexpr std::array whole{event_kind::crash, event_kind::restart, event_kind::pause,
+                               event_kind::resume};
+    std::vector<recorded_change> all;
+    for (const recorded_node& node : input.nodes) {
+        for (const recorded_event& each : node.events) {
+            recorded_change change{each.at, node_id(node.name), each.kind, {}};
+            // See socket_node_options::clock.
+            const bool is_due =
+                input.version >= 3 && each.kind == event_kind::arrive && each.type.empty();
+            if (is_due) change.kind = each.text.empty() ? event_kind::fire : event_kind::delay;
+            if (is_due && each.text == "released") change.kind = event_kind::fault;
+            const bool is_news = each.kind == event_kind::arrive &&
+                                 each.type == message_type_of<peer_change>.name &&
+                                 decode(each.payload, change.news);
+            // The contact that the node joined, and overlay switches.
+            membership_join join;
+            overlay_wish wish;
+            const bool own = each.kind == event_kind::deliver && each.source == each.destination;
+            const bool is_join = own && each.type == message_type_of<membership_join>.name &&
+                                 decode(each.payload, join);
+            const bool is_wish = own && each.type == message_type_of<overlay_wish>.name &&
+                                 decode(each.payload, wish);
+            // These requests are delivered directly, not by the preceding event.
+            if (input.version >= 3 && (is_join || is_wish) && !all.empty()) all.pop_back();
+            if (is_join) change.news.peer = join.contact;
+            if (is_wish) change.news.reason = wish.overlay;
+            if (is_due || is_news || is_join || is_wish ||
+                std::find(whole.begin(), whole.end(), each.kind) != whole.end()) {
+                all.push_back(std::move(change));
+            }
+        }
+    }
+    return all;
+}
+
+// ---- comparing ---------------------------------------------------------------------------------
+
+bool is_compared(const recorded_event& event) {
+    return event.kind == event_kind::send || event.kind == event_kind::deliver ||
+           event.kind == event_kind::fire || event.kind == event_kind::note;
+}
+
+std::vector<const recorded_event*> compared_events(const recorded_node& node) {
+    std::vector<const recorded_event*> all;
+    for (const recorded_event& each : node.events) {
+        if (is_compared(each)) all.push_back(&each);
+    }
+    return all;
+}
+
+bool equal(const recorded_event& one, const recorded_event& other) {
+    return one.kind == other.kind && one.type == other.type && one.source == other.source &&
+           one.destination == other.destination && one.channel == other.channel &&
+           one.ordinal == other.ordinal && digest_of(one.payload) == digest_of(other.payload);
+}
+
+std::string content_text(const recorded_event& event) {
+    if (event.type.empty()) return "wake";
+    const message_type* const type = find_message_type(name_hash(event.type));
+    return type != nullptr ? type->print(event.payload) : event.type;
+}
+
+std::string event_text(const recorded_event& event) {
+    std::string text(to_text(event.kind));
+    if (!event.source.empty() && event.source != event.destination) {
+        text += " " + event.source + " -> " + event.destination;
+    }
+    if (!event.channel.empty()) text += " on " + event.channel;
+    text += " " + content_text(event);
+    if (event.ordinal != 0) text += " #" + std::to_string(event.ordinal);
+    const auto micros = event.at.time_since_epoch().count() / 1'000;
+    std::string digits = std::to_string(micros % 1'000);
+    digits.insert(0, 3 - digits.size(), '0');
+    return text + " at " + std::to_string(micros / 1'000) + "." + digits + " ms";
+}
+
+constexpr const char* nothing = "(nothing)";
+
+std::optional<recording_difference> first_difference(const recorded_node& one,
+                                                     const recorded_node& other) {
+    const auto left = compared_events(one);
+    const auto right = compared_events(other);
+    for (std::size_t index = 0; index < std::max(left.size(), right.size()); ++index) {
+        const bool both = index < left.size() && index < right.size();
+        if (both && equal(*left[index], *right[index])) continue;
+        return recording_difference{one.name + ", event " + std::to_string(index + 1),
+                                    index < left.size() ? event_text(*left[index]) : nothing,
+                                    index < right.size() ? event_text(*right[index]) : nothing};
+    }
+    return std::nullopt;
+}
+
+std::string verdict_text(const recording& recording) {
+    std::string text(to_text(recording.verdict));
+    if (recording.violation)
+        text += ": " + recording.violation->property + " (" + recording.violation->kind + ")";
+    return text;
+}
+
+void compare_responses(const recording& one, const recording& other,
+                       std::vector<recording_difference>& differences) {
+    const auto text_at = [](const recording& source, std::size_t index) -> std::string {
+        if (index >= source.responses.size()) return nothing;
+        return source.responses[index].command + " : " + source.responses[index].response;
+    };
+    for (std::size_t index = 0; index < std::max(one.responses.size(), other.responses.size());
+         ++index) {
+        if (text_at(one, index) == text_at(other, index)) continue;
+        differences.push_back(
+            {"response " + std::to_string(index + 1), text_at(one, index), text_at(other, index)});
+        return;
+    }
+}
+
+// ---- output ------------------------------------------------------------------------------------
+
+std::string text_of(const compared_recordings& compared, const recording& input) {
+    if (compared.differences.empty()) {
+        return "equal: " + std::to_string(compared.events) + " events on " +
+               std::to_string(input.nodes.size()) + " nodes\n";
+    }
+    std::string text = "diverged from the recording\n";
+    for (const recording_difference& each : compared.differences) {
+        text += each.where + ":\n    recorded: " + each.recorded +
+                "\n    replayed: " + each.replayed + "\n";
+    }
+    return text + what_may_differ;
+}
+
+std::string json_text(const compared_recordings& compared, const outcome& result,
+                      const recording& input, bool with_trace) {
+    std::vector<std::string> differences;
+    for (const recording_difference& each : compared.differences) {
+        differences.push_back(json_object{}
+                                  .text("where", each.where)
+                                  .text("recorded", each.recorded)
+                                  .text("replayed", each.replayed)
+                                  .done());
+    }
+    json_object json;
+    json.text("application", input.schedule.application.name);
+    json.flag("equal", compared.differences.empty()).number("events", compared.events);
+    json.number("nodes", input.nodes.size()).raw("differences", json_array(differences));
+    json.text("verdict", to_text(result.verdict)).raw("violation", json_of(result.violation));
+    json.text("trace_hash", to_hex(result.trace_hash)).raw("history", json_of(result.history));
+    json.raw("schedule", to_json(input.schedule));
+    if (with_trace) json.raw("trace", json_of(result.trace));
+    return json.done() + "\n";
+}
+
+struct told_replay {
+    std::string text;
+    int code = 0;
+};
+PARTITA_MESSAGE(told_replay, text, code)
+
+told_replay replay_here(const application& application, const recording& input,
+                        const recording_replay_options& options, const table_options& table) {
+    outcome result = run_again(application, input);
+    for (std::size_t index = 0; index < result.met.size(); ++index) {
+        // Between two events of a node: what happened there is recorded.
+        const std::string& label = input.schedule.deviations.at(index).site.text();
+        const bool between = is_site_of(site_place::node_end, label);
+        if (between && !is_site_of(site_place::node, label)) result.met[index] = true;
+    }
+    const settings config = need(settings_of(application, input.schedule.application));
+    const compared_recordings found =
+        compare(input, recording_of(input.schedule, result, nodes_of(config), {}, {}));
+    told_replay reply;
+    reply.code = found.differences.empty() ? exit_code_of(result.verdict)
+                                           : static_cast<int>(exit_code::nondeterministic);
+    if (options.json) {
+        reply.text = json_text(found, result, input, options.trace);
+        return reply;
+    }
+    reply.text = indented(input.schedule);
+    if (options.trace) {
+        reply.text += table_of(application, input.schedule, result, table);
+    }
+    reply.text += in_words(application, result, input.schedule) + text_of(found, input);
+    return reply;
+}
+
+void check(const application& application, const recording& input, const std::string& source) {
+    auto checked = check_schedule(application, input.schedule);
+    if (checked) checked = check_nodes(application, input.schedule);
+    if (!checked) throw failure(source + ": $.schedule: " + checked.error().message);
+    const auto nodes = nodes_of(need(settings_of(application, input.schedule.application)));
+    for (std::size_t index = 0; index < std::max(nodes.size(), input.nodes.size()); ++index) {
+        const std::string wanted = index < nodes.size() ? nodes[index].name() : "no more nodes";
+        if (index >= input.nodes.size() || wanted != input.nodes[index].name) {
+            throw failure(source + ": $.nodes[" + std::to_string(index) + "]: expected " + wanted);
+        }
+    }
+}
+
+}  // namespace
+
+compared_recordings compare(const recording& recorded, const recording& replayed) {
+    compared_recordings result;
+    for (std::size_t index = 0; index < recorded.nodes.size() && index < replayed.nodes.size();
+         ++index) {
+        result.events += compared_events(recorded.nodes[index]).size();
+        auto found = first_difference(recorded.nodes[index], replayed.nodes[index]);
+        if (found) result.differences.push_back(std::move(*found));
+    }
+    compare_responses(recorded, replayed, result.differences);
+    if (verdict_text(recorded) != verdict_text(replayed)) {
+        result.differences.push_back({"verdict", verdict_text(recorded), verdict_text(replayed)});
+    }
+    return result;
+}
+
+outcome run_again(const application& application, const recording& input) {
+    recorded_fates fates(input);
+    recorded_network network;
+    network.fate = [&fates](const envelope& message) { return fates.of(message); };
+    network.changes = changes_in(input);
+    network.has_timers = input.version >= 3;
+    network.step_times = input.step_times;
+    network.end = input.end;
+    run_options options;
+    options.recorded = &network;
+    return run(application, input.schedule, options);
+}
+
+int replay_recording(const session& invocation, const std::string& text, const std::string& source,
+                     const recording_replay_options& options) {
+    const recording input = parse_recording(text, source);
+    const auto found = find_application(invocation, input.schedule.application.name);
+    if (!found) throw failure(source + ": " + found.error().message);
+    const application& app = **found;
+    check(app, input, source);
+    const table_options table = table_for_output(options.no_color);  // the worker has no terminal
+    const auto reply = call_in_worker<told_replay>(
+        [&] { return replay_here(app, input, options, table); }, options.watchdog);
+    if (reply) {
+        print(reply->text);
+        return reply->code;
+    }
+    const violation problem = violation_of(reply.error(), options.watchdog);
+    const bool as_recorded = input.violation && input.violation->kind == problem.kind;
+    if (options.json) {
+        print(json_object{}.flag("equal", as_recorded).raw("violation", json_of(problem)).done() +
+              "\n");
+    } else {
+        print(in_words(verdict::violated, problem));
+        if (!as_recorded) print("diverged from the recording: " + verdict_text(input) + "\n");
+    }
+    return as_recorded ? exit_code::violated : exit_code::nondeterministic;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,166 @@
+#include <chrono>
+#include <iostream>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include <cli/nodes/asking.hpp>
+#include <cli/options/security_arguments.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/runtime/client.hpp>
+#include <partita/text/json.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct ask_arguments {
+    std::string address;
+    std::vector<std::string> words;
+    security_arguments security;
+    std::string name = "guest";
+    std::optional<std::chrono::nanoseconds> timeout;
+    bool retry = false;
+    bool from_input = false;
+    bool json = false;
+};
+
+using clock = std::chrono::steady_clock;
+
+/// Sends commands to one node. Connects and reconnects on demand.
+class asker {
+   public:
+    explicit asker(const ask_arguments& args)
+        : options_(args.security.for_client(args.address, args.name)),
+          retries_(args.retry),
+          patience_(args.timeout.value_or(std::chrono::seconds(10))) {}
+
+    /// Returns an `unknown` response if the command may or may not have run, and an error if it was
+    /// refused. Throws failure if the node is unreachable.
+    [[nodiscard]] tl::expected<response, std::string> ask(const command& request) {
+        const clock::time_point deadline = clock::now() + patience_;
+        std::string reason;
+        do {
+            if (auto answer = try_once(request, deadline, reason)) {
+                if (!answer->refused.empty()) return tl::unexpected(std::move(answer->refused));
+                const bool is_known = answer->response.kind != response_kind::unknown;
+                if (is_known || !retries_) return std::move(answer->response);
+                reason = std::move(answer->response.value);
+            }
+            if (!retries_) break;
+            std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        } while (clock::now() < deadline);
+        return response::unknown(reason);
+    }
+
+   private:
+    [[nodiscard]] std::optional<asked_response> try_once(const command& request,
+                                                         clock::time_point deadline,
+                                                         std::string& reason) {
+        const auto left = [&] {
+            return std::max<duration>(deadline - clock::now(), std::chrono::milliseconds(1));
+        };
+        if (connected_ && !connected_->is_connected()) connected_.reset();
+        if (!connected_) {
+            options_.connect_max = left();
+            auto connection = client::open(options_);
+            if (!connection) {
+                if (!retries_) throw failure(connection.error());
+                reason = connection.error();
+                return std::nullopt;
+            }
+            connected_ = std::move(*connection);
+        }
+        auto answer = connected_->ask<asked_response>(request, left());
+        if (!answer) {
+            connected_.reset();
+            reason = answer.error();
+            return std::nullopt;
+        }
+        if (answer->is_ending && retries_) {
+            connected_.reset();
+            reason = answer->response.value;
+            return std::nullopt;
+        }
+        return std::move(*answer);
+    }
+
+    client_options options_;
+    bool retries_;
+    duration patience_;
+    std::unique_ptr<client> connected_;
+};
+
+void print_response(const response& reply, bool json) {
+    if (!json) return print(shown(reply) + "\n");
+    const auto kind = to_text(reply.kind);
+    print(json_object{}.text("kind", kind).text("value", reply.value).done() + "\n");
+}
+
+/// Prints one line, so that each input line has an output line.
+void print_refusal(const std::string& reason, bool json) {
+    print(json ? json_object{}.text("kind", "refused").text("value", reason).done() + "\n"
+               : "REFUSED " + reason + "\n");
+}
+
+int code_for(const response& reply) {
+    return reply.kind == response_kind::ok     ? exit_code::holds
+           : reply.kind == response_kind::fail ? exit_code::violated
+                                               : exit_code::inconclusive;
+}
+
+int ask(const ask_arguments& args) {
+    if (args.from_input != args.words.empty())
+        throw failure("expected a command, such as 'write x 1', or --stdin");
+    asker requester(args);
+    if (!args.from_input) {
+        command request;
+        request.name = args.words.front();
+        request.arguments.assign(args.words.begin() + 1, args.words.end());
+        const auto answer = requester.ask(request);
+        if (!answer) throw failure(answer.error());
+        print_response(*answer, args.json);
+        return code_for(*answer);
+    }
+    int code = exit_code::holds;
+    bool any_refused = false;
+    for (std::string line; std::getline(std::cin, line);) {
+        if (line.empty()) continue;
+        const auto request = parse_command(line);
+        const auto answer = request ? requester.ask(*request) : tl::unexpected(request.error());
+        if (answer) print_response(*answer, args.json);
+        if (!answer) print_refusal(answer.error(), args.json);
+        finish_output();
+        if (!answer) any_refused = true;
+        if (answer) code = std::max(code, code_for(*answer));
+    }
+    return any_refused ? exit_code::bad_input : code;
+}
+
+}  // namespace
+
+void add_ask(declaration& parser, session& invocation) {
+    using namespace std::chrono_literals;
+    const auto args = std::make_shared<ask_arguments>();
+    declaration command =
+        parser.sub("ask", "Send a command to a running node and print the response",
+                   invocation.program + " ask 127.0.0.1:9001 write x 1");
+    command.word({"HOST:PORT", "", "Address of the node", true}, args->address);
+    command.words({"COMMAND", "", "The command and its arguments"}, args->words);
+    command.toggle("--stdin", "Read one command per line and print one response per line",
+                   args->from_input);
+    command.toggle("--retry",
+                   "Retry until the timeout while the outcome is unknown; only for commands that "
+                   "are safe to repeat",
+                   args->retry);
+    command.duration({"--timeout", "DURATION", "How long to wait for a response (10s)"}, 1ms, 24h,
+                     args->timeout);
+    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
+    args->security.declare(command);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] { invocation.chosen = [args] { return ask(*args); }; });
+}
+
+}  // namespace partita::cli

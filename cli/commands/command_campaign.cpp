@@ -1,0 +1,285 @@
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+
+#include <cli/campaign/campaign.hpp>
+#include <cli/campaign/campaign_report.hpp>
+#include <cli/campaign/engines.hpp>
+#include <cli/campaign/processes.hpp>
+#include <cli/campaign/shard.hpp>
+#include <cli/options/files.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/workers/interruptions.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+struct campaign_arguments {
+    std::string file;
+    std::vector<std::string> results;
+    std::optional<std::string> shard;
+    std::optional<std::uint64_t> shards;
+    std::optional<std::string> out;
+    std::vector<std::string> baselines;
+    worker_options workers;
+    bool partial = false;
+    bool json = false;
+};
+
+// ---- one shard ---------------------------------------------------------------------------------
+
+/// `nightly-3-of-8.db`; a whole campaign is `nightly.db`.
+std::string usual_name(const fs::path& campaign, const campaign_shard& shard) {
+    const std::string suffix = shard.count == 1 ? ""
+                                                : "-" + std::to_string(shard.number) + "-of-" +
+                                                      std::to_string(shard.count);
+    return campaign.stem().string() + suffix + ".db";
+}
+
+/// Returns the result file: `out`, or the default name in it if it is a directory.
+fs::path place_of(const campaign_arguments& args, const campaign_shard& shard) {
+    const fs::path name = usual_name(args.file, shard);
+    if (!args.out) return name;
+    return fs::is_directory(*args.out) ? *args.out / name : fs::path(*args.out);
+}
+
+/// Whether the file already has these results. Throws failure if it is not a result file or belongs
+/// to another shard.
+bool is_done(const fs::path& file, const campaign& campaign, const campaign_shard& shard) {
+    if (!fs::exists(file)) return false;
+    const campaign_results results = need(read_campaign_results(file));
+    const bool same_shard =
+        results.shards == (shard.count == 1 ? std::vector<campaign_shard>{} : std::vector{shard});
+    if (!same_shard) {
+        std::vector<std::string> names;
+        for (const campaign_shard& each : results.shards) names.push_back("shard " + to_text(each));
+        throw failure(file.string() + ": has " + (names.empty() ? "a whole run" : joined(names)) +
+                      "; expected a file for shard " + to_text(shard));
+    }
+    return results.campaign == campaign.digest && results.program == program_identity();
+}
+
+/// Overwrites only a result file.
+void write_results(const fs::path& file, const campaign_results& results) {
+    if (fs::exists(file)) (void)need(read_campaign_results(file));
+    // A log left by a crashed reader of the old file would be applied to the new one.
+    for (const char* const log : {"-wal", "-shm"}) fs::remove(fs::path(file) += log);
+    write_file(file, need(to_corpus_bytes(results)));
+}
+
+engine_shard shard_asked_for(const campaign_arguments& args) {
+    if (args.shard) return {parse_shard("--shard", *args.shard), ""};
+    const auto found = shard_of_engine([](const char* name) {
+        const char* const value = std::getenv(name);
+        return value == nullptr ? std::nullopt : std::optional<std::string>(value);
+    });
+    // Bazel fails a sharded test that does not create this file.
+    const char* const status_file = std::getenv("TEST_SHARD_STATUS_FILE");
+    if (found && found->engine == "Bazel" && status_file != nullptr) write_file(status_file, "");
+    if (found) return *found;
+    throw failure("expected --shard 3/8, or the environment of one of " + joined(known_engines()));
+}
+
+int run_one_shard(const session& invocation, const campaign_arguments& args) {
+    const campaign work = read_campaign(invocation, args.file);
+    const auto [shard, engine] = shard_asked_for(args);
+    const fs::path file = place_of(args, shard);
+    const std::string name =
+        file.string() + ": shard " + to_text(shard) + (engine.empty() ? "" : " (" + engine + ")");
+    if (is_done(file, work, shard)) {
+        print(name + " was there already\n");
+        return exit_code::holds;
+    }
+    const interruptions signal_guard;
+    const campaign_results result = run_shard(invocation, work, shard, isolation_of(args.workers));
+    write_results(file, result);
+    print(name + ", " + counted(result.units.size(), "unit") + " of work, " +
+          counted(result.found.size(), "counterexample") + "\n");
+    return exit_code::holds;  // a finding is no reason to run it again
+}
+
+// ---- all on this machine -----------------------------------------------------------------------
+
+/// Runs the shards in parallel and returns their files. Reuses files from an interrupted run.
+std::vector<std::string> run_all_shards(const session& invocation, const campaign& work,
+                                        const campaign_arguments& args, std::uint64_t count,
+                                        const fs::path& directory) {
+    std::vector<std::string> files;
+    for (std::uint64_t number = 1; number <= count; ++number)
+        files.push_back((directory / usual_name(args.file, {number, count})).string());
+    worker_options one = args.workers;
+    one.jobs = 1;
+    const interruptions signal_guard;
+    const std::uint64_t failed =
+        run_in_processes(count, args.workers.jobs, [&](std::uint64_t index) {
+            const campaign_shard shard{index + 1, count};
+            if (is_done(files[index], work, shard)) return;
+            write_results(files[index], run_shard(invocation, work, shard, isolation_of(one)));
+            if (errors_on_terminal()) complain("shard " + to_text(shard) + " is done");
+        });
+    if (failed != 0) {
+        throw failure(counted(failed, "shard") +
+                      " did not end well; the same command goes on with " + "what is in " +
+                      directory.string());
+    }
+    return files;
+}
+
+/// An exclusive lock on a directory, released even if the process is killed.
+class workshop {
+   public:
+    explicit workshop(const fs::path& directory) {
+        fs::create_directories(directory);
+        opened_ = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (opened_ >= 0 && ::flock(opened_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+            ::close(opened_);
+            throw failure(directory.string() + ": another run of this campaign is at work there");
+        }
+    }
+    ~workshop() {
+        if (opened_ >= 0) ::close(opened_);
+    }
+    workshop(const workshop&) = delete;
+    workshop& operator=(const workshop&) = delete;
+
+   private:
+    int opened_ = -1;
+};
+
+int tell_results(const session& invocation, const campaign_report& report, bool json) {
+    print(json ? json_of(report)
+               : progress_in_words(report.all) + news_in_words(invocation, report));
+    return exit_code_of(report);
+}
+
+int run_campaign(const session& invocation, const campaign_arguments& args) {
+    const campaign work = read_campaign(invocation, args.file);
+    const fs::path file = place_of(args, {1, 1});
+    if (!is_done(file, work, {1, 1})) {
+        const std::uint64_t count = std::clamp<std::uint64_t>(
+            args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
+        const fs::path directory = file.string() + ".shards";
+        const workshop lock(directory);
+        const auto shards = run_all_shards(invocation, work, args, count, directory);
+        write_results(file, read_report(shards).all);
+        fs::remove_all(directory);
+    } else if (!args.json) {
+        print(file.string() + " was there already\n");
+    }
+    return tell_results(invocation, read_report({file.string()}), args.json);
+}
+
+// ---- shard results -----------------------------------------------------------------------------
+
+int merge_shards(const session& invocation, const campaign_arguments& args) {
+    const campaign_report read = read_report(args.results);
+    const auto missing = missing_shards(read.all);
+    if (!missing.empty() && !args.partial) {
+        throw failure("missing: shard " +
+                      joined_names(missing, [](const auto& each) { return to_text(each); }) +
+                      " (--partial merges without)");
+    }
+    write_results(*args.out, read.all);
+    (void)tell_results(invocation, read_report({*args.out}), args.json);
+    return exit_code::holds;
+}
+
+int show_campaign(const session& invocation, const campaign_arguments& args) {
+    (void)tell_results(invocation, read_report(args.results), args.json);
+    return exit_code::holds;
+}
+
+int gate(const session& invocation, const campaign_arguments& args) {
+    campaign_report read = read_report(args.results);
+    for (const std::string& each : args.baselines) read.known.merge(known_signatures(each));
+    return tell_results(invocation, read, args.json);
+}
+
+// ---- command line ------------------------------------------------------------------------------
+
+declaration action_of_campaign(declaration& parser, session& invocation,
+                               const std::shared_ptr<campaign_arguments>& args,
+                               const std::string& name, const std::string& help,
+                               const std::string& example,
+                               int (*does)(const session&, const campaign_arguments&)) {
+    declaration command = parser.sub(name, help, invocation.program + " campaign " + example);
+    command.chosen([&invocation, args, does] {
+        invocation.chosen = [&invocation, args, does] { return does(invocation, *args); };
+    });
+    return command;
+}
+
+void add_campaign_runners(declaration& parser, session& invocation) {
+    auto args = std::make_shared<campaign_arguments>();
+    declaration command =
+        action_of_campaign(parser, invocation, args, "run", "Run a whole campaign on this machine",
+                           "run nightly.campaign", run_campaign);
+    command.word({"FILE", "", "The campaign", true}, args->file);
+    command.number({"--shards", "N", "Number of shards, one process each (same as --jobs)"},
+                   {1, 100'000}, args->shards);
+    command.word({"--out", "FILE", "Output file (the campaign's name with .db)"}, args->out);
+    declare(command, args->workers, true);
+    command.toggle("--json", "Print JSON", args->json);
+
+    args = std::make_shared<campaign_arguments>();
+    command = action_of_campaign(parser, invocation, args, "shard",
+                                 "Run one shard of a campaign, for use with a job launcher",
+                                 "shard nightly.campaign --shard 3/8", run_one_shard);
+    command.word({"FILE", "", "The campaign", true}, args->file);
+    command.word({"--shard", "I/N", "Shard to run (from the job launcher's environment)"},
+                 args->shard);
+    command.word({"--out", "FILE|DIR", "Output file or directory (a name like nightly-3-of-8.db)"},
+                 args->out);
+    declare(command, args->workers, true);
+}
+
+void add_campaign_readers(declaration& parser, session& invocation) {
+    const auto reader = [&](const std::string& name, const std::string& help,
+                            const std::string& example, auto handler) {
+        const auto args = std::make_shared<campaign_arguments>();
+        declaration command =
+            action_of_campaign(parser, invocation, args, name, help, example, handler);
+        command.words({"FILE", "", "Result files of shard, merge or run", true}, args->results);
+        command.toggle("--json", "Print JSON", args->json);
+        return std::pair(command, args);
+    };
+    auto [merging, merged] =
+        reader("merge", "Merge shards into the result that a single run would produce",
+               "merge nightly-*.db --out nightly.db", merge_shards);
+    merging.word({"--out", "FILE", "Output file", true}, merged->out);
+    merging.toggle("--partial", "Merge even if shards are missing", merged->partial);
+
+    reader("status", "Show progress, missing shards and findings", "status nightly-*.db",
+           show_campaign);
+
+    auto [gating, gated] = reader("gate", "Fail if there is a new finding",
+                                  "gate nightly.db --baseline known.db", gate);
+    gating.words({"--baseline", "FILE|DIR", "Known failures: a corpus or exported files"},
+                 gated->baselines);
+}
+
+}  // namespace
+
+void add_campaign(declaration& parser, session& invocation) {
+    declaration command =
+        parser.sub("campaign", "Split large searches into shards and merge their results",
+                   invocation.program + " campaign run nightly.campaign");
+    command.needs_sub();
+    add_campaign_runners(command, invocation);
+    add_campaign_readers(command, invocation);
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,315 @@
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+#include <partita/checkers/check.hpp>
+#include <partita/checkers/history_codec.hpp>
+#include <partita/checkers/initial_state.hpp>
+
+#include <cli/options/files.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/decimal.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include "commands.hpp"
+#include "memory_limit.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct check_arguments {
+    std::optional<std::string> file;
+    std::optional<std::string> model;
+    std::optional<std::string> consistency;
+    std::optional<std::string> format;
+    std::optional<std::string> initial;
+    bool keyed = false;
+    bool list = false;
+    bool json = false;
+    bool verbose = false;
+    bool line_order = false;
+    std::optional<std::uint64_t> steps_max;
+    std::string memory_max = "4GiB";
+};
+
+/// Joins the names, omitting duplicates.
+std::string known(const std::vector<std::string>& names) {
+    std::vector<std::string> distinct;
+    for (const std::string& each : names) {
+        if (std::find(distinct.begin(), distinct.end(), each) == distinct.end())
+            distinct.push_back(each);
+    }
+    return joined(distinct);
+}
+
+std::string list_of(const std::vector<history_checker>& all, bool as_json) {
+    std::string text;
+    std::vector<std::string> objects;
+    for (const history_checker& each : all) {
+        text += each.model + ", " + each.consistency + "\n    " + each.about + "\n";
+        json_object json;
+        json.text("model", each.model).text("consistency", each.consistency);
+        objects.push_back(json.text("about", each.about).done());
+    }
+    return as_json ? json_array(objects) + "\n" : text;
+}
+
+const history_checker& checker_for(const check_arguments& args) {
+    const auto& all = history_checkers();
+    std::vector<std::string> models;
+    std::vector<std::string> consistencies;
+    for (const history_checker& each : all) {
+        models.push_back(each.model);
+        if (each.model != args.model) continue;
+        if (!args.consistency || each.consistency == *args.consistency) return each;
+        consistencies.push_back(each.consistency);
+    }
+    if (!args.model) throw failure("--model: expected one of " + known(models));
+    if (consistencies.empty()) {
+        throw failure("--model " + *args.model + ": unknown model, expected one of " +
+                      known(models));
+    }
+    throw failure("--consistency " + *args.consistency + ": not of model " + *args.model +
+                  ", expected one of " + known(consistencies));
+}
+
+history_form form_for(const check_arguments& args, std::string_view text) {
+    if (!args.format) return form_of(text);
+    if (*args.format == "edn") return history_form::edn;
+    if (*args.format == "json") return history_form::json_lines;
+    if (*args.format == "log") return history_form::log;
+    throw failure("--format " + *args.format + ": expected json, edn or log");
+}
+
+/// Returns nullopt for `unknown`. A word in double quotes is a string.
+std::optional<history_value> initial_value(const std::string& word) {
+    if (word == "unknown") return std::nullopt;
+    if (word == "null" || word == "nil") return history_value{};
+    if (word == "true" || word == "false") return history_value{word == "true"};
+    if (word.size() >= 2 && word.front() == '"' && word.back() == '"')
+        return history_value{word.substr(1, word.size() - 2)};
+    const std::string text = canonical_decimal(word).value_or(word);
+    const auto number = parse_number<std::int64_t>(text);
+    return number ? history_value{*number} : history_value{text};
+}
+
+std::size_t memory_bytes(const std::string& text) {
+    constexpr std::array<quantity_unit, 4> units{
+        {{"MB", 1'000'000}, {"MiB", 1 << 20}, {"GB", 1'000'000'000}, {"GiB", 1 << 30}}};
+    std::string_view rest = text;
+    const auto bytes = take_quantity(rest, units, std::uint64_t{1} << 50);
+    if (!bytes || *bytes == 0 || !rest.empty())
+        throw failure("--memory-max " + text + ": expected a size such as 512MiB or 8GiB");
+    return *bytes;
+}
+
+/// The line of the event at a position.
+std::size_t line_at(const client_history& operations, std::uint64_t position) {
+    for (const client_operation& each : operations) {
+        if (each.invoked == position) return each.line;
+        if (each.responded == position) return each.response_line;
+    }
+    return 0;
+}
+
+std::string quoted(const client_operation& operation) {
+    if (is_initial(operation)) return "assumed: " + to_text(operation);
+    std::string text = std::to_string(operation.line);
+    text = operation.response_line == 0 || operation.response_line == operation.line
+               ? "line " + text
+               : "lines " + text + " and " + std::to_string(operation.response_line);
+    return text + ": " + to_text(operation);
+}
+
+std::size_t count_in_file(const client_history& operations) {
+    return operations.size() -
+           static_cast<std::size_t>(std::ranges::count_if(operations, is_initial));
+}
+
+std::string check_in_words(const history_file& file, const check_outcome& found) {
+    constexpr std::size_t evidence_max = 20;
+    const client_history& operations = file.operations;
+    std::string text = "verdict: " + std::string(to_text(found.verdict)) + "\n";
+    if (found.verdict == verdict::holds) {
+        return text + std::to_string(count_in_file(operations)) + " operations, " +
+               std::to_string(found.steps) + " steps\n";
+    }
+    text += "kind: " + found.kind + "\nbecause: " + found.explanation + "\n";
+    if (found.prefix_end != client_operation::never) {
+        text += "shortest illegal prefix: up to line " +
+                std::to_string(line_at(operations, found.prefix_end));
+        text += file.order == "line" ? "\n"
+                                     : ", with events sorted by " + std::string(file.order) + "\n";
+    }
+    for (std::size_t index = 0; index < found.evidence.size(); ++index) {
+        if (index == 1 && found.evidence.size() > evidence_max + 1) {
+            index = found.evidence.size() - evidence_max;
+            text += "beside:       " + counted(index - 1, "more operation") + " (see --json)\n";
+        }
+        text += (index == 0 ? "does not fit: " : "beside:       ") +
+                quoted(operations[found.evidence[index]]) + "\n";
+    }
+    return text;
+}
+
+std::string json_of_operation(const client_operation& operation) {
+    return json_object{}
+        .text("operation", to_text(operation))
+        .number("line", operation.line)
+        .number("response_line", operation.response_line)
+        .done();
+}
+
+std::string json_text(const history_file& file, const check_outcome& found,
+                      const history_checker& checker) {
+    const client_history& operations = file.operations;
+    const auto each_of = [&](const std::vector<std::size_t>& indices) {
+        std::vector<std::string> all;
+        for (const std::size_t index : indices) all.push_back(json_of_operation(operations[index]));
+        return json_array(all);
+    };
+    json_object json;
+    json.text("model", checker.model).text("consistency", checker.consistency);
+    json.text("verdict", to_text(found.verdict)).text("kind", found.kind);
+    json.text("explanation", found.explanation).raw("evidence", each_of(found.evidence));
+    json.raw("witness", each_of(found.witness)).number("operations", count_in_file(operations));
+    const bool has_prefix = found.prefix_end != client_operation::never;
+    json.number("prefix_line", has_prefix ? line_at(operations, found.prefix_end) : 0);
+    json.text("order", file.order).raw("notes", json_texts(file.notes));
+    return json.number("steps", found.steps).done() + "\n";
+}
+
+history_file load_history(const check_arguments& arguments) {
+    const std::string& name = *arguments.file;
+    history_options options{.keyed_values = arguments.keyed,
+                            .bounds = {.event_bytes_max = std::size_t{64} << 20},
+                            .line_order = arguments.line_order};
+    const decoded_text input = read_text_file(name, options.bounds.bytes_max);
+    options.form = form_for(arguments, input.text);
+    history_file file = need(read_history(input.text, name, options));
+    if (arguments.verbose) {
+        constexpr std::array forms{"JSON", "EDN", "Jepsen log"};
+        complain(name + ": " + forms.at(static_cast<std::size_t>(options.form)) + ", " +
+                 std::string(input.encoding) + ", " + counted(file.operations.size(), "operation") +
+                 " ordered by " + std::string(file.order) + ", " +
+                 counted(file.skipped, "other record") + " skipped");
+    }
+    // An empty history holds for every model, so the file is more likely the wrong one.
+    if (file.operations.empty())
+        throw failure(name + ": no operation: expected events with process, type, f and value");
+    if (std::ranges::count(file.operations, response_kind::ok, &client_operation::outcome) == 0)
+        file.notes.emplace_back(
+            "no operation has the outcome ok, so there is nothing to contradict");
+    return file;
+}
+
+bool looks_keyed(const client_history& operations) {
+    return std::ranges::all_of(operations, [](const client_operation& it) {
+        const history_values* const pair = it.argument.list();
+        return pair != nullptr && pair->size() == 2 && pair->front().list() == nullptr &&
+               it.key.nothing();
+    });
+}
+
+/// Points out options that may suit the history better.
+void add_hints(const check_arguments& arguments, const history_checker& checker,
+               const check_outcome& outcome, history_file& file) {
+    constexpr std::size_t retried_operations_max = 100'000;
+    const auto has_value = [](const client_operation& it) {
+        return it.outcome == response_kind::ok &&
+               (!it.argument.nothing() ||
+                (!it.result.nothing() && !std::holds_alternative<bool>(it.result.is)));
+    };
+    if ((checker.model == "lock" || checker.model == "mutex") &&
+        std::ranges::any_of(file.operations, has_value))
+        file.notes.emplace_back(
+            "values are ignored: `key` names a lock, and --model fenced-lock checks fences");
+    if (!file.ignored.empty() && (outcome.verdict == verdict::violated || arguments.verbose))
+        file.notes.push_back("entries that were ignored: " + json_texts(file.ignored));
+    if (outcome.kind == "step bound") file.notes.emplace_back("--steps-max raises the bound");
+    if (outcome.kind == "memory bound")
+        file.notes.emplace_back("a search may use half of --memory-max");
+    if (outcome.verdict != verdict::violated || arguments.initial) return;
+    if (file.operations.size() <= retried_operations_max) {
+        client_history copy = file.operations;
+        const auto retry = check_from(std::nullopt, checker, copy, {.steps_max = 1'000'000});
+        if (!retry || (retry->verdict == verdict::violated && !is_initial(copy.front()))) return;
+    }
+    file.notes.emplace_back(
+        "if the history does not begin with an empty system, use --initial unknown");
+}
+
+int run(const check_arguments& arguments) {
+    if (arguments.list) {
+        print(list_of(history_checkers(), arguments.json));
+        return exit_code::holds;
+    }
+    const history_checker& checker = checker_for(arguments);
+    if (!arguments.file) throw failure("FILE: expected a history");
+    history_file file;
+    const auto report = [&](const check_outcome& outcome) {
+        if (arguments.json) return json_text(file, outcome, checker);
+        std::string text = check_in_words(file, outcome);
+        for (const std::string& each : file.notes) text += "note: " + each + "\n";
+        return text;
+    };
+    const auto begin_phase = [&](const std::string& activity) {
+        check_outcome outcome;
+        outcome.verdict = verdict::inconclusive;
+        outcome.kind = "memory bound";
+        outcome.explanation = activity + " needs more memory than --memory-max " +
+                              arguments.memory_max + " or the system allows";
+        memory_limit::set_report(report(outcome));
+    };
+    const std::size_t bytes_max = memory_bytes(arguments.memory_max);
+    begin_phase("reading " + *arguments.file);
+    const memory_limit limit(bytes_max);
+    file = load_history(arguments);
+    client_history& operations = file.operations;
+    begin_phase("checking " + counted(operations.size(), "operation") + " as " + checker.model);
+    const check_bounds bounds{
+        arguments.steps_max.value_or(check_bounds{}.steps_max + 200 * operations.size()),
+        bytes_max / 2};
+    const auto outcome = arguments.initial ? check_from(initial_value(*arguments.initial), checker,
+                                                        operations, bounds)
+                                           : checker.check(operations, bounds);
+    if (!outcome)
+        throw failure(*arguments.file + ": " + outcome.error().message +
+                      (looks_keyed(operations) ? "; for values [key, value], use --keyed" : ""));
+    add_hints(arguments, checker, *outcome, file);
+    print(report(*outcome));
+    return exit_code_of(outcome->verdict);
+}
+
+}  // namespace
+
+void add_check(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<check_arguments>();
+    declaration command =
+        parser.sub("check", "Check a history of any system against a model",
+                   invocation.program + " check --model cas-register history.jsonl");
+    command.word({"FILE", "", "JSON, EDN or a Jepsen log; - for standard input"}, args->file);
+    command.word({"--model", "MODEL", "Model of the operations (see --list)"}, args->model);
+    command.word({"--consistency", "LEVEL", "Consistency level (the model's default)"},
+                 args->consistency);
+    command.word(
+        {"--initial", "VALUE", "The initial state (empty): a value such as 0 or '', or unknown"},
+        args->initial);
+    command.word({"--format", "FORM", "json, edn or log (detected)"}, args->format);
+    command.toggle("--keyed", "Values are [key, value], as in jepsen.independent", args->keyed);
+    command.number(
+        {"--steps-max", "N", "Stop after this many steps (20000000, and 200 per operation)"},
+        {1, UINT64_MAX}, args->steps_max);
+    command.word({"--memory-max", "SIZE", "Stop at this much memory (4GiB)"}, args->memory_max);
+    command.toggle("--line-order", "Ignore the time and index of events", args->line_order);
+    command.toggle("--verbose", "Print the detected format, encoding and order", args->verbose);
+    command.toggle("--list", "Print all models and levels", args->list);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] { invocation.chosen = [args] { return run(*args); }; });
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,182 @@
+#include <chrono>
+#include <memory>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/cluster/cluster_venue.hpp>
+#include <cli/cluster/recording.hpp>
+#include <cli/options/files.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/site_check.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/scenario_text.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/workers/interruptions.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct cluster_arguments {
+    trial_options trial;
+    std::vector<std::string> parameters;
+    std::optional<std::string> record;
+    std::optional<std::chrono::nanoseconds> watchdog;
+    bool trace = false;
+    bool json = false;
+    bool no_color = false;
+};
+
+/// A trial on real nodes, and how many processes it took.
+struct cluster_run {
+    outcome made;
+    std::size_t processes = 0;
+};
+
+cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
+    const std::optional<std::string>& record = args.record;
+    cluster_run result;
+    cluster_venue cluster(target.of, target.base, args.watchdog.value_or(std::chrono::seconds(10)));
+    cluster.start();
+    result.made = drive(target.of, target.base, cluster);
+    result.made.met = cluster.met();
+    result.processes = cluster.lives();
+    if (record && interruptions::came() == 0) {
+        const std::string text = to_json(recording_of(target.base, result.made, cluster.all(),
+                                                      cluster.step_times(), cluster.over()));
+        const std::size_t most = parse_bounds{}.bytes_max;
+        if (text.size() > most) {
+            throw failure(*record + ": the recording has " + std::to_string(text.size()) +
+                          " bytes, expected at most " + std::to_string(most));
+        }
+        write_file(*record, text);
+    }
+    return result;
+}
+
+/// Formats it like a simulated trial, but with real time in the last line.
+std::string text_of(const application& app, const cluster_run& result, const schedule& input) {
+    std::string text = in_words(app, result.made, input);
+    text.erase(text.rfind('\n', text.size() - 2) + 1);
+    const auto time = result.made.counters.virtual_time;
+    return text + std::to_string(result.made.counters.events) + " events in " +
+           std::to_string(time.count() / 1'000'000) + " ms of real time, " +
+           std::to_string(result.processes) + " processes\n";
+}
+
+std::string json_text(const subject& target, const cluster_run& result, bool with_trace) {
+    std::vector<std::string> unmet;
+    for (std::size_t index = 0; index < result.made.met.size(); ++index) {
+        if (!result.made.met[index]) unmet.push_back(to_text(target.base.deviations.at(index)));
+    }
+    json_object json;
+    json.text("application", target.of.name).text("verdict", to_text(result.made.verdict));
+    json.raw("violation", json_of(result.made.violation));
+    json.raw("history", json_of(result.made.history)).number("events", result.made.counters.events);
+    json.signed_number("real_time_ns", result.made.counters.virtual_time.count());
+    json.number("processes", result.processes);
+    json.raw("not_met", json_texts(unmet)).raw("schedule", to_json(target.base));
+    if (with_trace) json.raw("trace", json_of(result.made.trace));
+    return json.done() + "\n";
+}
+
+/// Returns the command that replays the recording, or else simulates the schedule.
+std::string again(const session& invocation, const subject& target,
+                  const std::optional<std::string>& file) {
+    if (!file) return run_line(invocation, target.words, {});
+    return "replay: " + shell_line({invocation.program, "replay", *file}) + "\n";
+}
+
+/// Real nodes use the local disk, where no faults are injected.
+void warn_of_unsupported_faults(const schedule& input) {
+    std::vector<std::string> lines;
+    for (const step& each : input.steps) {
+        const auto* const words = std::get_if<fault_step>(&each);
+        const auto fault = words == nullptr ? std::nullopt : std::optional(parse_fault(*words));
+        if (fault && *fault && (*fault)->acts<on_disk>()) lines.push_back(to_text(each));
+    }
+    for (const deviation& each : input.deviations) {
+        if (is_site_of(site_place::disk, each.site.text())) lines.push_back(to_text(each));
+        if (depends_on_other_node(each))
+            complain("'" + to_text(each) + "': a real node does not see the events of another");
+    }
+    for (const std::string& line : lines)
+        complain("'" + line + "' has no effect: real nodes use the disk of this machine");
+}
+
+cluster_run run_to_end(const subject& target, const cluster_arguments& args) {
+    const interruptions signal_guard;
+    return run_cluster(target, args);
+}
+
+int run(const session& invocation, cluster_arguments args) {
+    args.trial.set.insert(args.trial.set.end(), args.parameters.begin(), args.parameters.end());
+    const subject target = subject_of(invocation, args.trial);
+    if (target.of.script) {
+        throw failure(
+            target.of.name +
+            " has a script: it may ask what happened in the middle, which real nodes tell "
+            "when they end");
+    }
+    for (const step& each : target.base.steps) {
+        if (std::holds_alternative<check_step>(each)) {
+            throw failure("'" + to_text(each) +
+                          "': real nodes tell what happened when they end, so a cluster checks "
+                          "properties at the end only");
+        }
+    }
+    const bool compares = target.story && target.story->has_expectations();
+    const auto shows_notes = [](const scenario_block& block) {
+        return std::ranges::count(block.directives, scenario_directive::kind::shows_notes,
+                                  &scenario_directive::what) != 0;
+    };
+    if (compares && std::ranges::any_of(target.story->blocks, shows_notes))
+        throw failure("'show notes': the notes of real nodes have no fixed order; use run");
+    warn_of_unsupported_faults(target.base);
+    if (args.record) write_file(*args.record, "");
+    const cluster_run result = run_to_end(target, args);
+    if (interruptions::came() != 0) interruptions::obey();
+    process_runner trials(target.of, {}, {});
+    need(check_message_types(target.of, target.base, result.made, trials));
+    if (args.json) {
+        print(json_text(target, result, args.trace));
+        if (compares)
+            return mismatch(*target.story, result.made) ? exit_code::violated : exit_code::holds;
+    } else {
+        if (args.trace) {
+            print(table_of(target.of, target.base, result.made, table_for_output(args.no_color)));
+        }
+        if (compares) return tell(*target.story, result.made);
+        print(text_of(target.of, result, target.base));
+        if (result.made.verdict != verdict::holds) print(again(invocation, target, args.record));
+    }
+    return exit_code_of(result.made.verdict);
+}
+
+}  // namespace
+
+void add_cluster(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<cluster_arguments>();
+    args->trial.files = true;
+    declaration command =
+        parser.sub("cluster", "Run one trial with one process per node, connected over TCP",
+                   invocation.program + " cluster lampson-2pc --nodes 3 --record run.json");
+    declare(command, args->trial);
+    command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args->parameters);
+    command.word({"--record", "FILE", "Record the trial for replay in simulation"}, args->record);
+    command.duration({"--watchdog", "DURATION", "Real time that a node may take to answer (10s)"},
+                     std::chrono::milliseconds(1), std::chrono::hours(24), args->watchdog);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
+    command.toggle("--json", "Print JSON", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return run(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

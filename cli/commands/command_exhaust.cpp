@@ -1,0 +1,485 @@
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <stdexcept>
+
+#include <cli/campaign/engines.hpp>
+#include <cli/campaign/shard.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/schedules/worklist.hpp>
+
+#include <cli/options/plan_options.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/certificate_text.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/occurrences.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/progress_bar.hpp>
+#include <cli/report/terminal.hpp>
+#include <cli/searches/findings.hpp>
+#include <cli/searches/resumable_runner.hpp>
+#include <cli/searches/search_report.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/trials/worklist_notes.hpp>
+#include <partita/workers/interruptions.hpp>
+#include <partita/workers/isolation.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct exhaust_arguments {
+    trial_options trial;
+    plan_options plan;
+    worker_options workers;
+    std::string space = "dynamic";
+    std::optional<std::uint64_t> trials;
+    std::optional<std::uint64_t> deviations;
+    std::optional<std::chrono::nanoseconds> budget;
+    std::optional<std::string> part;
+    std::optional<std::string> resume;
+    bool stop_at_first = false;
+    bool reduce = false;
+    bool original = false;
+    bool symmetry = false;
+    bool commuting = false;
+    bool all_faults = false;
+    bool no_save = false;
+    std::uint64_t save_most = 100;
+    std::string corpus;
+    std::string progress;
+    bool json = false;
+};
+
+void declare_all(declaration& parser, exhaust_arguments& args) {
+    using namespace std::chrono_literals;
+    declare(parser, args.trial);
+    declare(parser, args.plan);
+    parser.choice(
+        {"--space", "SPACE",
+         "static, dynamic (default), sampled (--trials random dynamic schedules) or worklist"},
+        {"static", "dynamic", "sampled", "worklist"}, args.space);
+    parser.toggle("--stop-at-first", "Stop at the first failing trial", args.stop_at_first);
+    parser.toggle("--reduce", "static: do not run schedules that equal one already run",
+                  args.reduce);
+    parser.toggle("--original", "worklist: count like the original, including its defect",
+                  args.original);
+    parser.number(
+        {"--deviations", "K", "At most K deviations (faults, late messages) in one schedule"},
+        {0, 1'000'000}, args.deviations);
+    parser.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"}, 1ms,
+                    24h * 365, args.budget);
+    parser.number({"--trials", "N", "Stop after N trials"}, {1, UINT64_MAX}, args.trials);
+    parser.word({"--part", "I/N", "dynamic: run part I of a search split into N parts"}, args.part);
+    parser.toggle("--symmetry", "dynamic: skip schedules that only rename interchangeable nodes",
+                  args.symmetry);
+    parser.toggle("--commuting", "Skip message orders that do not affect the receiving actor",
+                  args.commuting);
+    parser.toggle("--all-faults", "Also try faults that have no observable effect",
+                  args.all_faults);
+    parser.word(
+        {"--resume", "FILE", "dynamic: save progress in FILE and resume from it if it exists"},
+        args.resume);
+    parser.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
+    parser.number({"--save-most", "N", "Save at most N counterexamples (100)"}, {0, 1'000'000},
+                  args.save_most);
+    declare(parser, args.workers, true);
+    declare_progress(parser, args.progress);
+    declare_corpus(parser, args.corpus);
+    parser.toggle("--json", "Print JSON", args.json);
+}
+
+/// Rejects meaningless combinations of flags.
+void check(const exhaust_arguments& args, const fault_plan& plan) {
+    const bool is_static = args.space == "static";
+    if (args.reduce && !is_static) throw failure("--reduce: expected --space static");
+    if (args.symmetry && args.space != "dynamic")
+        throw failure("--symmetry: expected --space dynamic");
+    if (args.part && args.space != "dynamic") throw failure("--part: expected --space dynamic");
+    if (args.resume && args.space != "dynamic") throw failure("--resume: expected --space dynamic");
+    if (args.original && args.space != "worklist")
+        throw failure("--original: expected --space worklist");
+    const auto kinds = kinds_of(plan);
+    const bool of_nodes = std::any_of(kinds.begin(), kinds.end(), [](fault_kind each) {
+        return std::any_of(row_of(each).sites.begin(), row_of(each).sites.end(),
+                           [](const site_form& one) { return one.at_node(); });
+    });
+    if (args.reduce && of_nodes) {
+        throw failure(
+            "--reduce: expected faults of messages only: a fault of a node decides "
+            "which of its events still come");
+    }
+    if (args.symmetry && args.part) throw failure("--symmetry: expected no --part");
+    if (args.all_faults && (is_static || args.space == "worklist"))
+        throw failure("--all-faults: expected --space dynamic or sampled");
+    if (args.space == "worklist") {
+        if (kinds != std::vector{fault_kind::omission}) {
+            throw failure("--space worklist: expected omissions only, no other --kinds");
+        }
+        if (args.plan.omissions)
+            throw failure("--omissions: --space worklist expects no such bound");
+        if (args.deviations) throw failure("--deviations: --space worklist expects no such bound");
+        return;
+    }
+    if (kinds.empty()) throw failure("--kinds: expected at least one fault that may happen");
+    const bool bounded = std::any_of(kinds.begin(), kinds.end(), [&](fault_kind kind) {
+        return plan.most_of(kind) != fault_plan::unbounded || kind == fault_kind::crash ||
+               kind == fault_kind::pause || kind == fault_kind::partition;
+    });
+    if (is_static && kinds.size() > 1 && bounded) {
+        throw failure(
+            "--space static: expected one kind of fault, or several without a bound; "
+            "--space dynamic bounds each");
+    }
+}
+
+/// Returns the nodes that the workload does not name. They are interchangeable unless the
+/// application distinguishes them.
+std::vector<std::string> unnamed_nodes(const subject& target) {
+    std::vector<std::string> names;
+    for (const node_id each : nodes_of(need(settings_of(target.of, target.base.application))))
+        names.push_back(each.name());
+    const schedule work{{}, target.base.steps, target.base.deviations};
+    for (const std::string& word : words_in(to_text(work))) std::erase(names, word);
+    return names;
+}
+
+exhaust_options options_of(const exhaust_arguments& args, const subject& target,
+                           const fault_plan& plan) {
+    exhaust_options options;
+    options.decisions_max = decisions_most(plan);
+    if (args.deviations && *args.deviations < options.decisions_max)
+        options.decisions_max = static_cast<std::uint32_t>(*args.deviations);
+    if (args.trials) options.trials_max = *args.trials;
+    if (!args.trials && args.space == "sampled") options.trials_max = 10'000;
+    options.stop_at_first = args.stop_at_first;
+    options.reduce = args.reduce;
+    options.failing_kept_max = 10'000;
+    if (args.symmetry) options.alike = unnamed_nodes(target);
+    if (args.part) {
+        const campaign_shard part = parse_shard("--part", *args.part);
+        options.part = {static_cast<std::uint32_t>(part.number - 1),
+                        static_cast<std::uint32_t>(part.count)};
+    }
+    return options;
+}
+
+/// Worklist results with the corrected and the original causality check; see worklist_options.
+struct worklist_counts {
+    certificate corrected;
+    certificate original;
+};
+
+/// The result of a search in any space.
+struct search_result {
+    certificate found;
+    std::vector<std::uint64_t> occurred;
+    std::optional<nondeterminism> leak;
+    std::optional<worklist_counts> both;
+    std::vector<schedule> minimal;
+    std::vector<std::string> never_crashed;
+    double seconds = 0;
+    double trials_per_second = 0;
+};
+
+worklist_counts search_worklist(const exhaust_arguments& args, const subject& target,
+                                runner& trials, const progress_function& show,
+                                const failing_function& failing) {
+    worklist_protocol protocol = target.of.annotations->protocol;
+    protocol.background = target.of.annotations->background;
+    const auto count = [&](bool original) {
+        worklist_options options;
+        options.original_causality = original;
+        options.stop_at_first = args.stop_at_first;
+        if (args.trials) options.trials_max = *args.trials;
+        return exhaust_worklist(trials, target.base, protocol, options, show,
+                                original == args.original ? failing : nullptr);
+    };
+    worklist_counts both;
+    both.corrected = count(false);
+    both.original = count(true);
+    return both;
+}
+
+search_result run_search(const exhaust_arguments& args, const subject& target,
+                         const fault_plan& plan, runner& trials, const progress_function& show,
+                         const failing_function& failing) {
+    search_result result;
+    if (args.space == "worklist") {
+        result.both = search_worklist(args, target, trials, show, failing);
+        result.found = args.original ? result.both->original : result.both->corrected;
+    } else {
+        const auto exhaust = args.space == "static"    ? exhaust_static
+                             : args.space == "sampled" ? exhaust_sampled
+                                                       : exhaust_dynamic;
+        result.found = exhaust(trials, target.base, options_of(args, target, plan), show, failing);
+    }
+    return result;
+}
+
+/// Everything that determines the trial reports of a search and their order.
+std::string identity_of(const exhaust_arguments& args, const subject& target,
+                        const fault_plan& plan) {
+    const std::string watchdog = args.workers.watchdog ? to_text(*args.workers.watchdog) : "";
+    return joined(std::vector{program_identity(), to_json(target.base), in_words(plan),
+                              plan.membership ? std::string("membership") : "",
+                              std::string(args.symmetry ? "symmetry" : ""),
+                              std::string(args.commuting ? "commuting" : ""),
+                              std::string(args.all_faults ? "all faults" : ""),
+                              std::to_string(options_of(args, target, plan).decisions_max),
+                              args.part.value_or(""), args.trial.property.value_or(""), watchdog},
+                  "\n");
+}
+
+search_result search(const exhaust_arguments& args, const subject& target, const fault_plan& plan,
+                     findings& store) {
+    if (args.space == "worklist" && !target.of.annotations) {
+        throw failure("--space worklist: application " + target.of.name +
+                      " has no annotations of its protocol (application_builder::annotate)");
+    }
+    process_runner trials(target.of, plan_for_search(plan), isolation_of(args.workers));
+    std::optional<resumable_runner> resumable;
+    if (args.resume) resumable.emplace(trials, *args.resume, identity_of(args, target, plan));
+    search_result result;
+    progress_bar bar(args.progress);
+    const auto describe = [&](const decision_set& set) {
+        return trials.describe({&target.base, set});
+    };
+    // The reported rate excludes the time spent verifying and storing findings.
+    double storing = 0;
+    const auto failing = [&](const failing_trial& each) {
+        const double start = bar.seconds();
+        store.add(each, describe);
+        storing += bar.seconds() - start;
+    };
+    double reading = 0;  // time spent reading the --resume file; not part of the budget
+    std::uint64_t read = 0;
+    const auto show = [&](const progress& status) {
+        bar.show(status);
+        if (resumable && resumable->is_reading()) {
+            reading = bar.seconds();
+            read = status.trials;
+        } else if (args.budget &&
+                   bar.seconds() - reading >= std::chrono::duration<double>(*args.budget).count())
+            throw interrupted("out of time");
+    };
+    try {
+        // Which findings of a part are minimal is known only in the end.
+        const bool at_once = !args.part;
+        result =
+            run_search(args, target, plan, resumable ? static_cast<runner&>(*resumable) : trials,
+                       show, at_once ? failing : failing_function{});
+        if (!at_once)
+            std::for_each(result.found.minimal_failing.begin(), result.found.minimal_failing.end(),
+                          failing);
+    } catch (const trial_diverged& error) {
+        // The search detected nondeterminism before the sentinel did.
+        if (!trials.leak())
+            result.leak = nondeterminism{target.base, {0, error.what(), "a trial of it"}};
+    }
+    result.seconds = std::max(bar.seconds() - storing, 1e-6);
+    if (!result.leak && interruptions::came() == 0) trials.compare_with_twin();
+    if (trials.leak()) result.leak = trials.leak();
+    certificate& found = result.found;
+    if (!found.asymmetry.empty()) throw failure("--symmetry: " + found.asymmetry);
+    result.trials_per_second =
+        static_cast<double>(found.trials - std::min(read, found.trials)) / result.seconds;
+    if (plan.allows(fault_kind::crash))
+        result.never_crashed = events_without_crash(trials.words(), found.tried);
+    if (found.lost != 0) {
+        found.complete = false;
+        found.bound += (found.bound.empty() ? "" : "; ") + std::string("nothing tried beyond ") +
+                       counted(found.lost, "trial") + " that ended their process";
+    }
+    const auto declared = static_cast<std::ptrdiff_t>(target.of.occurrences.size());
+    result.occurred.assign(found.occurred.begin(), found.occurred.begin() + declared);
+    for (const failing_trial& each : found.minimal_failing) {
+        schedule& one = result.minimal.emplace_back(describe(each.decisions));
+        if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
+        one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
+    }
+    return result;
+}
+
+/// Returns the plan for the certificate. In a complete static search, the number of messages in the
+/// undisturbed run bounds the omissions.
+fault_plan bounds_of(const exhaust_arguments& args, fault_plan plan, const certificate& found) {
+    const bool whole_powerset =
+        args.space == "static" && found.complete && !found.by_decisions.empty();
+    if (whole_powerset && plan.most_of(fault_kind::omission) == fault_plan::unbounded)
+        limit_to_sites(plan, found);
+    return plan;
+}
+
+/// The unit of the counts by number of decisions.
+std::string counted_in(const std::string& space) {
+    return space == "static" || space == "dynamic" ? "schedules" : "trials";
+}
+
+std::string json_text(const exhaust_arguments& args, const subject& target,
+                      const search_result& result, const certificate_frame& frame,
+                      const std::string& bounds, const findings& store) {
+    json_object json;
+    json.text("application", target.of.name).text("space", args.space);
+    add_counts(json, result.found, frame);
+    json.raw("bounds", bounds);
+    if (args.part) json.text("part", *args.part);
+    if (result.both) {
+        json.raw("corrected", json_of_counts(result.both->corrected));
+        json.raw("original", json_of_counts(result.both->original));
+    }
+    json.raw("minimal_failing", json_of_deviations(result.minimal));
+    std::vector<std::string> violations;  // one per minimal failing schedule
+    for (const failing_trial& each : result.found.minimal_failing)
+        violations.push_back(json_of(each.report.violation));
+    json.raw("violations", json_array(violations));
+    json.raw("sometimes", json_of_occurrences(target.of, result.occurred));
+    json.raw("counterexamples", json_texts(store.stored_ids()));
+    json.flag("interrupted", interruptions::came() != 0);
+    json.number("jobs", args.workers.jobs).real("seconds", result.seconds);
+    json.real("trials_per_second", result.trials_per_second);
+    if (result.leak) json.raw("nondeterminism", json_of(*result.leak));
+    return json.done() + "\n";
+}
+
+std::string text_of(const subject& target, const search_result& result,
+                    const certificate_frame& frame, const findings& store) {
+    std::string text = headline(result.found);
+    if (!result.minimal.empty())
+        text += "minimal counterexamples:\n" + in_words(store, result.minimal);
+    text += "\n" + in_words(result.found, frame);
+    if (result.both) {
+        text += "corrected " + passed_and_failed(result.both->corrected) + "; original " +
+                passed_and_failed(result.both->original) + "\n";
+    }
+    return text + in_words(target.of, result.occurred, result.found.trials);
+}
+
+int exit_code_for(const search_result& result) {
+    if (result.leak) return exit_code::nondeterministic;
+    if (interruptions::came() != 0) return exit_code::inconclusive;
+    if (result.found.failing > 0) return exit_code::violated;
+    const bool open = result.found.inconclusive > 0 || result.found.stopped;
+    return open ? exit_code::inconclusive : exit_code::holds;
+}
+
+trial_frame frame_of(const subject& target, const plan_options& options) {
+    const settings config = need(settings_of(target.of, target.base.application));
+    const auto commands =
+        std::count_if(target.base.steps.begin(), target.base.steps.end(),
+                      [](const step& each) { return std::holds_alternative<command>(each); });
+    const std::string workload =
+        target.of.script ? "the commands of its script"
+                         : counted(static_cast<std::uint64_t>(commands), "command") +
+                               (target.replaces_workload ? " in place of the usual" : "");
+    return {config.number("nodes"), workload, !config.is("overlay", "none"), options.membership};
+}
+
+/// The usual kinds of fault that the plan does not allow, and the orders that are out of bounds.
+std::string not_tried(const fault_plan& plan, const certificate& found) {
+    const bool delays = plan.reverses(fault_kind::delay);
+    const bool passes_timers = delays || plan.reverses(fault_kind::reordering);
+    std::vector<std::string_view> gaps;
+    for (const fault_kind each : usual_fault_kinds()) {
+        if (!plan.allows(each) && !(each == fault_kind::order && delays))
+            gaps.push_back(row_of(each).plural);
+    }
+    if (!passes_timers && plan.reverses(fault_kind::order))
+        gaps.emplace_back("messages after a later timer of their node");
+    if (passes_timers || plan.reverses(fault_kind::order))
+        gaps.emplace_back("waits for one event of another node, other orders of timers");
+    if (found.stopped && found.uncontested != 0)
+        gaps.emplace_back("orders at nodes that have had one sender so far");
+    return joined(gaps);
+}
+
+certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
+                           const search_result& result, const fault_plan& plan,
+                           const trial_frame& trials) {
+    const fault_plan bounds = bounds_of(args, plan, result.found);
+    const std::string together =
+        args.space == "static" && kinds_of(plan).size() > 1 ? "one at each message or event" : "";
+    certificate_frame frame;
+    frame.space = args.space;
+    const std::string part = args.part ? "part " + *args.part + " of the search; " : "";
+    const std::uint64_t overlapping = result.found.overlapping_max;
+    frame.searched = part + target.of.name + ", " + in_words(trials) + ", " +
+                     (overlapping == 0 ? "no commands at the same time"
+                                       : "up to " + grouped(overlapping) + " begun during another");
+    for (const fault_kind kind : kinds_of(bounds)) frame.faults.push_back(in_words(bounds, kind));
+    if (limits_nodes(bounds))
+        frame.faults.push_back("faulty nodes <= " + std::to_string(bounds.tolerance));
+    if (!together.empty()) frame.faults.push_back(together);
+    if (args.space == "static")
+        frame.faults.push_back("only where the undisturbed run offers them");
+    frame.not_tried = not_tried(plan, result.found);
+    frame.settle_max = target.of.bounds.settle_max;
+    frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
+                  in_words(trials);
+    const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};
+    frame.decision_name = one_kind ? "omissions" : "deviations";
+    frame.counted = counted_in(args.space);
+    frame.limited = limits_nodes(plan) && plan.tolerance < trials.nodes;
+    frame.is_part = args.part.has_value();
+    frame.trials_per_second = result.trials_per_second;
+    frame.never_crashed = result.never_crashed;
+    return frame;
+}
+
+int exhaust(const session& invocation, const exhaust_arguments& args) {
+    const subject target = subject_of(invocation, args.trial);
+    fault_plan plan = exhaustive_plan_of(args.plan, target.of);
+    plan.skips_commuting = args.commuting;
+    plan.skips_unobservable = !args.all_faults && args.space != "static";
+    if (args.space == "static") {
+        if (args.plan.tolerance)
+            throw failure("--tolerance: expected --space dynamic; static tries every subset");
+        plan.tolerance = fault_plan::unbounded;
+        // Which events a message can wait for depends on the other faults of a subset.
+        for (const fault_kind each : {fault_kind::delay, fault_kind::reordering})
+            if (plan.reverses(each)) plan.sized(each, plan.size_of(each));
+    }
+    check(args, plan);
+    findings store(target.of, isolation_of(args.workers),
+                   {args.corpus, !args.no_save, args.save_most, args.space, {}});
+    const interruptions signal_guard;
+    search_result result = search(args, target, plan, store);
+    if (store.leak() && !result.leak) result.leak = store.leak();
+    // The file has reports that another run would contradict.
+    if (result.leak && args.resume) std::filesystem::remove(*args.resume);
+    const trial_frame scope = frame_of(target, args.plan);
+    const certificate_frame frame = frame_of(args, target, result, plan, scope);
+    if (args.json) {
+        print(json_text(args, target, result, frame, json_of(plan, scope), store));
+    } else {
+        print(target.note);
+        if (!result.leak) print(text_of(target, result, frame, store));
+        print(result.leak
+                  ? in_words(*result.leak) +
+                        "replay: " + run_document(invocation, result.leak->schedule, "--twice")
+                  : replay_of_first(invocation, target.words, store, result.minimal, args.corpus));
+    }
+    store.warn_if_unsaved();
+    return exit_code_for(result);
+}
+
+}  // namespace
+
+void add_exhaust(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<exhaust_arguments>();
+    declaration command =
+        parser.sub("exhaust", "Try every fault within a bound",
+                   invocation.program + " exhaust lampson-2pc --nodes 4 --omissions 2");
+    declare_all(command, *args);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return exhaust(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

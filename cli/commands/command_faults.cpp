@@ -1,0 +1,77 @@
+#include <algorithm>
+#include <memory>
+#include <optional>
+
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct faults_arguments {
+    std::optional<std::string> application;
+    bool json = false;
+};
+
+/// The built-in faults, then the application's.
+std::vector<fault_line> lines_for(const application* application) {
+    std::vector<fault_line> all = fault_lines();
+    if (application == nullptr) return all;
+    std::erase_if(all, [](const fault_line& each) { return each.kind == "custom"; });
+    for (const custom_fault& each : application->custom_faults)
+        all.push_back({"fault [end] " + each.usage, "custom", each.about});
+    for (const message_rewrite& each : application->rewrites)
+        all.push_back(
+            {"rewrite MESSAGE as " + each.name, "corruption", "one of " + application->name});
+    return all;
+}
+
+int print_faults(const session& invocation, const faults_arguments& args) {
+    const application* const chosen =
+        args.application ? need(find_application(invocation, *args.application)) : nullptr;
+    const std::vector<fault_line> all = lines_for(chosen);
+    std::vector<std::string> objects;
+    std::size_t widest = 0;
+    for (const fault_line& each : all) {
+        widest = std::max(widest, each.usage.size());
+        objects.push_back(json_object{}
+                              .text("usage", each.usage)
+                              .text("kind", each.kind)
+                              .text("about", each.about)
+                              .done());
+    }
+    if (args.json) {
+        print(json_array(objects) + "\n");
+        return exit_code::holds;
+    }
+    for (const fault_line& each : all) {
+        print(each.usage + std::string(widest + 2 - each.usage.size(), ' ') + each.about +
+              (each.kind.empty() ? "" : " (--kinds " + each.kind + ")") + "\n");
+    }
+    print(
+        "\nMESSAGE  n1 -> n2 commit #1\nEVENT    send|receive MESSAGE, or VERB FILE\n"
+        "VERB     " +
+        joined(disk_verbs, "|") + "\nFILE     db #1\n");
+    return exit_code::holds;
+}
+
+}  // namespace
+
+void add_faults(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<faults_arguments>();
+    declaration command = parser.sub("faults", "List the faults and their schedule syntax",
+                                     invocation.program + " faults kv");
+    command.word({"APP", "", "Include this application's custom faults"}, args->application);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return print_faults(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,185 @@
+#include <cli/commands/command_line.hpp>
+#include <partita/workers/twin.hpp>
+
+#include <filesystem>
+#include <numeric>
+
+#include <CLI/CLI.hpp>
+
+#include <cli/report/failure.hpp>
+#include <cli/report/provenance.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+constexpr const char* program_about =
+    "Runs a distributed application with a virtual clock and network, searches its faults and\n"
+    "message orders, and reports the smallest schedule that violates a property.\n"
+    "Exit codes: 0 holds, 1 violated, 2 bad input, 3 nondeterminism, 4 inconclusive.";
+
+std::string name_of(int argc, char** argv) {
+    const std::string name = argc > 0 ? std::filesystem::path(argv[0]).filename().string() : "";
+    return name.empty() ? "partita" : name;
+}
+
+/// A user's program gets examples with its own application. The sub-commands about the stock
+/// applications still work, but are not listed.
+void adapt_help(CLI::App& root, const std::string& program, const application& own) {
+    const auto example = [&](std::vector<std::string> words) {
+        words.insert(words.begin(), program);
+        return "\nExample: " + shell_line(words);
+    };
+    root.footer(example({"explore", own.name, "--seed", "1"}));
+    for (CLI::App* each : root.get_subcommands({})) {
+        const std::string& name = each->get_name();
+        if (name == "zoo" || name == "tables" || name == "overlay" || name == "new")
+            each->group("");
+        if (name == "list" || name == "faults" || name == "run" || name == "trace" ||
+            name == "cluster")
+            each->footer(example({name, own.name}));
+        if (name == "explore") each->footer(root.get_footer());
+        if (name == "exhaust") each->footer(example({name, own.name, "--omissions", "1"}));
+        if (name == "node")
+            each->footer(
+                example({name, "--app", own.name, "--name", "n1", "--listen", "127.0.0.1:9001"}));
+        if (name != "ask" || own.commands.empty()) continue;
+        std::string request = own.commands.front().usage;
+        if (const auto* first =
+                own.workload.empty() ? nullptr : std::get_if<command>(&own.workload.front()))
+            request = to_text(step{command{first->node, first->name, first->arguments}})
+                          .substr(first->node.size() + 1);
+        each->footer(example({name, "127.0.0.1:9001"}) + " " + request);
+    }
+}
+
+void declare_all(CLI::App& root, session& invocation, const optional_parts& parts) {
+    root.footer("\nExample: " + invocation.program + " exhaust lampson-2pc --nodes 4");
+    root.set_version_flag("--version", build_in_words());
+    root.require_subcommand(1);
+    declaration parser(root);
+    for (const auto add :
+         {add_new,    add_list,   add_faults,  add_run,      add_explore, add_exhaust,   add_replay,
+          add_shrink, add_corpus, add_regress, add_campaign, add_bisect,  add_trace,     add_check,
+          add_node,   add_ask,    add_members, add_switch,   add_cluster, add_completion}) {
+        add(parser, invocation);
+    }
+    for (const auto add : parts.commands) add(parser, invocation);
+    const bool is_stock =
+        find_application(invocation, "lampson-2pc") && find_application(invocation, "kv");
+    if (!is_stock && !invocation.applications.empty())
+        adapt_help(root, invocation.program, invocation.applications.front());
+    invocation.declared = &root;
+}
+
+/// The sub-command being parsed: `partita corpus list`.
+std::string path_to(const CLI::App& root, const std::string& program) {
+    std::string path = program;
+    for (const CLI::App* command = &root; !command->get_subcommands().empty();) {
+        command = command->get_subcommands().front();
+        path += " " + command->get_name();
+    }
+    return path;
+}
+
+/// Puts a message on one line.
+std::string one_line(std::string text) {
+    for (char& character : text)
+        character = character == '\n' || character == '\r' ? ' ' : character;
+    return text.substr(0, text.find_last_not_of(" .") + 1);
+}
+
+std::size_t edit_distance(std::string_view first, std::string_view second) {
+    std::vector<std::size_t> row(second.size() + 1);
+    std::iota(row.begin(), row.end(), std::size_t{0});
+    for (const char character : first) {
+        std::size_t diagonal = row[0]++;
+        for (std::size_t index = 1; index < row.size(); ++index) {
+            const std::size_t replaced = diagonal + (character == second[index - 1] ? 0 : 1);
+            diagonal =
+                std::exchange(row[index], std::min({replaced, row[index] + 1, row[index - 1] + 1}));
+        }
+    }
+    return row.back();
+}
+
+/// `did you mean --seed?`; empty if no name is close.
+template <typename Named>
+std::string suggestion(const std::string& word, const std::vector<Named>& choices) {
+    constexpr std::size_t distance_max = 2;
+    std::vector<std::string> closest;
+    for (std::size_t distance = 1; distance <= distance_max && closest.empty(); ++distance) {
+        for (const Named& each : choices) {
+            if (edit_distance(word, each.name) == distance) closest.push_back(each.name);
+        }
+    }
+    // Omitting a letter is the most common typo.
+    std::ranges::stable_sort(closest, std::greater{},
+                             [](const std::string& it) { return it.size(); });
+    return closest.empty() ? "" : "did you mean " + closest.front() + "?";
+}
+
+/// Describes a parse error. Lists the sub-commands if none was recognised.
+std::string complaint(const CLI::App& root, const CLI::ParseError& error) {
+    const CLI::App* command = &root;
+    while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
+    const command_tree tree = tree_of(*command);
+    const std::vector<std::string> extras = root.remaining(true);
+    if (!tree.subs.empty()) {
+        const std::string expected =
+            "expected a sub-command: " + joined_names(tree.subs, &command_tree::name);
+        if (extras.empty()) return expected;
+        const std::string hint = suggestion(extras.front(), tree.subs);
+        return "unknown sub-command '" + one_line(extras.front()) +
+               "': " + (hint.empty() ? expected : hint);
+    }
+    if (extras.empty()) return one_line(error.what());
+    const auto flag =
+        std::ranges::find_if(extras, [](const auto& it) { return it.starts_with('-'); });
+    if (flag == extras.end()) return "unexpected argument '" + one_line(extras.front()) + "'";
+    const std::string hint = suggestion(flag->substr(0, flag->find('=')), tree.flags);
+    return "unknown option " + one_line(*flag) + (hint.empty() ? "" : ": " + hint);
+}
+
+int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
+    try {
+        root.parse(argc, argv);
+    } catch (const CLI::CallForHelp&) {
+        print(root.help());
+    } catch (const CLI::CallForVersion&) {
+        print(build_in_words() + "\n");
+    } catch (const CLI::ParseError& error) {
+        throw failure(complaint(root, error) + " (see " + path_to(root, invocation.program) +
+                      " --help)");
+    }
+    const int code = invocation.chosen ? invocation.chosen() : exit_code::holds;
+    finish_output();
+    return code;
+}
+
+}  // namespace
+
+int run_command_line(int argc, char** argv, std::vector<application> applications,
+                     const optional_parts& parts) {
+    if (serve_as_twin(argc, argv, applications)) return exit_code::holds;
+    session invocation{name_of(argc, argv), std::move(applications), {}, nullptr, parts.discovery};
+    CLI::App root(program_about, invocation.program);
+    try {
+        declare_all(root, invocation, parts);
+        return parse_and_run(root, invocation, argc, argv);
+    } catch (const interrupted&) {
+        complain("interrupted");
+        return exit_code::inconclusive;
+    } catch (const std::exception& error) {
+        // Bad input or a lack of system resources. Results printed so far remain valid.
+        std::string line = one_line(error.what());
+        complain(invocation.program + ": " + line);
+        return exit_code::bad_input;
+    }
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,293 @@
+#include <algorithm>
+#include <iterator>
+#include <memory>
+
+#include <partita/corpus/corpus.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/options/files.hpp>
+#include <cli/options/replaying.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/junit.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/progress_bar.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/workers/interruptions.hpp>
+#include "commands.hpp"
+#include "corpus_actions.hpp"
+#include "other_programs.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct regress_arguments {
+    std::optional<std::string> target;
+    std::vector<std::string> programs;
+    std::optional<std::string> from;
+    std::optional<std::string> corpus;
+    std::optional<std::string> junit;
+    worker_options workers;
+    std::string progress;
+    bool json = false;
+};
+
+/// A counterexample and its replay.
+struct regression {
+    stored_schedule from;
+    std::string name;     ///< argument for `replay`: id prefix or file
+    std::string program;  ///< the replaying program; empty for this one
+    replayed done;
+    double seconds = 0;
+};
+
+std::vector<regression> read_one(const std::string& target, const std::string& corpus_file) {
+    std::vector<regression> all(1);
+    all[0].name = target;
+    all[0].from = find_schedule(target, corpus_file);
+    return all;
+}
+
+std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
+    std::vector<regression> all;
+    for (counterexample& each : readable(store, &damaged)) {
+        regression entry;
+        entry.name = short_id(store, each.id);
+        entry.from.schedule = each.schedule;
+        entry.from.name = entry.name;
+        entry.from.in_corpus = true;
+        entry.from.finding = std::move(each);
+        all.push_back(std::move(entry));
+    }
+    return all;
+}
+
+std::vector<regression> read_directory(const std::string& directory) {
+    std::vector<regression> all;
+    for (const auto& file : schedule_files_in(directory)) {
+        regression entry;
+        entry.name = file.string();
+        entry.from = read_schedule(file);
+        all.push_back(std::move(entry));
+    }
+    return all;
+}
+
+std::string line_of(const regression& regression) {
+    std::string line = regression.program + (regression.program.empty() ? "" : "  ") +
+                       regression.name + "  " + short_words(regression.done);
+    const auto& found = regression.from.finding;
+    if (regression.done.reproduces() && found && found->status == counterexample_status::fixed)
+        line += " again";
+    if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
+    return line + "\n" + details_of(regression.done.outcome);
+}
+
+std::string entry_json(const regression& regression) {
+    json_object json;
+    if (!regression.program.empty()) json.text("program", regression.program);
+    if (regression.from.finding) json.text("id", regression.from.finding->id);
+    json.text("name", regression.name)
+        .text("application", regression.from.schedule.application.name);
+    json.text("replay", to_text(regression.done.outcome.fit))
+        .raw("edits", json_texts(regression.done.outcome.edits))
+        .number("neighbours", regression.done.outcome.neighbours);
+    json.text("verdict", to_text(regression.done.outcome.report.verdict));
+    json.raw("violation", json_of(regression.done.outcome.report.violation));
+    json.text("status", to_text(status_of(regression.done)));
+    return json.done();
+}
+
+std::string replay_line(session invocation, const regression& regression,
+                        const std::string& corpus_file) {
+    if (!regression.program.empty()) invocation.program = regression.program;
+    return replay_line(invocation, regression.name, corpus_file);
+}
+
+junit_case test_case_of(const session& invocation, const regression& regression,
+                        const std::string& corpus_file) {
+    junit_case entry;
+    entry.name = regression.name + (regression.program.empty() ? "" : " in " + regression.program);
+    entry.application = regression.from.schedule.application.name;
+    entry.seconds = regression.seconds;
+    if (regression.done.is_stale()) {
+        entry.ended = junit_case::result::skipped;
+        entry.message = "stale: " + joined(regression.done.outcome.edits);
+    } else if (regression.done.outcome.report.verdict != verdict::holds) {
+        entry.ended = junit_case::result::failed;
+        const auto& problem = regression.done.outcome.report.violation;
+        entry.message = problem ? problem->property + ": " + problem->kind : "inconclusive";
+        entry.details = (problem ? problem->explanation + "\n" : "") +
+                        to_text(regression.done.outcome.replayed) +
+                        replay_line(invocation, regression, corpus_file);
+    }
+    return entry;
+}
+
+/// Replays the entries in order. Removes and returns those skipped after an interruption.
+std::vector<regression> replay_all(const session& invocation, std::vector<regression>& all,
+                                   const regress_arguments& args) {
+    progress_bar bar(args.progress);
+    progress status{.trials_total = all.size()};
+    for (regression& each : all) {
+        const double start = bar.seconds();
+        try {
+            each.done = replay_stored(invocation, each.from, isolation_of(args.workers));
+        } catch (const interrupted&) {
+            break;
+        }
+        each.seconds = bar.seconds() - start;
+        ++status.trials;
+        status.failing += each.done.reproduces() ? 1 : 0;
+        bar.show(status);
+    }
+    const auto left = all.begin() + static_cast<std::ptrdiff_t>(status.trials);
+    std::vector<regression> out(std::make_move_iterator(left), std::make_move_iterator(all.end()));
+    all.erase(left, all.end());
+    return out;
+}
+
+/// Replays all entries in each program.
+void replay_all_in(const std::vector<std::string>& programs, std::vector<regression>& all) {
+    std::vector<stored_schedule> inputs;
+    for (const regression& each : all) inputs.push_back(each.from);
+    std::vector<regression> done;
+    for (const std::string& program : programs) {
+        std::vector<replayed> replays = replay_in(program, inputs);
+        for (std::size_t index = 0; index < all.size(); ++index) {
+            done.push_back(all[index]);
+            done.back().program = program;
+            done.back().done = std::move(replays[index]);
+        }
+    }
+    all = std::move(done);
+}
+
+int exit_code_for(const std::vector<regression>& all) {
+    const auto any = [&](auto is) { return std::any_of(all.begin(), all.end(), is); };
+    if (any([](const regression& each) { return each.done.reproduces(); }))
+        return exit_code::violated;
+    if (any([](const regression& each) { return exit_code_of(each.done) != exit_code::holds; })) {
+        return exit_code::inconclusive;
+    }
+    return exit_code::holds;
+}
+
+void print_text(const session& invocation, const std::vector<regression>& all,
+                const std::string& corpus_file) {
+    for (const regression& each : all) print(line_of(each));
+    const auto count = [&](auto is) {
+        return std::to_string(std::count_if(all.begin(), all.end(), is));
+    };
+    print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
+          ": " + count([](const regression& each) { return each.done.reproduces(); }) +
+          " reproduce, " + count([](const regression& each) {
+              return exit_code_of(each.done) == exit_code::holds;
+          }) +
+          " fixed, " + count([](const regression& each) { return each.done.is_stale(); }) +
+          " stale\n");
+    for (const regression& each : all) {
+        if (exit_code_of(each.done) != exit_code_for(all)) continue;
+        if (exit_code_for(all) != exit_code::holds)
+            print(replay_line(invocation, each, corpus_file));
+        return;
+    }
+}
+
+/// Stores the statuses and returns the number of updated trace hashes. A hash is updated only if
+/// the counterexample reproduces without repairs.
+std::size_t update(corpus& store, const std::vector<regression>& all) {
+    std::size_t moved = 0;
+    for (const regression& each : all) {
+        const counterexample& stored = *each.from.finding;
+        need(store.set_status(stored.id, status_of(each.done)));
+        const std::uint64_t hash = each.done.outcome.report.trace_hash;
+        const bool same = each.done.reproduces() && each.done.outcome.fit == replay_fit::exact;
+        if (!same || hash == stored.trace_hash) continue;
+        need(store.set_trace_hash(stored.id, hash));
+        ++moved;
+    }
+    return moved;
+}
+
+int regress(const session& invocation, const regress_arguments& args) {
+    if (args.from && args.corpus) throw failure("--from, --corpus: expected one of the two");
+    if (args.from && args.target) throw failure("--from, ID: expected one of the two");
+    const std::string corpus_file = args.corpus.value_or(corpus_usual);
+    const bool elsewhere = !args.programs.empty();
+    std::optional<corpus> store;
+    if (!args.from && !(args.target && is_file(*args.target))) {
+        // Open read-only first: a regression run must not create a corpus.
+        store = need(corpus::open(corpus_file, corpus::access::read));
+    }
+    std::size_t damaged = 0;
+    std::vector<regression> all = args.target ? read_one(*args.target, corpus_file)
+                                  : store     ? read_corpus(*store, damaged)
+                                              : read_directory(*args.from);
+    const interruptions signal_guard;
+    std::vector<regression> left_out;
+    elsewhere ? replay_all_in(args.programs, all)
+              : void(left_out = replay_all(invocation, all, args));
+    if (args.junit) {
+        std::vector<junit_case> cases;
+        for (const regression& each : all)
+            cases.push_back(test_case_of(invocation, each, corpus_file));
+        for (const regression& each : left_out) {
+            cases.push_back({each.name, each.from.schedule.application.name,
+                             junit_case::result::skipped, "interrupted", "", 0});
+        }
+        write_file(*args.junit, junit_report(cases));
+    }
+    if (args.json) {
+        std::vector<std::string> entries;
+        for (const regression& each : all) entries.push_back(entry_json(each));
+        print(json_array(entries) + "\n");
+    } else {
+        print_text(invocation, all, corpus_file);
+    }
+    if (store && !elsewhere) {
+        store.reset();
+        try {
+            corpus writable = need(corpus::open(corpus_file, corpus::access::write));
+            const std::size_t moved = update(writable, all);
+            if (moved != 0 && !args.json)
+                print(counted(moved, "stored trace") +
+                      " replaced: this build writes them otherwise\n");
+        } catch (const failure& error) {
+            complain(std::string("warning: not saved: ") + error.what());
+        }
+    }
+    if (!left_out.empty()) {
+        complain("interrupted: " + counted(left_out.size(), "counterexample") + " not replayed");
+        return exit_code::inconclusive;
+    }
+    const int code = exit_code_for(all);
+    return damaged != 0 && code == exit_code::holds ? exit_code::inconclusive : code;
+}
+
+}  // namespace
+
+void add_regress(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<regress_arguments>();
+    declaration command =
+        parser.sub("regress", "Replay all counterexamples; fail when one reproduces",
+                   invocation.program + " regress --from regressions --junit report.xml");
+    command.word({"ID|FILE", "", "Replay only this counterexample"}, args->target);
+    command.words({"--programs", "", "Replay with these builds of the application"},
+                  args->programs);
+    command.word({"--from", "DIR", "Exported files instead of a corpus"}, args->from);
+    command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args->corpus);
+    command.word({"--junit", "FILE", "Also write a JUnit report"}, args->junit);
+    declare(command, args->workers, false);
+    declare_progress(command, args->progress);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return regress(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,164 @@
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+#include <partita/schedules/codec.hpp>
+
+#include <cli/cluster/recording_replay.hpp>
+#include <cli/options/files.hpp>
+#include <cli/options/replaying.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/number.hpp>
+#include "commands.hpp"
+#include "trial_here.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct replay_arguments {
+    std::string target;
+    worker_options workers;
+    std::string corpus;
+    here_options here;
+    bool trace = false;
+    bool all = false;
+    bool json = false;
+    bool no_color = false;
+};
+
+/// A replay and its final trial, run again with a full trace.
+struct told {
+    const stored_schedule& from;
+    const replayed& done;
+    std::optional<outcome> whole;
+    std::optional<nondeterminism> leak;
+};
+
+std::string json_text(const told& answer, bool with_trace) {
+    const replay_outcome& result = answer.done.outcome;
+    json_object json;
+    if (answer.from.finding) json.text("id", answer.from.finding->id);
+    json.text("application", answer.from.schedule.application.name);
+    json.text("replay", to_text(result.fit)).raw("edits", json_texts(result.edits));
+    json.text("verdict", to_text(result.report.verdict))
+        .raw("violation", json_of(result.report.violation));
+    json.text("trace_hash", to_hex(result.report.trace_hash));
+    if (answer.from.finding) {
+        json.text("stored_trace_hash", to_hex(answer.from.finding->trace_hash));
+        json.flag("same_trace", answer.from.finding->trace_hash == result.report.trace_hash);
+    }
+    json.number("neighbours", result.neighbours)
+        .number("trials", result.trials)
+        .raw("schedule", to_json(result.replayed));
+    if (answer.leak) json.raw("nondeterminism", json_of(*answer.leak));
+    if (with_trace && answer.whole) json.raw("trace", json_of(answer.whole->trace));
+    return json.done() + "\n";
+}
+
+std::string text_of(const told& answer, const replay_arguments& args) {
+    std::string text = indented(answer.done.outcome.replayed);
+    if (answer.whole && (args.trace || args.all || args.here.until)) {
+        table_options options = table_for_output(args.no_color);
+        options.all = args.all;
+        end_at(args.here, options);
+        text += table_of(*answer.done.of, answer.done.outcome.replayed, *answer.whole, options);
+    }
+    text += in_words(answer.done);
+    text += answer.whole ? in_words(*answer.done.of, *answer.whole, answer.done.outcome.replayed)
+                         : in_words(answer.done.outcome.report.verdict,
+                                    answer.done.outcome.report.violation);
+    if (answer.from.finding && answer.whole &&
+        answer.from.finding->trace_hash != answer.whole->trace_hash) {
+        text += "the trace is another than the stored one (" +
+                to_hex(answer.from.finding->trace_hash) + "): the program changed\n";
+    }
+    return answer.leak ? text + in_words(*answer.leak) : text;
+}
+
+void look_closer(told& answer, const isolation_options& isolation) {
+    if (!answer.done.of) return;
+    answer.whole = run_isolated(*answer.done.of, answer.done.outcome.replayed, isolation);
+    if (answer.whole->violation && answer.whole->violation->property == "no failures") return;
+    if (auto difference =
+            isolated_determinism(*answer.done.of, answer.done.outcome.replayed, isolation)) {
+        answer.leak = nondeterminism{answer.done.outcome.replayed, std::move(*difference)};
+    }
+}
+
+/// Returns the text of the file if it is a recording.
+std::optional<std::string> recording_in(const std::string& target) {
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(target, ignored)) return std::nullopt;
+    std::string text = read_text_file(target).text;
+    return is_recording(text) ? std::optional(std::move(text)) : std::nullopt;
+}
+
+/// Runs the schedule once, without repairs.
+told replay_here(const session& invocation, const stored_schedule& input, replayed& result,
+                 const here_options& options) {
+    const application& app = *need(find_application(invocation, input.schedule.application.name));
+    need(check_schedule(app, input.schedule));
+    result.of = input.finding ? focused(app, input.finding->violation.property).value_or(app) : app;
+    result.outcome.replayed = meant_by(app, input);
+    result.note = note_on_steps(app, input);
+    outcome trial = run_here(*result.of, result.outcome.replayed, options);
+    result.outcome.report = trial;
+    result.outcome.trials = 1;
+    const bool fits = std::find(trial.met.begin(), trial.met.end(), false) == trial.met.end();
+    result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
+    if (!fits)
+        result.outcome.edits = {
+            "not all of its deviations were met; without --here it may be repaired"};
+    return {input, result, std::move(trial), {}};
+}
+
+int replay_one(const session& invocation, const replay_arguments& args) {
+    if (const auto text = recording_in(args.target)) {
+        if (args.here.wanted()) throw failure("--here, --until: expected a schedule, no recording");
+        const auto watchdog = isolation_of(args.workers).watchdog;
+        return replay_recording(invocation, *text, args.target,
+                                {watchdog, args.trace, args.json, args.no_color});
+    }
+    const stored_schedule input = find_schedule(args.target, args.corpus);
+    const isolation_options isolation = isolation_of(args.workers);
+    replayed trial;
+    if (!args.here.wanted()) trial = replay_stored(invocation, input, isolation);
+    told result = args.here.wanted() ? replay_here(invocation, input, trial, args.here)
+                                     : told{input, trial, {}, {}};
+    if (!args.here.wanted()) look_closer(result, isolation);
+    print(args.json ? json_text(result, args.trace) : text_of(result, args));
+    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(trial);
+    if (code != exit_code::holds && !args.json)
+        print(replay_line(invocation, args.target, args.corpus));
+    return code;
+}
+
+}  // namespace
+
+void add_replay(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<replay_arguments>();
+    declaration command = parser.sub("replay", "Run a stored counterexample again",
+                                     invocation.program + " replay 3f9c --trace");
+    command.word(
+        {"ID|FILE", "",
+         "First digits of a counterexample's id, a schedule file, or a recording (see cluster)",
+         true},
+        args->target);
+    declare(command, args->workers, false);
+    declare_corpus(command, args->corpus);
+    declare(command, args->here);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
+    declare_all_events(command, args->all);
+    command.toggle("--json", "Print JSON", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return replay_one(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,193 @@
+#include <memory>
+
+#include <partita/schedules/codec.hpp>
+#include <partita/trials/scenario.hpp>
+
+#include <cli/options/files.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/site_check.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/scenario_text.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/number.hpp>
+#include <partita/workers/messages.hpp>
+#include <partita/workers/worker.hpp>
+#include "commands.hpp"
+#include "trial_here.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct run_arguments {
+    trial_options trial;
+    worker_options workers;
+    bool rewrite = false;
+    here_options here;
+    bool twice = false;
+    bool trace = false;
+    bool all = false;
+    bool json = false;
+    bool no_color = false;
+};
+
+std::string json_text(const subject& target, const outcome& result,
+                      const std::optional<nondeterminism>& leak, bool with_trace) {
+    std::vector<std::string> unmet;
+    for (std::size_t index = 0; index < result.met.size(); ++index) {
+        if (!result.met[index]) unmet.push_back(to_text(target.base.deviations.at(index)));
+    }
+    json_object json;
+    json.text("application", target.of.name).text("verdict", to_text(result.verdict));
+    json.raw("violation", json_of(result.violation)).text("trace_hash", to_hex(result.trace_hash));
+    json.raw("history", json_of(result.history)).number("events", result.counters.events);
+    json.signed_number("virtual_time_ns", result.counters.virtual_time.count());
+    json.raw("not_met", json_texts(unmet)).raw("schedule", to_json(target.base));
+    if (target.story && target.story->has_expectations())
+        json.flag("as_expected", !mismatch(*target.story, result));
+    if (leak) json.raw("nondeterminism", json_of(*leak));
+    if (with_trace) json.raw("trace", json_of(result.trace));
+    return json.done() + "\n";
+}
+
+/// The outcome of a trial without its trace.
+struct course {
+    trial_report report;
+    trial_course taken;
+    bool refused = false;  ///< an actor refused a message; reporting that needs the trace
+};
+PARTITA_MESSAGE(course, report, taken, refused)
+
+class refusal_watch final : public observer {
+   public:
+    event_id record(const trace_event& event) override {
+        seen = seen || (event.kind == event_kind::drop && event.message != nullptr &&
+                        event.message->type != nullptr &&
+                        is_refusal(*event.message->type, event.message->destination, event.text));
+        return {};
+    }
+    bool seen = false;
+};
+
+/// Runs a trial without transferring its trace, which may have millions of events. Returns nullopt
+/// if the trace turns out to be needed.
+std::optional<outcome> run_briefly(const subject& target, const isolation_options& isolation) {
+    const auto done = call_in_worker<course>(
+        [&] {
+            refusal_watch refusals;
+            // Sites are needed to explain unmet deviations.
+            const outcome result = run(target.of, target.base,
+                                       {.detail = trace_detail::notes,
+                                        .record_sites = !target.base.deviations.empty(),
+                                        .listener = &refusals});
+            return course{result, result, refusals.seen};
+        },
+        isolation.watchdog);
+    if (!done || done->refused) return std::nullopt;
+    outcome result;
+    static_cast<trial_report&>(result) = done->report;
+    static_cast<trial_course&>(result) = done->taken;
+    return result;
+}
+
+outcome trial_of(const subject& target, const run_arguments& args) {
+    if (args.here.wanted()) return run_here(target.of, target.base, args.here);
+    const isolation_options isolation = isolation_of(args.workers);
+    std::optional<outcome> brief;
+    const bool tells = !target.of.told.empty();  // notes need the trace
+    if (!target.story && !args.trace && !args.all && !tells) brief = run_briefly(target, isolation);
+    outcome result = brief ? std::move(*brief) : run_isolated(target.of, target.base, isolation);
+    process_runner trials(target.of, {}, isolation);
+    need(check_message_types(target.of, target.base, result, trials));
+    return result;
+}
+
+/// Skips a trial whose worker died: two more runs would only waste time.
+std::optional<nondeterminism> leak_in(const subject& target, const outcome& result,
+                                      const isolation_options& isolation) {
+    if (result.violation && result.violation->property == "no failures") return std::nullopt;
+    auto difference = isolated_determinism(target.of, target.base, isolation);
+    if (!difference) return std::nullopt;
+    return nondeterminism{target.base, std::move(*difference)};
+}
+
+int rewrite(const scenario& story, const outcome& result,
+            const std::optional<nondeterminism>& leak) {
+    if (leak) {
+        print(in_words(*leak));
+        return exit_code::nondeterministic;
+    }
+    const std::string text = rewritten(story, result);
+    if (text != story.text) write_file(story.source, text);
+    print(story.source + (text != story.text ? ": rewritten\n" : ": as it was\n"));
+    return exit_code::holds;
+}
+
+int run(const session& invocation, const run_arguments& args) {
+    const subject target = subject_of(invocation, args.trial);
+    const bool compares = target.story && target.story->has_expectations();
+    const outcome result = trial_of(target, args);
+    if (result.violation && result.violation->kind == "bad argument")
+        throw failure(result.violation->explanation);
+    std::optional<nondeterminism> leak;
+    if ((compares && !args.here.wanted()) || args.twice || args.rewrite)
+        leak = leak_in(target, result, isolation_of(args.workers));
+    if (args.rewrite) {
+        if (!target.story || !is_unaltered(args.trial))
+            throw failure("--rewrite: expected a scenario file, and no options");
+        return rewrite(*target.story, result, leak);
+    }
+    int code = exit_code_of(result.verdict);
+    if (compares) code = mismatch(*target.story, result) ? exit_code::violated : exit_code::holds;
+    if (leak) code = exit_code::nondeterministic;
+    if (args.json) {
+        print(json_text(target, result, leak, args.trace));
+        return code;
+    }
+    print(target.note);
+    if (args.trace || args.all || args.here.until) {
+        table_options table = table_for_output(args.no_color);
+        table.all = args.all;
+        end_at(args.here, table);
+        print(table_of(target.of, target.base, result, table));
+    }
+    if (compares) {
+        (void)tell(*target.story, result);
+    } else {
+        print(in_words(target.of, result, target.base));
+    }
+    if (leak) print(in_words(*leak));
+    if (!compares && code != exit_code::holds) {
+        std::vector<std::string> again = target.words;
+        if (leak) again.emplace_back("--twice");
+        print(run_line(invocation, again, {}));
+    }
+    return code;
+}
+
+}  // namespace
+
+void add_run(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<run_arguments>();
+    args->trial.files = true;
+    declaration command = parser.sub(
+        "run", "Run one trial, or check a scenario's expected output",
+        invocation.program + " run lampson-2pc --with 'omit n1 -> n2 commit #1' --trace");
+    declare(command, args->trial);
+    declare(command, args->workers, false);
+    command.toggle("--rewrite", "Replace a scenario's expected output with the actual output",
+                   args->rewrite);
+    declare(command, args->here);
+    command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args->twice);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
+    declare_all_events(command, args->all);
+    command.toggle("--json", "Print JSON", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return run(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

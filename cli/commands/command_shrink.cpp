@@ -1,0 +1,121 @@
+#include <memory>
+
+#include <partita/schedules/codec.hpp>
+#include <partita/schedules/shrink.hpp>
+#include <partita/trials/explore.hpp>
+
+#include <cli/options/replaying.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
+#include <cli/searches/findings.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+#include <partita/workers/interruptions.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct shrink_arguments {
+    std::string target;
+    worker_options workers;
+    std::optional<std::uint64_t> trials;
+    std::string corpus;
+    bool save = false;
+    bool json = false;
+};
+
+std::string counts(const schedule& schedule) {
+    const std::size_t faults = fault_count(schedule);
+    return counted(faults, "fault") + " and " +
+           counted(schedule.steps.size() + schedule.deviations.size() - faults, "other step");
+}
+
+std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& result) {
+    return "before: " + counts(before) + "\n" + indented(before) + replay.note +
+           (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
+           "after: " + counts(result.smallest) + ", in " + std::to_string(result.trials) +
+           " trials" + (interruptions::came() != 0 ? ", interrupted" : "") +
+           (result.minimal ? "" : ", not minimal yet") + "\n" + indented(result.smallest) +
+           in_words(result.report.verdict, result.report.violation);
+}
+
+std::string json_text(const schedule& before, const replayed& replay, const shrink_outcome& result,
+                      const std::string& id) {
+    json_object json;
+    json.raw("before", to_json(before)).raw("after", to_json(result.smallest));
+    json.number("faults_before", fault_count(before))
+        .number("faults_after", fault_count(result.smallest));
+    json.number("trials", result.trials).flag("minimal", result.minimal);
+    json.text("verdict", to_text(result.report.verdict))
+        .raw("violation", json_of(result.report.violation));
+    json.text("trace_hash", to_hex(result.report.trace_hash));
+    json.raw("edits", json_texts(replay.outcome.edits));
+    if (!id.empty()) json.text("id", id);
+    return json.done() + "\n";
+}
+
+int shrink_one(const session& invocation, const shrink_arguments& args) {
+    const stored_schedule input = find_schedule(args.target, args.corpus);
+    const isolation_options isolation = isolation_of(args.workers);
+    const interruptions signal_guard;  // a partial result is still printed and saved
+    const replayed baseline = replay_stored(invocation, input, isolation);
+    if (baseline.is_stale())
+        throw failure(input.name + ": stale: " + joined(baseline.outcome.edits));
+    const schedule& before = input.schedule;
+    if (baseline.outcome.report.verdict == verdict::holds) {
+        throw failure(input.name + ": the schedule holds, there is nothing to shrink");
+    }
+    shrink_options options;
+    if (args.trials) options.trials_max = *args.trials;
+    // Weakening runs a trial in this process to find the lost messages. A trial that kills its
+    // worker would kill the program.
+    const bool survives = baseline.outcome.report.violation->property != "no failures";
+    if (survives) options.weaken = weakenings(*baseline.of);
+    options.last_resort = less_in_other_worlds;
+    process_runner trials(*baseline.of, {}, isolation);
+    const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
+    std::string id;
+    std::string name;
+    findings store(*baseline.of, isolation, {args.corpus, args.save, 1, "shrink", {}});
+    if (args.save) {
+        const counterexample& saved = store.add(result.smallest, result.report);
+        store.warn_if_unsaved();
+        name = store.name_of(saved).value_or("");
+        if (!name.empty()) id = saved.id;
+    }
+    if (args.json) {
+        print(json_text(before, baseline, result, id));
+    } else {
+        print(text_of(before, baseline, result));
+        print(name.empty() ? "replay: " + run_document(invocation, result.smallest)
+                           : replay_line(invocation, name, args.corpus));
+    }
+    return interruptions::came() != 0 ? exit_code::inconclusive
+                                      : exit_code_of(result.report.verdict);
+}
+
+}  // namespace
+
+void add_shrink(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<shrink_arguments>();
+    declaration command = parser.sub("shrink", "Make a counterexample as small as possible",
+                                     invocation.program + " shrink 3f9c --save");
+    command.word({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
+                 args->target);
+    command.toggle("--save", "Add the result to the corpus", args->save);
+    command.number({"--trials", "N", "Give up after N trials (100000)"}, {1, UINT64_MAX},
+                   args->trials);
+    declare(command, args->workers, false);
+    declare_corpus(command, args->corpus);
+    command.toggle("--json", "Print JSON", args->json);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return shrink_one(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,74 @@
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include <cli/nodes/asking.hpp>
+#include <cli/options/security_arguments.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/runtime/client.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct switch_arguments {
+    std::string address;
+    std::string overlay;
+    std::vector<std::string> servers;
+    std::optional<std::chrono::nanoseconds> wait;
+    std::string name = "guest";
+    security_arguments security;
+};
+
+constexpr duration answer_max = std::chrono::seconds(10);
+
+overlay_answer asked(client& node, const overlay_request& request) {
+    const auto answer = node.ask<overlay_answer>(request, answer_max);
+    if (!answer) throw failure(answer.error());
+    if (!answer->refused.empty()) throw failure(answer->refused);
+    return *answer;
+}
+
+int switch_cluster(const switch_arguments& args) {
+    using clock = std::chrono::steady_clock;
+    const auto node = client::open(args.security.for_client(args.address, args.name));
+    if (!node) throw failure(node.error());
+    const clock::time_point deadline = clock::now() + args.wait.value_or(duration{0});
+    overlay_answer state = asked(**node, {args.overlay, args.servers});
+    while (state.is_moving && clock::now() < deadline) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        state = asked(**node, {});
+    }
+    print((state.is_moving ? "moving to " : "") +
+          (state.overlay.empty() ? "as it was started" : state.overlay) + "\n");
+    const bool is_done = !state.is_moving || (!args.wait && !args.overlay.empty());
+    return is_done ? exit_code::holds : exit_code::inconclusive;
+}
+
+}  // namespace
+
+void add_switch(declaration& parser, session& invocation) {
+    using namespace std::chrono_literals;
+    const auto args = std::make_shared<switch_arguments>();
+    declaration command =
+        parser.sub("switch", "Move the running nodes of a cluster to another overlay",
+                   invocation.program + " switch 127.0.0.1:9001 hyparview:active=4 --wait 1m");
+    command.word({"HOST:PORT", "", "Any node; it notifies the others", true}, args->address);
+    command.word({"OVERLAY", "", "As for `node --overlay`; omit it to print the current overlay"},
+                 args->overlay);
+    command.words({"--server", "HOST:PORT",
+                   "A server for client-server (the contacted node); may be repeated"},
+                  args->servers);
+    command.duration({"--wait", "DURATION", "Wait up to this long for the switch to complete"}, 1ms,
+                     24h, args->wait);
+    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
+    args->security.declare(command);
+    command.chosen(
+        [&invocation, args] { invocation.chosen = [args] { return switch_cluster(*args); }; });
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,77 @@
+#include <memory>
+
+#include <cli/options/files.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/terminal.hpp>
+#include "commands.hpp"
+
+namespace partita::cli {
+namespace {
+
+struct trace_arguments {
+    trial_options trial;
+    worker_options workers;
+    std::string corpus;
+    bool lines = false;
+    bool all = false;
+    bool json = false;
+    bool no_color = false;
+};
+
+/// An application or a file, or else the id of a counterexample.
+subject find_subject(const session& invocation, const trace_arguments& args) {
+    const std::string& target = args.trial.target;
+    if (find_application(invocation, target) || is_file(target))
+        return subject_of(invocation, args.trial);
+    const stored_schedule input = find_schedule(target, args.corpus);
+    const application* const app =
+        need(find_application(invocation, input.schedule.application.name));
+    need(check_schedule(*app, input.schedule));
+    return {*app, input.schedule, {}};
+}
+
+std::string lines_of(const trace& trace) {
+    std::string text;
+    for (const traced_event& each : trace.events()) text += trace.line(each) + "\n";
+    return text;
+}
+
+int show_trace(const session& invocation, const trace_arguments& args) {
+    const subject target = find_subject(invocation, args);
+    const outcome result = run_isolated(target.of, target.base, isolation_of(args.workers));
+    if (args.json) {
+        print(json_of(result.trace) + "\n");
+    } else if (args.lines) {
+        print(lines_of(result.trace));
+    } else {
+        table_options options = table_for_output(args.no_color);
+        options.all = args.all;
+        print(table_of(target.of, target.base, result, options));
+    }
+    return exit_code_of(result.verdict);
+}
+
+}  // namespace
+
+void add_trace(declaration& parser, session& invocation) {
+    const auto args = std::make_shared<trace_arguments>();
+    args->trial.files = true;
+    declaration command =
+        parser.sub("trace", "Print the trace of a trial with one column per node",
+                   invocation.program + " trace lampson-2pc --with 'omit n1 -> n2 commit #1'");
+    declare(command, args->trial);
+    declare(command, args->workers, false);
+    declare_corpus(command, args->corpus);
+    command.toggle("--lines", "Print all events, one per line", args->lines);
+    declare_all_events(command, args->all);
+    command.toggle("--json", "Print JSON: an array of events", args->json);
+    command.toggle("--no-color", "Disable colours", args->no_color);
+    command.chosen([&invocation, args] {
+        invocation.chosen = [&invocation, args] { return show_trace(invocation, *args); };
+    });
+}
+
+}  // namespace partita::cli

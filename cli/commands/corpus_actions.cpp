@@ -1,0 +1,222 @@
+#include "corpus_actions.hpp"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+#include <partita/corpus/corpus.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/options/files.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/options/site_check.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/provenance.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+corpus open(const corpus_action& action, corpus::access mode) {
+    return need(corpus::open(action.file, mode));
+}
+
+std::string line_of(const corpus& store, const counterexample& each) {
+    const std::string parameters = to_text(schedule{each.schedule.application, {}, {}});
+    const std::size_t begin = parameters.find("app ") + 4;
+    const std::string application = parameters.substr(begin, parameters.find('\n', begin) - begin);
+    return short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
+           application + "  " + each.violation.property + ": " + each.violation.kind + "  (" +
+           counted(fault_count(each.schedule), "fault") + ", " + each.provenance.strategy +
+           (each.provenance.found_at.empty() ? "" : ", ") + each.provenance.found_at + ")\n";
+}
+
+void check(const corpus_filter& filter) {
+    const auto is_digit = [](char character) { return character >= '0' && character <= '9'; };
+    const std::string day = filter.before.value_or("2026-12-01").substr(0, 10);
+    const bool is_day = day.size() == 10 && day[4] == '-' && day[7] == '-' &&
+                        std::count_if(day.begin(), day.end(), is_digit) == 8;
+    if (!is_day)
+        throw failure("--before " + *filter.before + ": expected a day such as 2026-12-01");
+    const std::array statuses{"open", "reproduces", "fixed", "stale"};
+    if (filter.status &&
+        std::find(statuses.begin(), statuses.end(), *filter.status) == statuses.end())
+        throw failure("--status " + *filter.status +
+                      ": expected one of open, reproduces, fixed, stale");
+}
+
+std::vector<counterexample> chosen(const corpus& store, const corpus_filter& filter) {
+    check(filter);
+    std::vector<counterexample> all = readable(store);
+    std::erase_if(all, [&](const counterexample& each) {
+        const auto differs = [](const std::optional<std::string>& wanted, std::string_view is) {
+            return wanted && *wanted != is;
+        };
+        return differs(filter.application, each.schedule.application.name) ||
+               differs(filter.property, each.violation.property) ||
+               differs(filter.status, to_text(each.status)) ||
+               (filter.before && each.provenance.found_at >= *filter.before);
+    });
+    return all;
+}
+
+/// Sanitises the application's name, which may contain any character.
+std::string file_name_of(const counterexample& counterexample) {
+    std::string name = counterexample.schedule.application.name;
+    for (char& character : name) {
+        const bool plain =
+            (character >= '0' && character <= '9') || (character >= 'a' && character <= 'z') ||
+            (character >= 'A' && character <= 'Z') || character == '-' || character == '_';
+        if (!plain) character = '_';
+    }
+    return name + "-" + counterexample.id.substr(0, 12) + ".schedule";
+}
+
+void make_directory(const fs::path& directory) {
+    std::error_code status;
+    fs::create_directories(directory, status);
+    if (!fs::is_directory(directory)) {
+        throw failure(directory.string() + ": cannot be made a directory: " + status.message());
+    }
+}
+
+}  // namespace
+
+std::vector<counterexample> readable(const corpus& store, std::size_t* damaged) {
+    std::vector<error> errors;
+    std::vector<counterexample> all = need(store.list(&errors));
+    for (const error& each : errors) complain(each.message + " (left out)");
+    if (damaged != nullptr) *damaged = errors.size();
+    return all;
+}
+
+int list_corpus(const corpus_action& action, const corpus_filter& filter) {
+    const corpus store = open(action, corpus::access::read);
+    const std::vector<counterexample> all = chosen(store, filter);
+    if (action.json) {
+        std::vector<std::string> entries;
+        for (const counterexample& each : all) entries.push_back(to_json(each));
+        print(json_array(entries) + "\n");
+        return exit_code::holds;
+    }
+    for (const counterexample& each : all) print(line_of(store, each));
+    if (all.empty()) print("no counterexamples\n");
+    return exit_code::holds;
+}
+
+int show_entry(const corpus_action& action, const std::string& id) {
+    const counterexample found = need(open(action, corpus::access::read).find(id));
+    print(action.json ? to_json(found) + "\n" : to_text(found));
+    return exit_code::holds;
+}
+
+int export_entries(const corpus_action& action, const std::string& id,
+                   const std::string& directory) {
+    const corpus store = open(action, corpus::access::read);
+    const auto chosen = id.empty() ? readable(store) : std::vector{need(store.find(id))};
+    make_directory(directory);
+    std::vector<std::string> written;
+    for (const counterexample& each : chosen) {
+        const fs::path file = fs::path(directory) / file_name_of(each);
+        write_file(file, to_text(each));
+        written.push_back(file.string());
+    }
+    if (action.json) {
+        print(json_object{}.raw("files", json_texts(written)).done() + "\n");
+    } else {
+        for (const std::string& file : written) print(file + "\n");
+    }
+    return exit_code::holds;
+}
+
+int add_file(const session& invocation, const corpus_action& action, const std::string& file,
+             const isolation_options& isolation) {
+    const stored_schedule read = read_schedule(file);
+    const application& app = application_of(invocation, read);
+    check_file(app, read);
+    const schedule input = meant_by(app, read);
+    const outcome result = run_isolated(app, input, isolation);
+    process_runner trials(app, {}, isolation);
+    need(check_message_types(app, input, result, trials));
+    if (!action.json) print(note_on_steps(app, read));
+    if (result.verdict == verdict::holds || !result.violation) {
+        print(action.json
+                  ? json_object{}.flag("added", false).text("verdict", "holds").done() + "\n"
+                  : "holds: nothing to keep\n");
+        return exit_code::holds;
+    }
+    const counterexample found = make_counterexample(input, result.verdict, *result.violation,
+                                                     result.trace_hash, provenance_of("scenario"));
+    corpus store = open(action, corpus::access::write);
+    const bool fresh = need(store.add(found));
+    if (action.json) {
+        print(json_object{}
+                  .flag("added", fresh)
+                  .text("id", found.id)
+                  .text("verdict", to_text(result.verdict))
+                  .done() +
+              "\n");
+    } else {
+        print(in_words(app, result, input) + (fresh ? "added " : "already there: ") +
+              short_id(store, found.id) + "\n" +
+              replay_line(invocation, short_id(store, found.id), action.file));
+    }
+    return exit_code::holds;
+}
+
+int remove_entries(const corpus_action& action, const std::string& id,
+                   const corpus_filter& filter) {
+    constexpr std::size_t whole_id = 64;
+    if (id.empty() == filter.empty())
+        throw failure("corpus remove: expected an ID, or which to remove (--application, ...)");
+    corpus store = open(action, corpus::access::write);
+    std::vector<std::string> ids;
+    if (id.size() == whole_id) {
+        ids.push_back(id);  // the entry may be unreadable
+    } else if (!id.empty()) {
+        ids.push_back(need(store.find(id)).id);
+    } else {
+        for (const counterexample& each : chosen(store, filter)) ids.push_back(each.id);
+    }
+    for (const std::string& each : ids) {
+        need(store.remove(each));
+        if (!action.json) print("removed " + each + "\n");
+    }
+    if (action.json) print(json_object{}.raw("removed", json_texts(ids)).done() + "\n");
+    if (ids.empty() && !action.json) print("no such counterexamples\n");
+    return exit_code::holds;
+}
+
+int import_files(const corpus_action& action, const std::vector<std::string>& files) {
+    std::vector<counterexample> read;
+    for (const std::string& file : files)
+        read.push_back(need(parse_counterexample(read_text_file(file).text, file)));
+    corpus store = open(action, corpus::access::write);
+    std::vector<std::string> fresh;
+    for (const counterexample& each : read) {
+        if (need(store.add(each))) fresh.push_back(each.id);
+    }
+    if (action.json) {
+        print(json_object{}.number("read", read.size()).raw("added", json_texts(fresh)).done() +
+              "\n");
+    } else {
+        print(std::to_string(fresh.size()) + " of " + std::to_string(read.size()) + " were new\n");
+    }
+    return exit_code::holds;
+}
+
+int merge_corpus(const corpus_action& action, const std::string& other) {
+    corpus store = open(action, corpus::access::write);
+    const std::size_t fresh = need(store.merge(other));
+    print(action.json ? json_object{}.number("added", fresh).done() + "\n"
+                      : counted(fresh, "new counterexample") + "\n");
+    return exit_code::holds;
+}
+
+}  // namespace partita::cli

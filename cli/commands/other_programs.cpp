@@ -1,0 +1,89 @@
+#include "other_programs.hpp"
+
+#include <algorithm>
+#include <cstdio>
+#include <memory>
+
+#include <cli/cluster/cluster_directory.hpp>
+#include <cli/options/files.hpp>
+#include <cli/report/failure.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/workers/interruptions.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Returns the choice whose name is the JSON value.
+template <typename Value>
+Value one_of_these(const json_reader& reader, std::initializer_list<Value> choices) {
+    const auto found = std::find_if(choices.begin(), choices.end(),
+                                    [&](Value each) { return to_text(each) == reader.text(); });
+    if (found == choices.end()) reader.refuse("unknown word");
+    return *found;
+}
+
+replayed answer_in(const json_reader& entry) {
+    replayed result;
+    result.outcome.fit =
+        one_of_these(entry["replay"], {replay_fit::exact, replay_fit::repaired, replay_fit::stale});
+    for (const json_reader& each : entry["edits"].items())
+        result.outcome.edits.push_back(each.text());
+    if (entry.has("neighbours"))  // older programs do not try any
+        result.outcome.neighbours = static_cast<std::size_t>(entry["neighbours"].count());
+    result.outcome.report.verdict =
+        one_of_these(entry["verdict"], {verdict::holds, verdict::violated, verdict::inconclusive});
+    if (const json_reader reader = entry["violation"]; !reader.is_null()) {
+        result.outcome.report.violation = {reader["property"].text(), reader["kind"].text(),
+                                           reader["explanation"].text()};
+    }
+    return result;
+}
+
+std::string output_of(const std::string& command) {
+    const std::unique_ptr<FILE, int (*)(FILE*)> output(::popen(command.c_str(), "r"), &::pclose);
+    std::string text;
+    char block[4'096];
+    while (output != nullptr && !std::feof(output.get()) && !std::ferror(output.get()))
+        text.append(block, std::fread(block, 1, sizeof block, output.get()));
+    return text;
+}
+
+}  // namespace
+
+std::vector<replayed> replay_in(const std::string& program,
+                                const std::vector<stored_schedule>& inputs) {
+    const temporary_directory place;
+    std::vector<std::string> files;
+    for (std::size_t index = 0; index < inputs.size(); ++index) {
+        const std::string number = std::to_string(index);
+        const std::string name = std::string(20 - number.size(), '0') + number + ".schedule";
+        const auto& found = inputs[index].finding;
+        files.push_back(place.path() / name);
+        write_file(files.back(), found ? to_text(*found) : inputs[index].text);
+    }
+    const std::string errors = place.path() / "errors";
+    const std::string output =
+        output_of(shell_line({program, "regress", "--json", "--from", place.path().string()}) +
+                  " </dev/null 2>" + shell_line({errors}));
+    if (interruptions::came() != 0) throw interrupted{};
+    auto answers = read_json(output, program, {}, [](const json_reader& all) {
+        std::vector<replayed> replays;
+        for (const json_reader& each : all.items()) replays.push_back(answer_in(each));
+        return replays;
+    });
+    if (answers && answers->size() == inputs.size()) return std::move(*answers);
+    const std::string error_text = read_file(errors);
+    for (std::size_t index = 0; index < inputs.size(); ++index) {
+        const std::size_t offset = error_text.find(files[index]);
+        if (offset == std::string::npos) continue;
+        const std::string rest = error_text.substr(offset + files[index].size());
+        throw failure(inputs[index].name + rest.substr(0, rest.find('\n')) + " (says " + program +
+                      ")");
+    }
+    throw failure(
+        program + ": expected a program made with partita::run_program" +
+        (error_text.empty() ? "" : "; it said: " + error_text.substr(0, error_text.find('\n'))));
+}
+
+}  // namespace partita::cli

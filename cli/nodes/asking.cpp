@@ -1,0 +1,226 @@
+#include <cli/nodes/asking.hpp>
+
+#include <algorithm>
+#include <exception>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include <partita/runtime/names.hpp>
+#include <partita/runtime/node.hpp>
+#include <partita/runtime/overlay.hpp>
+#include <partita/runtime/overlay_change.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::cli {
+namespace {
+
+template <described Answer>
+void say(const answer_function& answer, const Answer& value) {
+    envelope_ptr message(new envelope);
+    message->type = &message_type_of<Answer>;
+    encode(message->payload, value);
+    answer(std::move(message));
+}
+
+/// Returns why the command cannot run on this node; empty if it can.
+std::string objection_to(const application& app, const command& request,
+                         const command_definition* definition, node_id here) {
+    if (definition == nullptr) {
+        std::vector<std::string> names;
+        for (const command_definition& each : app.commands) names.push_back(each.name);
+        return "application " + app.name + " has no command '" + request.name +
+               "': expected one of " + joined(names);
+    }
+    const std::size_t count = request.arguments.size();
+    if (count < definition->arguments_least || count > definition->arguments_most)
+        return "expected " + definition->usage;
+    if (definition->node_argument) {
+        const std::string& owner = request.arguments.at(*definition->node_argument);
+        if (node_id(owner) != here) return "only " + owner + " itself can do this: ask that node";
+    }
+    return {};
+}
+
+// ---- membership views --------------------------------------------------------------------------
+
+constexpr std::string_view witness_name = "partita.witness";
+
+constexpr duration witness_patience = std::chrono::seconds(3);
+
+/// Requests the view of the receiver or, through it, of one of its peers.
+struct sight_question {
+    node_id whom;  ///< empty for the receiver
+};
+PARTITA_MESSAGE(sight_question, whom)
+
+member_view seen_by(node& here) {
+    member_view view{here.id(),
+                     here.overlay().self().address,
+                     here.overlay().knows_all(),
+                     here.members(),
+                     here.connected(),
+                     {}};
+    std::set<node_id> named(view.members.begin(), view.members.end());
+    named.insert(view.connected.begin(), view.connected.end());
+    named.insert(view.node);
+    for (const node_id each : named) {
+        std::string name = each.name();
+        if (name.size() > 8 && name.front() != '#') view.long_names.push_back(std::move(name));
+    }
+    return view;
+}
+
+class witness {
+   public:
+    using accepts = messages<sight_question>;
+    explicit witness(node& here) : here_(here) {}
+    void on_message(context& self, const sight_question& question) {
+        if (question.whom == node_id{}) return self.reply(self.caller(), seen_by(here_));
+        self.spawn_fiber(
+            "", [target = question.whom, caller = self.caller()](fiber_context& fiber) {
+                const auto view = fiber.call<member_view>(actor_id::named(target, witness_name),
+                                                          sight_question{}, witness_patience / 2);
+                if (view) fiber.reply(caller, *view);
+            });
+    }
+
+   private:
+    node& here_;
+};
+
+void take(cluster_view& cluster, member_view view) {
+    for (const std::string& name : view.long_names) remember_name(name);
+    cluster.views.push_back(std::move(view));
+}
+
+/// Queries a node through its peers, because the direct link may be cut.
+std::optional<member_view> seen_through_others(fiber_context& self, const cluster_view& cluster,
+                                               node_id target, time_point deadline) {
+    constexpr std::size_t ways_max = 3;
+    std::vector<actor_id> ways;
+    for (const member_view& each : cluster.views) {
+        const bool knows_way =
+            std::find(each.connected.begin(), each.connected.end(), target) != each.connected.end();
+        if (knows_way && each.node != self.node() && ways.size() < ways_max)
+            ways.push_back(actor_id::named(each.node, witness_name));
+    }
+    const duration left = std::clamp(deadline - self.now(), duration{0}, witness_patience);
+    for (auto& each : self.multicall<member_view>(ways, sight_question{target}, left)) {
+        if (each.answer) return std::move(*each.answer);
+    }
+    return std::nullopt;
+}
+
+/// Queries nodes breadth-first until no view names a new node.
+cluster_view seen_by_all(fiber_context& self, node& here, duration patience) {
+    const time_point deadline = later(self.now(), patience);
+    cluster_view cluster{{seen_by(here)}, {}};
+    std::set<node_id> named{here.id()};
+    std::set<node_id> unreachable;
+    for (std::size_t read = 0;;) {
+        std::vector<actor_id> next;
+        const auto ask_later = [&](const std::vector<node_id>& nodes) {
+            for (const node_id each : nodes) {
+                if (named.insert(each).second) next.push_back(actor_id::named(each, witness_name));
+            }
+        };
+        for (; read < cluster.views.size(); ++read) {
+            ask_later(cluster.views[read].members);
+            ask_later(cluster.views[read].connected);
+        }
+        if (next.empty()) {
+            if (cluster.silent.empty()) {
+                cluster.silent.assign(unreachable.begin(), unreachable.end());
+                return cluster;
+            }
+            for (const node_id each : std::exchange(cluster.silent, {})) {
+                auto found = seen_through_others(self, cluster, each, deadline);
+                if (found) take(cluster, std::move(*found));  // may name new nodes
+                if (!found) unreachable.insert(each);
+            }
+            continue;
+        }
+        const duration left = std::clamp(deadline - self.now(), duration{0}, witness_patience);
+        for (auto& each : self.multicall<member_view>(next, sight_question{}, left)) {
+            if (each.answer) take(cluster, std::move(*each.answer));
+            if (!each.answer) cluster.silent.push_back(each.actor.node);
+        }
+    }
+}
+
+void say_who_belongs(node& here, const members_request& request, const answer_function& answer) {
+    if (!request.of_all) return say(answer, cluster_view{{seen_by(here)}, {}});
+    here.spawn_fiber("", [&here, request, answer](fiber_context& self) {
+        say(answer, seen_by_all(self, here, request.patience));
+    });
+}
+
+// ---- overlay switch ----------------------------------------------------------------------------
+
+overlay_answer changed(node& here, const overlay_request& request) {
+    std::vector<peer_spec> servers;
+    for (const std::string& each : request.servers) servers.push_back(contact_at(each));
+    if (!request.overlay.empty()) {
+        if (const auto status = switch_overlay(here, request.overlay, servers); !status)
+            return {status.error(), {}, false};
+        return {{}, request.overlay, true};
+    }
+    const overlay_state now = overlay_state_of(here);
+    return {{}, now.overlay, now.is_moving};
+}
+
+}  // namespace
+
+void tell_what_it_sees(node& here) { here.spawn<witness>(witness_name, here); }
+
+open_commands::ticket open_commands::begin() {
+    // Increment first, so that a count of 0 after take_no_more() is reliable.
+    ++count_;
+    ticket token(this, [](open_commands* all) { --all->count_; });
+    return closed_ ? nullptr : token;
+}
+
+std::function<void(node&, const envelope&, answer_function)> command_service(
+    const application& app, open_commands& open, status_function current_status) {
+    return [&app, &open, current_status](node& here, const envelope& message,
+                                         const answer_function& answer) {
+        if (overlay_request request; message.type->hash == message_type_of<overlay_request>.hash &&
+                                     decode(message.payload, request)) {
+            return say(answer, changed(here, request));
+        }
+        if (members_request request; message.type->hash == message_type_of<members_request>.hash &&
+                                     decode(message.payload, request)) {
+            return say_who_belongs(here, request, answer);
+        }
+        command request;
+        if (message.type->hash != message_type_of<command>.hash ||
+            !decode(message.payload, request)) {
+            return say(answer, asked_response{"this is no command", {}, false});
+        }
+        const command_definition* const definition = app.find_command(request.name);
+        if (std::string reason = objection_to(app, request, definition, here.id()); !reason.empty())
+            return say(answer, asked_response{std::move(reason), {}, false});
+        const open_commands::ticket token = open.begin();
+        if (!token)
+            return say(answer, asked_response{{}, response::fail("the node is ending"), true});
+        request.node = here.id().name();
+        here.spawn_fiber("", [definition, request, answer, token,
+                              status = current_status()](fiber_context& self) {
+            try {
+                response outcome = definition->run(self, request, status->parameters);
+                if (outcome.kind == response_kind::unknown && !status->obstacle.empty())
+                    outcome.value += "; " + status->obstacle;
+                say(answer, asked_response{{}, std::move(outcome), false});
+            } catch (const bad_argument& error) {
+                say(answer, asked_response{error.what(), {}, false});
+            } catch (const std::exception& defect) {
+                const std::string reason = std::string("the command failed: ") + defect.what();
+                say(answer, asked_response{{}, response::unknown(reason), false});
+                throw;  // reported as a defect of the application
+            }
+        });
+    };
+}
+
+}  // namespace partita::cli

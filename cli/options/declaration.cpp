@@ -1,0 +1,132 @@
+#include <cli/options/declaration.hpp>
+
+#include <algorithm>
+
+#include <CLI/CLI.hpp>
+
+#include <partita/schedules/codec.hpp>
+
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::cli {
+namespace {
+
+[[noreturn]] void refuse(const std::string& flag, const std::string& found,
+                         const std::string& expected) {
+    throw failure(flag + " " + (found.empty() ? "''" : found) + ": expected " + expected);
+}
+
+std::string in_words(const number_range& range) {
+    const std::string least = "a number from " + std::to_string(range.least);
+    return least + " to " + std::to_string(range.most);
+}
+
+std::uint64_t number_in(const std::string& flag, const std::string& text,
+                        const number_range& range) {
+    const auto number = parse_number(text, range.least, range.most);
+    if (!number) refuse(flag, text, in_words(range));
+    return *number;
+}
+
+}  // namespace
+
+declaration declaration::sub(const std::string& name, const std::string& help,
+                             const std::string& example) {
+    CLI::App* const command = command_->add_subcommand(name, help);
+    command->footer("\nExample: " + example);
+    return declaration(*command);
+}
+
+void declaration::needs_sub() { command_->require_subcommand(1); }
+
+void declaration::chosen(std::function<void()> callback) {
+    command_->callback(std::move(callback));
+}
+
+void declaration::take(const value& argument, const std::function<void(const std::string&)>& read) {
+    CLI::Option* const option =
+        command_->add_option_function<std::string>(argument.name, read, argument.about);
+    option->required(argument.required);
+    if (!argument.shown.empty()) option->option_text(argument.shown);
+    // A repeated flag is ambiguous and probably a mistake.
+    option->multi_option_policy(CLI::MultiOptionPolicy::Throw);
+}
+
+void declaration::word(const value& argument, std::string& target) {
+    take(argument, [&target](const std::string& text) { target = text; });
+}
+
+void declaration::word(const value& argument, std::optional<std::string>& target) {
+    take(argument, [&target](const std::string& text) { target = text; });
+}
+
+void declaration::words(const value& argument, std::vector<std::string>& target) {
+    CLI::Option* const option = command_->add_option(argument.name, target, argument.about);
+    option->required(argument.required);
+    if (argument.shown.empty()) return;
+    // One value per flag: the next word is a separate argument.
+    option->option_text(argument.shown)->allow_extra_args(false);
+}
+
+void declaration::choice(const value& argument, const std::vector<std::string>& choices,
+                         std::string& target) {
+    take(argument, [name = argument.name, choices, &target](const std::string& text) {
+        if (std::find(choices.begin(), choices.end(), text) == choices.end()) {
+            refuse(name, text, "one of " + joined(choices));
+        }
+        target = text;
+    });
+}
+
+void declaration::number(const value& argument, const number_range& range,
+                         std::optional<std::uint64_t>& target) {
+    take(argument, [name = argument.name, range, &target](const std::string& text) {
+        target = number_in(name, text, range);
+    });
+}
+
+void declaration::number(const value& argument, const number_range& range, std::uint64_t& target) {
+    take(argument, [name = argument.name, range, &target](const std::string& text) {
+        target = number_in(name, text, range);
+    });
+}
+
+void declaration::duration(const value& argument, std::chrono::nanoseconds least,
+                           std::chrono::nanoseconds most,
+                           std::optional<std::chrono::nanoseconds>& target) {
+    take(argument, [name = argument.name, least, most, &target](const std::string& text) {
+        const auto read = parse_duration(text);
+        if (!read || *read < least || *read > most) {
+            refuse(name, text, "a duration from " + to_text(least) + " to " + to_text(most));
+        }
+        target = *read;
+    });
+}
+
+void declaration::toggle(const std::string& name, const std::string& help, bool& target) {
+    command_->add_flag(name, target, help);
+}
+
+command_tree tree_of(const CLI::App& command) {
+    command_tree tree;
+    tree.name = command.get_name();
+    tree.about = command.get_description();
+    for (const CLI::Option* each : command.get_options()) {
+        for (const std::string& name : each->get_lnames()) {
+            tree.flags.push_back(
+                {"--" + name, each->get_description(), each->get_items_expected_max() > 0});
+        }
+        const std::string positional = each->get_name(true, false);
+        tree.takes_application =
+            tree.takes_application || positional == "APP" || positional == "TARGET";
+    }
+    for (const CLI::App* each : command.get_subcommands([](const CLI::App*) { return true; })) {
+        if (!each->get_group().empty()) tree.subs.push_back(tree_of(*each));
+    }
+    return tree;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,242 @@
+#include <cli/options/plan_options.hpp>
+
+#include <algorithm>
+#include <sstream>
+
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <partita/faults/fault_row.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// One part of --kinds: `delay=2:500ms+3s`.
+struct kind_part {
+    std::string name;
+    std::string most;   ///< without `=`; empty if absent
+    std::string sizes;  ///< without `:`
+};
+
+std::vector<kind_part> parts_of(const std::string& list) {
+    std::vector<kind_part> all;
+    std::istringstream parts(list);
+    for (std::string each; std::getline(parts, each, ',');) {
+        const std::size_t colon = std::min(each.find(':'), each.size());
+        const std::size_t bound = std::min(each.find('='), colon);
+        kind_part& part = all.emplace_back();
+        part.name = each.substr(0, bound);
+        if (bound != colon) part.most = each.substr(bound + 1, colon - bound - 1);
+        if (colon != each.size()) part.sizes = each.substr(colon + 1);
+        // Make `omission=` and `delay:` fail to parse.
+        if (bound != colon && part.most.empty()) part.most = "?";
+        if (colon != each.size() && part.sizes.empty()) part.sizes = "?";
+    }
+    return all;
+}
+
+std::optional<duration> size_in(const std::string& word) {
+    if (word == "permanent" || word == "good") return duration{0};  // `good` is the older word
+    if (word == "quiet") return until_quiet;
+    if (word == "once") return at_once;
+    const auto read = parse_duration(word);
+    return read && *read > duration{0} ? std::optional(*read) : std::nullopt;
+}
+
+/// Allows the kinds of a list such as `omission=2,delay:500ms` or `all,crash=1`.
+void allow_kinds(fault_plan& plan, const std::string& list) {
+    const auto refuse = [&](const std::string& reason) {
+        throw failure("--kinds " + list + ": " + reason);
+    };
+    if (list.empty() || list.back() == ',') refuse("expected a kind of fault after each comma");
+    for (const kind_part& each : parts_of(list)) {
+        const auto most = each.most.empty() ? std::optional(fault_plan::unbounded)
+                                            : parse_number<std::uint32_t>(each.most, 0, 1'000'000);
+        if (!most) refuse("expected a number from 0 to 1000000 behind '='");
+        if ((each.name == "all" || each.name == "usual") && each.sizes.empty()) {
+            for (const fault_kind one :
+                 each.name == "all" ? all_fault_kinds() : usual_fault_kinds())
+                (void)plan.allow(one, *most);
+            continue;
+        }
+        const auto kind = parse_fault_kind(each.name);
+        if (!kind) {
+            std::vector<std::string> choices{"all"};
+            for (const fault_kind one : all_fault_kinds()) choices.emplace_back(to_text(one));
+            refuse("unknown fault '" + each.name + "': expected one or more of " + joined(choices) +
+                   ", separated by commas, each with a bound if you like: omission=2");
+        }
+        (void)plan.allow(*kind, *most);
+        if (each.sizes.empty()) continue;
+        if (row_of(*kind).sizes.empty()) refuse("expected no sizes: faults of that kind have none");
+        std::vector<duration> sizes;
+        std::istringstream words(each.sizes);
+        for (std::string word; std::getline(words, word, '+');) {
+            const auto size = size_in(word);
+            const bool lasts = *kind == fault_kind::crash || *kind == fault_kind::partition;
+            const bool of_crash = size && (*size == until_quiet || *size == at_once);
+            if (!size || (of_crash && *kind != fault_kind::crash) ||
+                (*size == duration{0} && !lasts)) {
+                refuse("expected sizes such as 500ms+3s after ':'" +
+                       std::string(lasts ? ", or permanent" : "") +
+                       (*kind == fault_kind::crash ? ", once (the node is back at once), or quiet "
+                                                     "(until nothing is left to happen)"
+                                                   : ""));
+            }
+            sizes.push_back(*size);
+        }
+        (void)plan.sized(*kind, std::move(sizes));
+    }
+}
+
+void limit(fault_plan& plan, fault_kind kind, const std::optional<std::uint64_t>& most) {
+    if (most) (void)plan.allow(kind, static_cast<std::uint32_t>(*most));
+}
+
+}  // namespace
+
+void declare(declaration& parser, plan_options& options) {
+    constexpr number_range count{0, 1'000'000};
+    parser.word({"--kinds", "LIST",
+                 "Faults allowed, such as omission=2,delay:500ms, usual, or all,crash=1"},
+                options.kinds);
+    parser.number(
+        {"--omissions", "K", "At most K omissions per schedule; a lasting one counts once"}, count,
+        options.omissions);
+    parser.number({"--crashes", "F", "At most F crashes in one schedule"}, count, options.crashes);
+    parser.number({"--tolerance", "F", "At most F nodes that crash, pause or are cut off"},
+                  {0, 1'000}, options.tolerance);
+    parser.toggle("--membership", "Also inject faults into the overlay's messages",
+                  options.membership);
+}
+
+fault_plan plan_of(const plan_options& options, const std::vector<fault_kind>& usual) {
+    fault_plan plan;
+    if (options.kinds) {
+        allow_kinds(plan, *options.kinds);
+    } else {
+        for (const fault_kind kind : usual) (void)plan.allow(kind);
+    }
+    limit(plan, fault_kind::omission, options.omissions);
+    limit(plan, fault_kind::crash, options.crashes);
+    const std::uint32_t crashes = plan.most_of(fault_kind::crash);
+    if (crashes != fault_plan::unbounded) plan.tolerance = std::max<std::uint32_t>(1, crashes);
+    if (options.tolerance) plan.tolerance = static_cast<std::uint32_t>(*options.tolerance);
+    plan.membership = options.membership;
+    return plan;
+}
+
+fault_plan with_custom(fault_plan plan, const application& application,
+                       const plan_options& options) {
+    const auto& own = application.custom_faults;
+    const bool any = std::any_of(own.begin(), own.end(),
+                                 [](const custom_fault& each) { return bool(each.words); });
+    if (any || !plan.allows(fault_kind::custom)) return plan;
+    if (cli::names(options, fault_kind::custom)) {
+        throw failure("--kinds " + *options.kinds + ": application " + application.name +
+                      " has no faults of its own with words to draw (custom_fault)");
+    }
+    return plan.allow(fault_kind::custom, 0);
+}
+
+fault_plan with_overlay(fault_plan plan, const application& application,
+                        const application_reference& reference, const plan_options& options) {
+    const auto config = need(settings_of(application, reference));
+    if (!plan.allows(fault_kind::overlay_change) || !config.is("overlay", "none")) return plan;
+    if (cli::names(options, fault_kind::overlay_change)) {
+        throw failure("--kinds " + *options.kinds +
+                      ": the nodes have no overlay to change: expected --set overlay=full-mesh or "
+                      "another");
+    }
+    return plan.allow(fault_kind::overlay_change, 0);
+}
+
+namespace {
+
+/// Removes kinds that occur only between steps, which exhaustive search does not try. Naming one
+/// explicitly is an error.
+fault_plan at_sites(fault_plan plan, const plan_options& options) {
+    for (const fault_kind kind : kinds_of(plan)) {
+        if (!row_of(kind).sites.empty()) continue;
+        if (cli::names(options, kind)) {
+            throw failure("--kinds " + std::string(to_text(kind)) +
+                          ": expected faults that occur at a message or an event of a node; those "
+                          "between steps are for 'explore'");
+        }
+        (void)plan.allow(kind, 0);
+    }
+    return plan;
+}
+
+/// Crashes and partitions can repeat indefinitely, and any subset of unsynced writes can survive,
+/// so these kinds get a small default bound.
+fault_plan with_usual_bounds(fault_plan plan) {
+    constexpr std::uint32_t few = 2;
+    const std::uint32_t most =
+        plan.tolerance == fault_plan::unbounded ? few : std::max(few, plan.tolerance);
+    for (const fault_kind kind :
+         {fault_kind::crash, fault_kind::partition, fault_kind::writeback}) {
+        if (plan.most_of(kind) == fault_plan::unbounded) (void)plan.allow(kind, most);
+    }
+    return plan;
+}
+
+}  // namespace
+
+fault_plan exhaustive_plan_of(const plan_options& options, const application& application) {
+    fault_plan plan = plan_of(options, {fault_kind::omission});
+    plan.skips_unobservable = true;
+    return with_usual_bounds(at_sites(with_custom(plan, application, options), options));
+}
+
+std::uint32_t decisions_most(const fault_plan& plan) {
+    std::uint64_t sum = 0;
+    for (const fault_kind kind : kinds_of(plan)) sum += plan.most_of(kind);
+    return static_cast<std::uint32_t>(std::min<std::uint64_t>(sum, fault_plan::unbounded));
+}
+
+fault_plan plan_for_search(fault_plan plan) {
+    const auto kinds = kinds_of(plan);
+    if (kinds.size() == 1) (void)plan.allow(kinds.front());
+    return plan;
+}
+
+std::string in_words(const trial_frame& frame) {
+    std::string text = counted(frame.nodes, "node") + ", " + frame.commands;
+    if (frame.overlay && !frame.membership) text += ", the overlay's own messages left out";
+    return text;
+}
+
+std::string json_of(const fault_plan& plan, const trial_frame& frame) {
+    json_object kinds;
+    for (const fault_kind kind : kinds_of(plan)) {
+        json_object one;
+        plan.most_of(kind) == fault_plan::unbounded ? one.raw("most", "null")
+                                                    : one.number("most", plan.most_of(kind));
+        std::vector<std::string> sizes;
+        for (const duration each : plan.sizes_of(kind)) sizes.push_back(partita::in_words(each));
+        if (plan.reverses(kind)) sizes = {"until an event"};
+        if (!sizes.empty()) one.raw("sizes", json_texts(sizes));
+        kinds.raw(to_text(kind), one.done());
+    }
+    json_object json;
+    json.raw("kinds", kinds.done()).number("nodes", frame.nodes).text("commands", frame.commands);
+    plan.tolerance == fault_plan::unbounded ? json.raw("tolerance", "null")
+                                            : json.number("tolerance", plan.tolerance);
+    return json.flag("membership", !frame.overlay || frame.membership).done();
+}
+
+bool names(const plan_options& options, fault_kind kind) {
+    const std::vector<kind_part> parts = parts_of(options.kinds.value_or(""));
+    return std::any_of(parts.begin(), parts.end(),
+                       [&](const kind_part& each) { return each.name == to_text(kind); });
+}
+
+std::vector<fault_kind> kinds_of(const fault_plan& plan) {
+    std::vector<fault_kind> kinds = all_fault_kinds();
+    std::erase_if(kinds, [&](fault_kind kind) { return !plan.allows(kind); });
+    return kinds;
+}
+
+}  // namespace partita::cli

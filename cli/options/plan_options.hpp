@@ -1,0 +1,62 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <partita/faults/plan.hpp>
+
+#include <cli/options/declaration.hpp>
+#include <partita/trials/application.hpp>
+
+namespace partita::cli {
+
+/// Which faults a search may use, and how many.
+struct plan_options {
+    std::optional<std::string> kinds;
+    std::optional<std::uint64_t> omissions;
+    std::optional<std::uint64_t> crashes;
+    std::optional<std::uint64_t> tolerance;
+    bool membership = false;
+};
+void declare(declaration&, plan_options&);
+
+/// Builds the fault plan. Without --kinds it allows `usual`; a bound for a kind also allows that
+/// kind. The bound on crashes is the default for --tolerance. Throws failure.
+[[nodiscard]] fault_plan plan_of(const plan_options&, const std::vector<fault_kind>& usual);
+
+/// Whether --kinds names the kind explicitly, not through `all`.
+[[nodiscard]] bool names(const plan_options&, fault_kind);
+
+/// Removes the kind `custom` if no custom fault of the application has an argument generator.
+/// Throws failure instead if --kinds names it.
+[[nodiscard]] fault_plan with_custom(fault_plan, const application&, const plan_options&);
+
+/// Removes overlay changes if there is no overlay, or throws failure if --kinds names them.
+[[nodiscard]] fault_plan with_overlay(fault_plan, const application&, const application_reference&,
+                                      const plan_options&);
+/// Builds the plan of an exhaustive search, by default with omissions only. Removes faults between
+/// steps, or throws failure if --kinds names them. Faults that could repeat indefinitely get a
+/// default bound of two.
+[[nodiscard]] fault_plan exhaustive_plan_of(const plan_options&, const application&);
+/// The maximum number of decisions per schedule under a plan.
+[[nodiscard]] std::uint32_t decisions_most(const fault_plan&);
+/// Returns the plan for the runner. With a single kind, the search applies the bound itself so that
+/// it knows whether schedules were excluded.
+[[nodiscard]] fault_plan plan_for_search(fault_plan);
+
+/// The scope of a search apart from its faults. Every report includes it.
+struct trial_frame {
+    std::uint64_t nodes = 0;
+    std::string commands;     ///< per trial: `1 command`, `up to 5 commands`
+    bool overlay = false;     ///< an overlay sends membership messages
+    bool membership = false;  ///< faults may affect those messages
+};
+/// `3 nodes, 1 command`.
+[[nodiscard]] std::string in_words(const trial_frame&);
+/// All bounds of a search, as an object.
+[[nodiscard]] std::string json_of(const fault_plan&, const trial_frame&);
+/// The kinds that a plan allows.
+[[nodiscard]] std::vector<fault_kind> kinds_of(const fault_plan&);
+
+}  // namespace partita::cli

@@ -1,0 +1,96 @@
+#include <cli/options/replaying.hpp>
+
+#include <cli/options/site_check.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::cli {
+namespace {
+
+replayed stale(const stored_schedule& input, std::string reason) {
+    replayed result;
+    result.outcome.fit = replay_fit::stale;
+    result.outcome.replayed = input.schedule;
+    result.outcome.report.verdict = verdict::inconclusive;
+    result.outcome.edits = {reason};
+    result.why_stale = std::move(reason);
+    return result;
+}
+
+/// Restricts the application to the stored property, if it has that property.
+application application_for(const application& app, const stored_schedule& input) {
+    if (!input.finding) return app;
+    return focused(app, input.finding->violation.property).value_or(app);
+}
+
+result<void> check(const application& app, const schedule& input) {
+    if (auto checked = check_schedule(app, input); !checked) return checked;
+    return check_nodes(app, input);
+}
+
+}  // namespace
+
+replayed replay_stored(const session& invocation, const stored_schedule& input,
+                       const isolation_options& isolation) {
+    const auto found = find_application(invocation, input.schedule.application.name);
+    const bool may_be_stale = input.finding.has_value();
+    if (!may_be_stale) {
+        check_file(application_of(invocation, input), input);
+    } else if (!found) {
+        return stale(input, found.error().message);
+    } else if (auto checked = check(**found, input.schedule); !checked) {
+        return stale(input, checked.error().message);
+    }
+    replayed result;
+    result.of = application_for(**found, input);
+    process_runner trials(*result.of, {}, isolation);
+    std::optional<violation> expected;
+    replay_options options;
+    if (input.finding) {
+        expected = input.finding->violation;
+        options.trace_hash = input.finding->trace_hash;
+    }
+    result.outcome = replay(meant_by(*result.of, input), expected, trials, options);
+    const auto& now = result.outcome.report.violation;
+    result.otherwise = expected && now && !same_failure(*expected, *now);
+    result.note = note_on_steps(*result.of, input);
+    if (!may_be_stale && result.is_stale()) {
+        need(check_message_types(*result.of, input.schedule, result.outcome.report, trials));
+    }
+    return result;
+}
+
+std::string in_words(const replayed& replayed) {
+    return replayed.note + "replay: " + std::string(to_text(replayed.outcome.fit)) + "\n" +
+           details_of(replayed.outcome);
+}
+
+std::string details_of(const replay_outcome& outcome) {
+    std::string text;
+    for (const std::string& edit : outcome.edits) text += "    " + edit + "\n";
+    if (outcome.neighbours == 0) return text;
+    return text + "    tried " + counted(outcome.neighbours, "neighbouring schedule") +
+           ", too: the failure is not there\n";
+}
+
+std::string short_words(const replayed& replayed) {
+    if (replayed.is_stale()) return "stale";
+    const std::string fit(to_text(replayed.outcome.fit));
+    if (replayed.reproduces())
+        return fit + (replayed.otherwise ? ", fails otherwise" : ", reproduces");
+    return fit + (replayed.outcome.report.verdict == verdict::holds ? ", fixed" : ", inconclusive");
+}
+
+counterexample_status status_of(const replayed& replayed) {
+    if (replayed.is_stale()) return counterexample_status::stale;
+    const bool holds = replayed.outcome.report.verdict == verdict::holds;
+    return holds ? counterexample_status::fixed : counterexample_status::reproduces;
+}
+
+int exit_code_of(const replayed& result) {
+    return result.is_stale() ? exit_code::inconclusive
+                             : exit_code_of(result.outcome.report.verdict);
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <partita/schedules/replay.hpp>
+
+#include <cli/options/schedule_source.hpp>
+#include <cli/report/session.hpp>
+#include <partita/workers/isolation.hpp>
+
+namespace partita::cli {
+
+/// A stored schedule, run again.
+struct replayed {
+    std::optional<application> of;  ///< empty if the program lacks the application
+    replay_outcome outcome;
+    std::string note;        ///< see note_on_steps()
+    std::string why_stale;   ///< set if it needs something the program no longer has
+    bool otherwise = false;  ///< it fails with a different violation
+
+    /// Whether it is not stale and has any violation.
+    [[nodiscard]] bool reproduces() const {
+        return outcome.fit != replay_fit::stale && outcome.report.verdict == verdict::violated;
+    }
+    [[nodiscard]] bool is_stale() const { return outcome.fit == replay_fit::stale; }
+};
+
+/// Replays a schedule against the property it was stored for. If it names something the program
+/// lacks, a counterexample is stale; for any other file this throws failure.
+[[nodiscard]] replayed replay_stored(const session&, const stored_schedule&,
+                                     const isolation_options&);
+
+/// `exact`, `repaired` with its edits, or `stale` with the reason, one per line.
+[[nodiscard]] std::string in_words(const replayed&);
+
+/// An indented line for each edit, and one for the neighbouring schedules that were tried.
+[[nodiscard]] std::string details_of(const replay_outcome&);
+
+/// `exact, reproduces`, `repaired, fixed`, `stale`: for a list.
+[[nodiscard]] std::string short_words(const replayed&);
+
+/// The status that a replay gives a counterexample.
+[[nodiscard]] counterexample_status status_of(const replayed&);
+
+[[nodiscard]] int exit_code_of(const replayed&);
+
+}  // namespace partita::cli

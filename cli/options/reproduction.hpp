@@ -1,0 +1,32 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <partita/corpus/corpus.hpp>
+#include <partita/schedules/schedule.hpp>
+
+#include <cli/report/session.hpp>
+#include <partita/workers/isolation.hpp>
+
+namespace partita::cli {
+
+/// Returns the shortest unique prefix of `id`, at least four digits.
+[[nodiscard]] std::string short_id(const corpus&, const std::string& id);
+
+/// `replay: partita replay 3f9c --trace`: the line every failure ends with.
+[[nodiscard]] std::string replay_line(const session&, const std::string& id_or_file,
+                                      const std::string& corpus_file);
+/// Like replay_line, for an unsaved schedule given by `words` and deviations.
+[[nodiscard]] std::string run_line(const session&, std::vector<std::string> words,
+                                   const std::vector<deviation>&);
+
+/// Returns `partita run - --trace <<'.'` with an unsaved schedule as a here-document.
+[[nodiscard]] std::string run_document(const session&, const schedule&,
+                                       const std::string& flag = "--trace");
+
+/// Explains exit code 3: the schedule, and where its two runs diverge.
+[[nodiscard]] std::string in_words(const nondeterminism&);
+[[nodiscard]] std::string json_of(const nondeterminism&);
+
+}  // namespace partita::cli

@@ -1,0 +1,120 @@
+#include <cli/options/schedule_source.hpp>
+
+#include <algorithm>
+#include <sstream>
+
+#include <partita/corpus/corpus.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/options/files.hpp>
+#include <cli/options/site_check.hpp>
+#include <cli/report/failure.hpp>
+
+namespace partita::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool is_json(std::string_view text) {
+    const std::size_t begin = text.find_first_not_of(" \t\r\n");
+    return begin != std::string_view::npos && text[begin] == '{';
+}
+
+/// Returns the line of the part that an error names, or else the `app` line.
+std::size_t line_in(const scenario& story, const error& cause) {
+    using kind = scenario_directive::kind;
+    if (cause.part == schedule_part::app_line) return story.app_line;
+    const kind wanted = cause.part == schedule_part::steps ? kind::takes_step : kind::deviates;
+    for (const scenario_block& block : story.blocks) {
+        for (const scenario_directive& each : block.directives)
+            if (each.what == wanted && each.index == cause.index) return each.line;
+    }
+    return story.app_line;
+}
+
+/// parse_counterexample keeps no lines and sorts the deviations, so its text is parsed again.
+std::size_t line_in_export(const stored_schedule& read, const error& cause) {
+    const located_schedule file = need(locate_schedule(read.text, read.name));
+    if (cause.part == schedule_part::app_line) return file.app_line;
+    if (cause.part == schedule_part::steps) return file.step_lines.at(cause.index);
+    const auto& deviations = file.schedule.deviations;
+    const auto it = std::ranges::find(deviations, read.schedule.deviations.at(cause.index));
+    return file.deviation_lines.at(static_cast<std::size_t>(it - deviations.begin()));
+}
+
+/// Throws with the position of the offending word, or else of the first word of its line.
+[[noreturn]] void refuse(const stored_schedule& read, const error& cause) {
+    if (cause.part == schedule_part::none || is_json(read.text))
+        throw failure(read.name + ": " + cause.message);
+    const std::size_t number =
+        read.story ? line_in(*read.story, cause) : line_in_export(read, cause);
+    std::istringstream lines(read.text);
+    std::string line;
+    for (std::size_t index = 0; index < number; ++index) std::getline(lines, line);
+    std::size_t offset = line.find(cause.word);
+    if (cause.word.empty() || offset == std::string::npos) offset = line.find_first_not_of(" \t");
+    throw failure(read.name + ":" + std::to_string(number) + ":" + std::to_string(offset + 1) +
+                  ": " + cause.message);
+}
+
+}  // namespace
+
+stored_schedule read_schedule(const fs::path& file) {
+    stored_schedule read;
+    read.text = read_text_file(file).text;
+    read.name = file.string();
+    if (is_json(read.text)) {
+        read.schedule = need(parse_schedule_json(read.text, read.name));
+    } else if (read.text.starts_with("# id:")) {
+        read.finding = need(parse_counterexample(read.text, read.name));
+        read.schedule = read.finding->schedule;
+    } else {
+        read.story = need(parse_scenario(read.text, read.name));
+        read.schedule = read.story->schedule;
+    }
+    return read;
+}
+
+stored_schedule find_schedule(const std::string& id_or_file, const std::string& corpus_file) {
+    if (is_file(id_or_file)) return read_schedule(id_or_file);
+    const bool is_id = id_or_file.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
+    if (!is_id)
+        throw failure(id_or_file +
+                      ": no such file; expected the id of a counterexample, or a schedule file");
+    const corpus store = need(corpus::open(corpus_file, corpus::access::read));
+    stored_schedule found;
+    found.finding = need(store.find(id_or_file));
+    found.schedule = found.finding->schedule;
+    found.name = id_or_file;
+    found.in_corpus = true;
+    return found;
+}
+
+const application& application_of(const session& invocation, const stored_schedule& read) {
+    const auto found = find_application(invocation, read.schedule.application.name);
+    if (!found) refuse(read, fail_in(schedule_part::app_line, 0, found.error()).value());
+    return **found;
+}
+
+static bool lacks_steps(const application& application, const stored_schedule& read) {
+    return !read.finding && read.schedule.steps.empty() && !application.workload.empty();
+}
+
+schedule meant_by(const application& application, const stored_schedule& read) {
+    schedule result = read.schedule;
+    if (lacks_steps(application, read))
+        result.steps = undisturbed(application, result.application.parameters).steps;
+    return result;
+}
+
+std::string note_on_steps(const application& application, const stored_schedule& read) {
+    if (!lacks_steps(application, read)) return {};
+    return read.name + " has no steps: the usual workload of " + application.name + " runs\n";
+}
+
+void check_file(const application& application, const stored_schedule& read) {
+    if (const auto checked = check_input(application, read.schedule); !checked)
+        refuse(read, checked.error());
+}
+
+}  // namespace partita::cli

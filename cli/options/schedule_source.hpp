@@ -1,0 +1,42 @@
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include <partita/corpus/counterexample.hpp>
+#include <partita/schedules/schedule.hpp>
+#include <partita/trials/scenario.hpp>
+
+#include <cli/report/session.hpp>
+
+namespace partita::cli {
+
+/// A schedule read from a corpus or from a file: text, JSON or `corpus export` output.
+struct stored_schedule {
+    partita::schedule schedule;
+    std::optional<counterexample> finding;  ///< set for a counterexample; has the same schedule
+    std::optional<scenario> story;          ///< set for hand-written text
+    std::string name;                       ///< the path or id prefix that the user gave
+    bool in_corpus = false;
+    std::string text{};  ///< of the file
+};
+
+/// Throws failure with file, line and column.
+[[nodiscard]] stored_schedule read_schedule(const std::filesystem::path&);
+
+/// Reads the named file, or else the corpus entry with this id prefix. Throws failure.
+[[nodiscard]] stored_schedule find_schedule(const std::string& id_or_file,
+                                            const std::string& corpus);
+
+/// Returns the schedule's application. If unknown, throws failure with the file and line.
+[[nodiscard]] const application& application_of(const session&, const stored_schedule&);
+
+/// Returns the schedule to run. A hand-written one without steps gets the default workload; only
+/// then does `note_on_steps` return a notice.
+[[nodiscard]] schedule meant_by(const application&, const stored_schedule&);
+[[nodiscard]] std::string note_on_steps(const application&, const stored_schedule&);
+/// Throws failure with the offending line if the application cannot run the schedule.
+void check_file(const application&, const stored_schedule&);
+
+}  // namespace partita::cli

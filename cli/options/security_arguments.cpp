@@ -1,0 +1,58 @@
+#include <cli/options/security_arguments.hpp>
+
+#include <sys/stat.h>
+
+#include <cli/options/files.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// The bytes of the file without the line end that editors and `openssl rand` put there.
+std::string secret_in(const std::string& file) {
+    std::string secret = read_file(file);
+    while (!secret.empty() && (secret.back() == '\n' || secret.back() == '\r')) secret.pop_back();
+    const auto checked = partita::check({secret, std::nullopt});
+    if (!checked) throw failure(file + ": " + checked.error());
+    if (secret.empty()) throw failure(file + ": expected a secret, found nothing");
+    struct stat status {};
+    constexpr mode_t others = S_IROTH | S_IWOTH;
+    if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
+        (status.st_mode & others) != 0) {
+        complain(file + ": all users of this machine can read the secret (chmod 600)");
+    }
+    return secret;
+}
+
+}  // namespace
+
+void security_arguments::declare(declaration& parser) {
+    parser.word({"--cluster", "NAME", "Cluster name; other clusters are refused (partita)"},
+                cluster);
+    parser.word({"--secret-file", "FILE", "The cluster's secret, 16 to 1024 bytes"}, secret_file);
+    parser.word({"--tls-cert", "FILE", "Certificate to present, PEM"}, certificate);
+    parser.word({"--tls-key", "FILE", "Private key of the certificate, PEM"}, key);
+    parser.word({"--tls-ca", "FILE", "Trusted root certificates, PEM"}, authority);
+}
+
+security_options security_arguments::read() const {
+    security_options options;
+    if (secret_file) options.secret = secret_in(*secret_file);
+    if (!certificate.empty() || !key.empty() || !authority.empty()) {
+        options.tls = tls_options{certificate, key, authority};
+    }
+    if (const auto checked = partita::check(options); !checked) throw failure(checked.error());
+    return options;
+}
+
+client_options security_arguments::for_client(std::string address, std::string name) const {
+    client_options options;
+    options.address = std::move(address);
+    options.cluster = cluster;
+    options.name = std::move(name);
+    options.security = read();
+    return options;
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,182 @@
+#include <cli/options/site_check.hpp>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <set>
+
+#include <partita/faults/fault_row.hpp>
+#include <partita/schedules/codec.hpp>
+
+#include <cli/report/session.hpp>
+#include <partita/text/list.hpp>
+#include <partita/trials/run.hpp>
+#include <partita/trials/worklist_notes.hpp>
+#include <partita/workers/worker.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Limit on probe trials, each of which omits one message.
+constexpr std::size_t probes_max = 256;
+
+/// The word before the ordinal.
+std::string type_in(std::string_view label) {
+    const auto words = words_in(label);
+    return words.size() < 2 ? std::string{} : words[words.size() - 2];
+}
+
+/// Adds the types of the messages that labels name.
+void add_types(const label_list& labels, std::set<std::string>& types) {
+    for (const std::string_view label : labels) {
+        if (label.find(" -> ") != std::string_view::npos) types.insert(type_in(label));
+    }
+}
+
+/// The words of `[NODE at send|receive] NODE -> NODE ...` that are nodes.
+std::vector<std::string> nodes_in(const std::string& label) {
+    const auto words = words_in(label);
+    std::vector<std::string> nodes;
+    for (std::size_t index = 1; index + 1 < words.size(); ++index) {
+        if (words[index] == "at" && index == 1) nodes.push_back(words[0]);
+        if (words[index] != "->") continue;
+        nodes.push_back(words[index - 1]);
+        nodes.push_back(words[index + 1]);
+        break;
+    }
+    return nodes;
+}
+
+std::set<std::string> types_sent(const application& application, const schedule& input,
+                                 runner& trials) {
+    std::set<std::string> types;
+    schedule probe = input;
+    probe.deviations.clear();
+    const auto sites_of = [&] { return trials.run_one({&probe, {}, wanted::sites}).sites; };
+    const auto undisturbed = sites_of();
+    add_types(undisturbed, types);
+    std::size_t probes = 0;
+    for (const std::string_view label : undisturbed) {
+        const bool at_node =
+            label.find(" at ") != std::string::npos || label.find(" after ") != std::string::npos;
+        if (at_node || probes++ >= probes_max) continue;
+        probe.deviations = {{"omit", site_label(label), {}}};
+        add_types(sites_of(), types);
+    }
+    if (!application.annotations) return types;
+    for (const auto& each : application.annotations->protocol.causality)
+        types.insert(each.received);
+    return types;
+}
+
+}  // namespace
+
+result<void> check_nodes(const application& application, const schedule& input) {
+    const auto config = settings_of(application, input.application);
+    if (!config) return fail_in(schedule_part::app_line, 0, config.error());
+    std::vector<std::string> names;
+    for (const node_id node : nodes_of(*config)) names.push_back(node.name());
+    for (std::size_t index = 0; index < input.deviations.size(); ++index) {
+        const deviation& each = input.deviations[index];
+        for (const std::string& node : nodes_in(each.site.text())) {
+            if (std::find(names.begin(), names.end(), node) != names.end()) continue;
+            return fail_in(schedule_part::deviations, index,
+                           {error_code::unknown_name,
+                            "'" + to_text(each) + "': unknown node '" + node +
+                                "': expected n1 to " + names.back(),
+                            node});
+        }
+    }
+    return {};
+}
+
+result<void> check_message_types(const application& application, const schedule& input,
+                                 const trial_report& report, runner& trials) {
+    std::optional<std::set<std::string>> types;
+    for (std::size_t index = 0; index < input.deviations.size(); ++index) {
+        if (index < report.met.size() && report.met[index]) continue;
+        // File names cannot be validated, and a site at the end has no message.
+        const std::string& label = input.deviations[index].site.text();
+        if (is_site_of(site_place::node_end, label) && label.find(" -> ") == std::string::npos)
+            continue;
+        if (!types) {
+            types = types_sent(application, input, trials);
+            add_types(report.sites, *types);
+        }
+        const std::string type = type_in(label);
+        if (types->contains(type)) continue;
+        return fail(error_code::unknown_name,
+                    "'" + to_text(input.deviations[index]) + "': unknown message type '" + type +
+                        "': expected one of " + joined({types->begin(), types->end()}));
+    }
+    return {};
+}
+
+namespace {
+
+struct argument_error {
+    std::string message;
+    std::string word;
+    std::uint64_t index = 0;  ///< of the command
+};
+PARTITA_MESSAGE(argument_error, message, word, index)
+
+/// Discards the output of this process.
+std::optional<argument_error> first_bad_argument(application probe, const schedule& commands) {
+    ::dup2(::dup2(::open("/dev/null", O_WRONLY), STDOUT_FILENO), STDERR_FILENO);
+    std::optional<argument_error> first;
+    probe.start = nullptr;
+    probe.script = nullptr;
+    probe.properties.clear();
+    probe.occurrences.clear();
+    probe.overlay_usual = "none";
+    probe.bounds = {.command_max = duration{1}, .settle_max = duration{0}};
+    for (command_definition& each : probe.commands) {
+        each.run = [&, body = each.run](fiber_context& self, const command& request,
+                                        const settings& parameters) {
+            try {
+                (void)body(self, request, parameters);
+            } catch (const bad_argument& error) {
+                const auto index =
+                    std::ranges::find(commands.steps, step{request}) - commands.steps.begin();
+                if (!first)
+                    first =
+                        argument_error{error.what(), error.word, static_cast<std::uint64_t>(index)};
+            } catch (const std::exception&) {  // the trial reports it
+            }
+            return response::unknown("");
+        };
+    }
+    (void)run(probe, commands, {.detail = trace_detail::notes, .record_sites = false});
+    return first;
+}
+
+}  // namespace
+
+result<void> check_input(const application& application, const schedule& input) {
+    if (auto status = check_schedule(application, input); !status) return status;
+    if (auto status = check_nodes(application, input); !status) return status;
+    constexpr std::size_t commands_max = 1'000;  // each needs a stack; the trial checks the others
+    schedule commands{input.application, {}, {}};
+    commands.application.parameters.erase("overlay");
+    std::vector<std::size_t> step_indices;
+    for (std::size_t index = 0; index < input.steps.size(); ++index) {
+        const step& each = input.steps[index];
+        const auto* const request = std::get_if<command>(&each);
+        if (request == nullptr || request->arguments.empty() ||
+            commands.steps.size() == commands_max)
+            continue;
+        std::get<command>(commands.steps.emplace_back(each)).background = true;
+        step_indices.push_back(index);
+    }
+    if (commands.steps.empty()) return {};
+    const auto reply = call_in_worker<std::optional<argument_error>>(
+        [&] { return first_bad_argument(application, commands); }, std::chrono::seconds(2));
+    if (!reply || !*reply) return {};
+    const auto& [message, word, index] = **reply;
+    return fail_in(schedule_part::steps, step_indices.at(index),
+                   {error_code::bad_input, message, word});
+}
+
+}  // namespace partita::cli

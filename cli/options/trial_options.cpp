@@ -1,0 +1,222 @@
+#include <cli/options/trial_options.hpp>
+
+#include <unistd.h>
+#include <algorithm>
+
+#include <partita/schedules/codec.hpp>
+
+#include <cli/options/files.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/options/site_check.hpp>
+#include <cli/report/failure.hpp>
+
+namespace partita::cli {
+namespace {
+
+constexpr std::uint64_t jobs_most = 256;
+
+/// A parameter set by a flag.
+struct setting {
+    std::string flag;  ///< with its value, for errors
+    std::string name;
+    std::string value;
+};
+
+std::vector<setting> settings_in(const trial_options& options) {
+    std::vector<setting> all;
+    const auto add = [&](const char* flag, const char* name,
+                         const std::optional<std::string>& value) {
+        if (value) all.push_back({std::string(flag) + " " + *value, name, *value});
+    };
+    add("--nodes", "nodes", options.nodes);
+    add("--variant", "variant", options.variant);
+    add("--latency", "latency", options.latency);
+    add("--world-seed", "seed", options.world_seed);
+    for (const std::string& each : options.set) {
+        const std::size_t sign = each.find('=');
+        if (sign == 0 || sign == std::string::npos) {
+            throw failure("--set " + each + ": expected NAME=VALUE");
+        }
+        all.push_back({"--set " + each, each.substr(0, sign), each.substr(sign + 1)});
+    }
+    return all;
+}
+
+void apply(const application& application, const setting& each, application_reference& reference) {
+    const auto checked = settings_of(application, {application.name, {{each.name, each.value}}});
+    if (!checked) throw failure(each.flag + ": " + checked.error().message);
+    reference.parameters[each.name] = each.value;
+}
+
+/// Removes parameters with default values so that equal trials get equal schedules and ids. Keeps
+/// the node count, on which every label depends.
+void normalise(const application& application, application_reference& reference) {
+    const settings usual = need(settings_of(application, {application.name, {}}));
+    std::erase_if(reference.parameters, [&](const auto& each) {
+        return each.first != "nodes" && usual.value(each.first) == each.second;
+    });
+    reference.parameters.emplace("nodes", usual.value("nodes"));
+}
+
+/// Applies --with. Returns true if its commands replace the existing steps.
+/// A scenario with expectations keeps its steps, and commands come after them.
+bool add_lines(const trial_options& options, schedule& base, std::optional<scenario>& story) {
+    std::string text = "app " + base.application.name + "\n";
+    for (const std::string& line : options.lines) {
+        const auto alone = parse_schedule("app " + base.application.name + "\n" + line, "--with");
+        if (!alone) {
+            // Line 1 is not the user's.
+            constexpr std::string_view place = "--with:2:";
+            std::string message = alone.error().message;
+            if (message.starts_with(place)) message.replace(0, place.size(), "column ");
+            throw failure("--with '" + line + "': " + message);
+        }
+        text += line + "\n";
+    }
+    const schedule added = need(parse_schedule(text, "--with"));
+    const bool has_commands =
+        std::any_of(added.steps.begin(), added.steps.end(), [](const step& each) {
+            return std::holds_alternative<command>(each) ||
+                   std::holds_alternative<check_step>(each);
+        });
+    // Faults and waits alone precede the default workload; commands replace it.
+    const bool appends = has_commands && story && story->has_expectations();
+    if (has_commands && !appends) base.steps.clear();
+    base.steps.insert(appends ? base.steps.end() : base.steps.begin(), added.steps.begin(),
+                      added.steps.end());
+    base.deviations.insert(base.deviations.end(), added.deviations.begin(), added.deviations.end());
+    if (story && !appends) story->steps_before = added.steps.size();
+    return has_commands && !appends;
+}
+
+bool names_file(const session& invocation, const trial_options& options) {
+    return options.files && !find_application(invocation, options.target) &&
+           is_file(options.target);
+}
+
+std::vector<std::string> words_for(const trial_options& options,
+                                   const std::optional<std::string>& file) {
+    std::vector<std::string> words{options.target};
+    const auto add = [&](const char* flag, const std::optional<std::string>& value) {
+        if (!value) return;
+        words.emplace_back(flag);
+        words.push_back(*value);
+    };
+    add("--nodes", options.nodes);
+    add("--variant", options.variant);
+    add("--latency", options.latency);
+    add("--world-seed", options.world_seed);
+    for (const std::string& each : options.set) add("--set", each);
+    if (file && *file != options.target) add("--schedule", file);
+    for (const std::string& each : options.lines) add("--with", each);
+    add("--property", options.property);
+    return words;
+}
+
+}  // namespace
+
+bool is_unaltered(const trial_options& options) {
+    return settings_in(options).empty() && options.lines.empty() && !options.property;
+}
+
+void declare(declaration& parser, trial_options& options) {
+    parser.word({options.files ? "TARGET" : "APP", "",
+                 options.files ? "An application (see list), or a schedule file"
+                               : "An application (see list)",
+                 true},
+                options.target);
+    parser.word({"--nodes", "N", "Number of nodes, n1 to nN"}, options.nodes);
+    parser.words({"--set", "NAME=VALUE", "A parameter of the application; may be repeated"},
+                 options.set);
+    parser.word({"--variant", "V", "Short for --set variant=V"}, options.variant);
+    parser.word({"--latency", "MODEL",
+                 "Per link: 1ms, uniform:1ms..5ms, exponential:1ms+4ms, pareto:1ms*1.5..10s"},
+                options.latency);
+    parser.word({"--world-seed", "S", "Random seed of the simulated world"}, options.world_seed);
+    parser.word({"--schedule", "FILE", "A schedule to begin from"}, options.file);
+    parser.words({"--with", "LINE",
+                  "A line of a schedule, such as 'omit n1 -> n2 commit #1'; may be repeated"},
+                 options.lines);
+    parser.word({"--property", "NAME", "Check this property only"}, options.property);
+}
+
+subject subject_of(const session& invocation, const trial_options& options) {
+    std::optional<std::string> file = options.file;
+    if (names_file(invocation, options)) file = options.target;
+    std::optional<stored_schedule> read;
+    if (file) read = read_schedule(*file);
+    if (!find_application(invocation, options.target) && !is_file(options.target) &&
+        options.target.find_first_of("/.") != std::string::npos)
+        throw failure(options.target + ": no such file");
+    if (!options.files && !find_application(invocation, options.target) &&
+        is_file(options.target)) {
+        throw failure(options.target + " is a file, not an application; use APP --schedule " +
+                      options.target);
+    }
+    const bool from_file_only = file && *file == options.target;
+    const application& app = from_file_only ? application_of(invocation, *read)
+                                            : *need(find_application(invocation, options.target));
+    subject target{app, undisturbed(app), words_for(options, file)};
+    if (read) {
+        check_file(target.of, *read);
+        target.base = meant_by(target.of, *read);
+        target.note = note_on_steps(target.of, *read);
+        target.story = std::move(read->story);
+        if (target.story) target.story->note_formats = app.told;
+    }
+    for (const setting& each : settings_in(options))
+        apply(target.of, each, target.base.application);
+    if (!read) target.base.steps = undisturbed(target.of, target.base.application.parameters).steps;
+    target.replaces_workload = add_lines(options, target.base, target.story);
+    normalise(target.of, target.base.application);
+    need(check_schedule(target.of, target.base));
+    need(options.lines.empty() ? check_nodes(target.of, target.base)
+                               : check_input(target.of, target.base));
+    target.has_schedule = read || !options.lines.empty();
+    if (options.property) target.of = need(focused(target.of, *options.property));
+    return target;
+}
+
+void declare(declaration& parser, worker_options& options, bool with_jobs) {
+    using namespace std::chrono_literals;
+    const long processors = ::sysconf(_SC_NPROCESSORS_ONLN);
+    options.jobs = std::clamp<std::uint64_t>(
+        processors > 0 ? static_cast<std::uint64_t>(processors) : 1, 1, jobs_most);
+    if (with_jobs) {
+        parser.number({"--jobs", "J", "Worker processes, 1 to 256; does not affect results"},
+                      {1, jobs_most}, options.jobs);
+    }
+    parser.duration({"--watchdog", "DURATION", "Real time that one handler may take (10s)"}, 1ms,
+                    24h, options.watchdog);
+}
+
+isolation_options isolation_of(const worker_options& options) {
+    isolation_options isolation;
+    isolation.jobs = options.jobs;
+    if (options.watchdog) {
+        isolation.watchdog = std::chrono::ceil<std::chrono::milliseconds>(*options.watchdog);
+    }
+    return isolation;
+}
+
+void declare_all_events(declaration& parser, bool& target) {
+    parser.toggle(
+        "--all",
+        "Also show node-local events, runtime messages and events after the verdict was certain",
+        target);
+}
+
+void declare_progress(declaration& parser, std::string& target) {
+    target = progress_line_form;
+    parser.choice(
+        {"--progress", "FORM",
+         "On standard error: line (default; on a terminal) or json (one object per line)"},
+        {progress_line_form, progress_json_form}, target);
+}
+
+void declare_corpus(declaration& parser, std::string& target) {
+    target = corpus_usual;
+    parser.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, target);
+}
+
+}  // namespace partita::cli

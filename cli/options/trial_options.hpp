@@ -1,0 +1,71 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <partita/schedules/schedule.hpp>
+#include <partita/trials/application.hpp>
+#include <partita/trials/scenario.hpp>
+
+#include <cli/options/declaration.hpp>
+#include <cli/report/progress_bar.hpp>
+#include <cli/report/session.hpp>
+#include <partita/workers/isolation.hpp>
+
+namespace partita::cli {
+
+/// APP and the flags that change its schedule.
+struct trial_options {
+    std::string target;  ///< an application or, if `files` is set, a schedule file
+    std::optional<std::string> nodes;
+    std::vector<std::string> set;
+    std::optional<std::string> variant;
+    std::optional<std::string> latency;
+    std::optional<std::string> world_seed;
+    std::optional<std::string> file;
+    std::vector<std::string> lines;
+    std::optional<std::string> property;
+    bool files = false;
+};
+void declare(declaration&, trial_options&);
+/// Whether no option overrides the schedule file.
+[[nodiscard]] bool is_unaltered(const trial_options&);
+
+/// The application and base schedule that the options select.
+struct subject {
+    application of;
+    schedule base;
+    /// Arguments of `run` that select the same trial.
+    std::vector<std::string> words;
+    /// The scenario file, if any.
+    std::optional<scenario> story{};
+    /// Whether commands of --with run in place of the usual workload.
+    bool replaces_workload = false;
+    /// A line about assumed defaults, printed first; may be empty.
+    std::string note{};
+    bool has_schedule = false;  ///< from a file or from --with
+};
+/// Validates the schedule. Throws failure for unknown names and invalid values.
+[[nodiscard]] subject subject_of(const session&, const trial_options&);
+
+/// How trials are run. Does not affect results.
+struct worker_options {
+    std::uint64_t jobs = 1;
+    std::optional<std::chrono::nanoseconds> watchdog;
+};
+/// `with_jobs`: the sub-command runs several trials at once.
+void declare(declaration&, worker_options&, bool with_jobs);
+[[nodiscard]] isolation_options isolation_of(const worker_options&);
+
+/// `--all`, for trace tables.
+void declare_all_events(declaration&, bool& target);
+
+/// `--progress line|json`.
+void declare_progress(declaration&, std::string& target);
+
+/// `--corpus FILE`.
+inline constexpr const char* corpus_usual = "partita.db";
+void declare_corpus(declaration&, std::string& target);
+
+}  // namespace partita::cli

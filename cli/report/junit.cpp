@@ -1,0 +1,88 @@
+#include <cli/report/junit.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <sstream>
+#include <string_view>
+
+#include <pugixml.hpp>
+
+#include <partita/text/utf8.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Characters that pugixml would write but XML 1.0 forbids (section 2.2).
+bool is_no_character(const utf8_letter& character) {
+    const bool is_blank =
+        character.code == '\t' || character.code == '\n' || character.code == '\r';
+    return character.size == 0 || (character.code < 0x20 && !is_blank) || character.code == 0x7f ||
+           character.code == 0xfffe || character.code == 0xffff;
+}
+
+std::string characters_of(std::string_view text) {
+    std::string allowed;
+    while (!text.empty()) {
+        const utf8_letter character = first_letter(text);
+        const std::size_t size = std::max<std::size_t>(character.size, 1);
+        allowed += is_no_character(character) ? "\xef\xbf\xbd" : text.substr(0, size);
+        text.remove_prefix(size);
+    }
+    return allowed;
+}
+
+void set(pugi::xml_node element, const char* name, const std::string& value) {
+    element.append_attribute(name) = characters_of(value).c_str();
+}
+
+void set_time(pugi::xml_node element, double seconds) {
+    char digits[32];
+    std::snprintf(digits, sizeof digits, "%.3f", seconds);
+    set(element, "time", digits);
+}
+
+void add_case(pugi::xml_node suite, const junit_case& test) {
+    pugi::xml_node element = suite.append_child("testcase");
+    set(element, "name", test.name);
+    set(element, "classname", test.application);
+    set_time(element, test.seconds);
+    if (test.ended == junit_case::result::passed) return;
+    const bool failed = test.ended == junit_case::result::failed;
+    pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
+    set(reason, "message", test.message);
+    if (failed) reason.text() = characters_of(test.details).c_str();
+}
+
+void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {
+    const auto count = [&](junit_case::result ended) {
+        return std::to_string(std::count_if(
+            all.begin(), all.end(), [&](const junit_case& each) { return each.ended == ended; }));
+    };
+    double seconds = 0;
+    for (const junit_case& each : all) seconds += each.seconds;
+    set(element, "tests", std::to_string(all.size()));
+    set(element, "failures", count(junit_case::result::failed));
+    set(element, "errors", "0");
+    set(element, "skipped", count(junit_case::result::skipped));
+    set_time(element, seconds);
+}
+
+}  // namespace
+
+std::string junit_report(const std::vector<junit_case>& all) {
+    pugi::xml_document report;
+    pugi::xml_node declaration = report.append_child(pugi::node_declaration);
+    set(declaration, "version", "1.0");
+    set(declaration, "encoding", "UTF-8");
+    pugi::xml_node suites = report.append_child("testsuites");
+    set_counts(suites, all);
+    pugi::xml_node suite = suites.append_child("testsuite");
+    set(suite, "name", "partita regress");
+    set_counts(suite, all);
+    for (const junit_case& each : all) add_case(suite, each);
+    std::ostringstream text;
+    report.save(text, "  ");
+    return text.str();
+}
+
+}  // namespace partita::cli

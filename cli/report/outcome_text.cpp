@@ -1,0 +1,235 @@
+#include <cli/report/outcome_text.hpp>
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <functional>
+#include <map>
+#include <numeric>
+
+#include <partita/runtime/node_events.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/trials/account.hpp>
+
+#include <cli/report/failure.hpp>
+#include <partita/text/json.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::cli {
+namespace {
+
+std::string milliseconds(duration time) {
+    char digits[48];
+    std::snprintf(digits, sizeof digits, "%lld.%03lld ms",
+                  static_cast<long long>(time.count() / 1'000'000),
+                  static_cast<long long>(time.count() % 1'000'000 / 1'000));
+    return digits;
+}
+
+std::string event_json(const trace& trace, const traced_event& event) {
+    json_object json;
+    json.number("id", event.id.value);
+    json.signed_number("at_ns", event.at.time_since_epoch().count());
+    json.text("node", event.node.name()).text("kind", to_text(event.kind));
+    json.number("cause", event.cause.value);
+    if (event.type != nullptr) {
+        json.text("type", event.type->name).text("message", trace.message_text(event));
+        json.text("source", event.source.node.name());
+        json.text("destination", event.destination.node.name());
+        if (!event.channel.name.empty()) json.text("channel", event.channel.name);
+        if (event.ordinal != 0) json.number("ordinal", event.ordinal);
+    }
+    if (event.text_size != 0) json.text("text", trace.text(event));
+    return json.done();
+}
+
+std::string operation_json(const operation& operation) {
+    return json_object{}
+        .text("command", to_text(operation.command))
+        .text("response", to_text(operation.response))
+        .signed_number("invoked_ns", operation.invoked.time_since_epoch().count())
+        .signed_number("responded_ns", operation.responded.time_since_epoch().count())
+        .done();
+}
+
+/// The event that decided the verdict.
+std::uint64_t decisive_event(const outcome& outcome) {
+    std::uint64_t position = 0;
+    for (const traced_event& each : outcome.trace.events()) {
+        const bool counts = each.kind == event_kind::invoke || each.kind == event_kind::respond;
+        if (counts && ++position == outcome.decided) return each.id.value;
+    }
+    return UINT64_MAX;
+}
+
+/// Lists the sites that differ from `label` only in the ordinal, or else in one word.
+std::string near_sites(const std::string& label, const label_list& sites) {
+    constexpr std::size_t shown_max = 4;
+    const auto stem_of = [](std::string_view site) { return site.substr(0, site.rfind(" #")); };
+    const std::vector<std::string> wanted = words_in(stem_of(label));
+    std::array<std::map<std::string, std::string>, 2> last;  // of each stem, by words that differ
+    for (const std::string_view site : sites) {
+        const std::string stem(stem_of(site));
+        const std::vector<std::string> words = words_in(stem);
+        if (words.size() != wanted.size()) continue;
+        const int same = std::inner_product(words.begin(), words.end(), wanted.begin(), 0,
+                                            std::plus{}, std::equal_to{});
+        const std::size_t others = words.size() - static_cast<std::size_t>(same);
+        if (others < last.size()) last[others][stem] = site.substr(stem.size());
+    }
+    std::string text;
+    std::size_t shown = 0;
+    for (const auto& [stem, ordinal] : last[0].empty() ? last[1] : last[0]) {
+        if (shown++ == shown_max) return text + ", ...";
+        text += (text.empty() ? "; there were " : ", ") + stem +
+                (ordinal == " #1" ? "" : " #1 to") + ordinal;
+    }
+    return text;
+}
+
+std::string unmet_in_words(const outcome& outcome, const schedule& input) {
+    std::string lines;
+    for (std::size_t index = 0; index < outcome.met.size() && index < input.deviations.size();
+         ++index) {
+        if (outcome.met[index]) continue;
+        const deviation& unmet = input.deviations[index];
+        // The site may exist but not admit the deviation, such as a write that was synced.
+        const bool was_there = outcome.sites.contains(unmet.site.text());
+        lines += "not met: " + to_text(unmet) +
+                 (was_there ? "" : near_sites(unmet.site.text(), outcome.sites)) + "\n";
+    }
+    return lines;
+}
+
+/// An actor that monitors nodes receives all of these and may ignore some.
+bool is_told_to_watchers(const message_type& type) {
+    return type == message_type_of<node_up> || type == message_type_of<node_down> ||
+           type == message_type_of<member_joined> || type == message_type_of<member_left>;
+}
+
+bool is_not_accepted(const trace& trace, const traced_event& event) {
+    return event.kind == event_kind::drop && event.type != nullptr &&
+           is_refusal(*event.type, event.destination, trace.text(event));
+}
+
+std::string why_not_accepted(const trace& trace, const traced_event& lost) {
+    if (trace.text(lost) != "no such actor") return "not in `accepts`";
+    for (const traced_event& each : trace.events()) {
+        const std::string_view name = trace.text(each);
+        if (each.kind == event_kind::spawn &&
+            actor_id::named(lost.destination.node, name) == lost.destination)
+            return "no actor '" + std::string(name) + "'";
+    }
+    return "no actor of that name";
+}
+
+std::string not_accepted_in_words(const trace& trace) {
+    const auto lost = [&](const traced_event& each) { return is_not_accepted(trace, each); };
+    const auto count = std::ranges::count_if(trace.events(), lost);
+    if (count == 0) return "";
+    const traced_event& first = *std::ranges::find_if(trace.events(), lost);
+    return counted(static_cast<std::uint64_t>(count), "message") + (count == 1 ? " was" : " were") +
+           " not accepted: " + message_label(first) + " (" + why_not_accepted(trace, first) +
+           (count == 1 ? ")\n" : "), ...\n");
+}
+
+std::string operation_in_words(const operation& one) {
+    return to_text(one.command) + " : " + to_text(one.response) + "  (" +
+           milliseconds(one.invoked.time_since_epoch()) + " to " +
+           milliseconds(one.responded.time_since_epoch()) + ")\n";
+}
+
+}  // namespace
+
+std::string account_of(const application& app, const outcome& result) {
+    std::string text;
+    auto next = result.history.begin();
+    for (const traced_event& each : result.trace.events()) {
+        if (app.told.empty()) break;  // print only the commands
+        if (each.kind == event_kind::invoke && next != result.history.end())
+            text += operation_in_words(*next++);
+        std::string line;
+        if (each.kind == event_kind::fault) line = result.trace.text(each);
+        if (each.kind == event_kind::note) line = note_text(app.told, result.trace, each);
+        if (!line.empty()) text += line + "  (" + milliseconds(each.at.time_since_epoch()) + ")\n";
+    }
+    for (; next != result.history.end(); ++next) text += operation_in_words(*next);
+    return text;
+}
+
+bool is_refusal(const message_type& type, const actor_id& destination, std::string_view reason) {
+    if (is_told_to_watchers(type)) return false;
+    return reason == "not accepted by the actor" ||
+           (reason == "no such actor" && destination.is_named());
+}
+
+std::string in_words(verdict value, const std::optional<violation>& problem) {
+    std::string text = "verdict: " + std::string(to_text(value)) + "\n";
+    if (!problem) return text;
+    return text + "property: " + problem->property + "\nkind: " + problem->kind +
+           "\nbecause: " + problem->explanation + "\n";
+}
+
+std::string in_words(const application& app, const outcome& outcome, const schedule& input) {
+    std::string text = in_words(outcome.verdict, outcome.violation);
+    text += not_accepted_in_words(outcome.trace);
+    text += account_of(app, outcome);
+    text += unmet_in_words(outcome, input);
+    return text + std::to_string(outcome.counters.events) + " events in " +
+           milliseconds(outcome.counters.virtual_time) + " of virtual time, trace hash " +
+           to_hex(outcome.trace_hash) + "\n";
+}
+
+std::string indented(const schedule& input) {
+    std::string text = "    ";
+    for (const char character : to_text(input)) {
+        text += character;
+        if (character == '\n') text += "    ";
+    }
+    text.resize(text.find_last_not_of(' ') + 1);
+    return text;
+}
+
+std::string json_of(const std::optional<violation>& problem) {
+    if (!problem) return "null";
+    return json_object{}
+        .text("property", problem->property)
+        .text("kind", problem->kind)
+        .text("explanation", problem->explanation)
+        .done();
+}
+
+std::string json_of(const history& all) {
+    std::vector<std::string> operations;
+    for (const operation& each : all) operations.push_back(operation_json(each));
+    return json_array(operations);
+}
+
+std::string json_of(const trace& trace) {
+    std::vector<std::string> events;
+    for (const traced_event& each : trace.events()) events.push_back(event_json(trace, each));
+    return json_array(events);
+}
+
+std::string table_of(const application& application, const schedule& input, const outcome& result,
+                     table_options options) {
+    const auto config = settings_of(application, input.application);
+    if (result.violation) options.explanation = result.violation->explanation;
+    if (!options.all) options.last = std::min(options.last, decisive_event(result));
+    return to_table(result.trace, config ? nodes_of(*config) : std::vector<node_id>{}, options);
+}
+
+int exit_code_of(verdict value) {
+    switch (value) {
+        case verdict::holds:
+            return exit_code::holds;
+        case verdict::violated:
+            return exit_code::violated;
+        case verdict::inconclusive:
+            return exit_code::inconclusive;
+    }
+    return exit_code::inconclusive;
+}
+
+}  // namespace partita::cli

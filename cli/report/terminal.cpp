@@ -1,0 +1,58 @@
+#include <cli/report/terminal.hpp>
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+
+#include <cli/report/failure.hpp>
+
+namespace partita::cli {
+namespace {
+
+constexpr std::size_t columns_usual = 160;
+constexpr std::size_t columns_least = 40;
+
+}  // namespace
+
+void print(const std::string& text) { std::cout << text; }
+
+void finish_output() {
+    std::cout.flush();
+    if (!std::cout) throw failure("standard output: cannot be written");
+}
+
+void complain(const std::string& line) {
+    const std::string whole = line + "\n";
+    // A write error on standard error cannot be reported.
+    [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, whole.data(), whole.size());
+}
+
+time_point steady_now() {
+    return time_point(
+        std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch()));
+}
+
+bool colour_wanted(bool no_colour) {
+    // https://no-color.org: any value but an empty one.
+    const char* const value = std::getenv("NO_COLOR");
+    return !no_colour && (value == nullptr || *value == '\0') && ::isatty(STDOUT_FILENO) == 1;
+}
+
+std::size_t columns_of(int descriptor, std::size_t usual) {
+    winsize size{};
+    if (::ioctl(descriptor, TIOCGWINSZ, &size) != 0 || size.ws_col == 0) return usual;
+    return std::max<std::size_t>(size.ws_col, columns_least);
+}
+
+table_options table_for_output(bool no_colour) {
+    table_options options;
+    options.columns_max = columns_of(STDOUT_FILENO, columns_usual);
+    options.colour = colour_wanted(no_colour);
+    return options;
+}
+
+bool errors_on_terminal() { return ::isatty(STDERR_FILENO) == 1; }
+
+}  // namespace partita::cli

@@ -1,0 +1,134 @@
+#include <cli/searches/findings.hpp>
+
+#include <algorithm>
+#include <filesystem>
+
+#include <cli/options/reproduction.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/provenance.hpp>
+#include <cli/report/terminal.hpp>
+#include <partita/text/number.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// If the worker died, there is no complete trace to compare.
+bool is_comparable(const outcome& result) {
+    return !result.violation || result.violation->property != "no failures";
+}
+
+}  // namespace
+
+findings::findings(const application& application, const isolation_options& isolation,
+                   finding_options options)
+    : application_(application), isolation_(isolation), options_(std::move(options)) {
+    std::error_code ignored;
+    if (!options_.save) return;
+    const std::filesystem::path file = options_.corpus_file;
+    const bool can_wait =
+        !std::filesystem::exists(file, ignored) &&
+        (!file.has_parent_path() || std::filesystem::is_directory(file.parent_path()));
+    if (can_wait) return;
+    auto store = corpus::open(file, corpus::access::write);
+    // A corpus that can only be read is no reason to refuse the search.
+    if (store || !corpus::open(file, corpus::access::read)) corpus_ = need(std::move(store));
+}
+
+void findings::warn_if_unsaved() const {
+    if (error_) complain("warning: not saved: " + error_->message);
+}
+
+void findings::add(const failing_trial& failing, const describe_function& describe) {
+    if (found_.size() >= options_.save_most || leak_ || !is_minimal(failing.decisions)) return;
+    const schedule described = describe(failing.decisions);
+    const outcome again = run_isolated(application_, described, isolation_);
+    compare(failing, described, again);
+    if (!leak_ && again.verdict != verdict::holds)
+        (void)add(with_named_events(described, again), again);
+}
+
+const counterexample& findings::add(schedule input, const trial_report& report) {
+    found_.push_back(made_of(std::move(input), report));
+    if (options_.save) store(found_.back());
+    return found_.back();
+}
+
+const counterexample& findings::replace(schedule input, const trial_report& report) {
+    if (found_.empty()) return add(std::move(input), report);
+    counterexample smaller = made_of(std::move(input), report);
+    const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
+    if (found_.back().id == before || !options_.save) return found_.back();
+    // Add before removing, so that one entry survives if the process is killed.
+    const bool was_new = last_is_new_;
+    store(found_.back());
+    if (was_new && !error_) remove(before);
+    return found_.back();
+}
+
+void findings::withdraw() {
+    if (last_is_new_) remove(found_.back().id);
+    found_.pop_back();
+}
+
+counterexample findings::made_of(schedule input, const trial_report& report) const {
+    const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
+    return make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
+                               provenance_of(options_.strategy, options_.seed));
+}
+
+bool findings::is_minimal(const decision_set& decisions) {
+    decision_set sorted = decisions;
+    std::erase_if(sorted, [](const decision& each) { return each.action == wait_longer; });
+    std::sort(sorted.begin(), sorted.end());
+    const bool has_failing_subset =
+        std::any_of(minimal_.begin(), minimal_.end(), [&](const auto& subset) {
+            return std::includes(sorted.begin(), sorted.end(), subset.begin(), subset.end());
+        });
+    if (!has_failing_subset) minimal_.push_back(std::move(sorted));
+    return !has_failing_subset;
+}
+
+void findings::compare(const failing_trial& failing, const schedule& described,
+                       const outcome& again) {
+    const bool same = again.verdict == failing.report.verdict &&
+                      (!is_comparable(again) || again.trace_hash == failing.report.trace_hash);
+    if (same) return;
+    const divergence unplaced{0, "trace hash " + to_hex(failing.report.trace_hash),
+                              "trace hash " + to_hex(again.trace_hash)};
+    leak_ = nondeterminism{
+        described, isolated_determinism(application_, described, isolation_).value_or(unplaced)};
+}
+
+void findings::store(const counterexample& found) {
+    if (error_) return;
+    if (!corpus_) {
+        auto opened = corpus::open(options_.corpus_file, corpus::access::write);
+        if (!opened) {
+            error_ = opened.error();
+            return;
+        }
+        corpus_ = std::move(*opened);
+    }
+    if (const auto added = corpus_->add(found); !added) {
+        error_ = added.error();
+    } else {
+        last_is_new_ = *added;
+        stored_.push_back(found.id);
+    }
+}
+
+void findings::remove(const std::string& id) {
+    std::erase(stored_, id);
+    if (const auto removed = corpus_->remove(id); !removed) error_ = removed.error();
+}
+
+std::vector<std::string> findings::stored_ids() const { return stored_; }
+
+std::optional<std::string> findings::name_of(const counterexample& counterexample) const {
+    if (!corpus_ || std::find(stored_.begin(), stored_.end(), counterexample.id) == stored_.end()) {
+        return std::nullopt;
+    }
+    return short_id(*corpus_, counterexample.id);
+}
+
+}  // namespace partita::cli
