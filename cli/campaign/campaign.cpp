@@ -78,8 +78,8 @@ regression_search read_regress(const line_arguments& args, const fs::path& direc
         }
         return search;
     }
-    const corpus store = need(corpus::open(path, corpus::access::read));
-    for (counterexample& each : need(store.list())) {
+    const corpus store = value_or_throw(corpus::open(path, corpus::access::read));
+    for (counterexample& each : value_or_throw(store.list())) {
         stored_schedule& stored = search.all.emplace_back();
         stored.schedule = each.schedule;
         stored.name = each.id;
@@ -172,7 +172,7 @@ campaign parse_campaign(const session& invocation, std::string_view text, const 
                         const fs::path& directory) {
     campaign result;
     std::string all;
-    for (const word_line& each : need(shell_words(text, source))) {
+    for (const word_line& each : value_or_throw(shell_words(text, source))) {
         try {
             result.lines.push_back(read_line(invocation, each, directory));
             result.units += result.lines.back().units;

@@ -137,8 +137,8 @@ int exit_code_of(const campaign_report& report) {
 campaign_report read_report(const std::vector<std::string>& files) {
     campaign_report report;
     for (const std::string& file : files)
-        report.files.push_back({file, need(read_campaign_results(file))});
-    report.all = need(merged(report.files));
+        report.files.push_back({file, value_or_throw(read_campaign_results(file))});
+    report.all = value_or_throw(merged(report.files));
     return report;
 }
 
@@ -149,7 +149,8 @@ std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
             if (auto read = read_schedule(file); read.finding) all.push_back(*read.finding);
         }
     } else {
-        all = need(need(corpus::open(corpus_or_directory, corpus::access::read)).list());
+        all = value_or_throw(
+            value_or_throw(corpus::open(corpus_or_directory, corpus::access::read)).list());
     }
     std::set<std::string> signatures;
     for (const counterexample& each : all) {

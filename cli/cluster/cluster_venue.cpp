@@ -25,7 +25,7 @@ constexpr duration look_pause{std::chrono::milliseconds(5)};
 decision_set decisions_of(const schedule& input, action_table& actions) {
     decision_set decisions;
     for (const deviation& each : input.deviations) {
-        decisions.push_back(actions.add(need(parse_action(each)), each.site));
+        decisions.push_back(actions.add(value_or_throw(parse_action(each)), each.site));
     }
     return decisions;
 }
@@ -44,7 +44,7 @@ cluster_venue::cluster_venue(const application& application, const schedule& inp
                              duration patience)
     : application_(application),
       patience_(patience),
-      settings_(need(settings_of(application, input.application))),
+      settings_(value_or_throw(settings_of(application, input.application))),
       nodes_(nodes_of(settings_)),
       decisions_(decisions_of(input, actions_)),
       met_(input.deviations.size(), false),

@@ -220,7 +220,7 @@ bool is_recording(std::string_view text) {
 }
 
 recording parse_recording(std::string_view text, const std::string& source) {
-    return need(read_json(text, source, {.noun = "a recording"}, recording_in));
+    return value_or_throw(read_json(text, source, {.noun = "a recording"}, recording_in));
 }
 
 }  // namespace partita::cli

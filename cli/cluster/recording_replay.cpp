@@ -269,7 +269,7 @@ told_replay replay_here(const application& application, const recording& input,
         const bool between = is_site_of(site_place::node_end, label);
         if (between && !is_site_of(site_place::node, label)) result.met[index] = true;
     }
-    const settings config = need(settings_of(application, input.schedule.application));
+    const settings config = value_or_throw(settings_of(application, input.schedule.application));
     const compared_recordings found =
         compare(input, recording_of(input.schedule, result, nodes_of(config), {}, {}));
     told_replay reply;
@@ -291,7 +291,8 @@ void check(const application& application, const recording& input, const std::st
     auto checked = check_schedule(application, input.schedule);
     if (checked) checked = check_nodes(application, input.schedule);
     if (!checked) throw failure(source + ": $.schedule: " + checked.error().message);
-    const auto nodes = nodes_of(need(settings_of(application, input.schedule.application)));
+    const auto nodes =
+        nodes_of(value_or_throw(settings_of(application, input.schedule.application)));
     for (std::size_t index = 0; index < std::max(nodes.size(), input.nodes.size()); ++index) {
         const std::string wanted = index < nodes.size() ? nodes[index].name() : "no more nodes";
         if (index >= input.nodes.size() || wanted != input.nodes[index].name) {

@@ -60,7 +60,7 @@ fs::path place_of(const campaign_arguments& args, const campaign_shard& shard) {
 /// to another shard.
 bool is_done(const fs::path& file, const campaign& campaign, const campaign_shard& shard) {
     if (!fs::exists(file)) return false;
-    const campaign_results results = need(read_campaign_results(file));
+    const campaign_results results = value_or_throw(read_campaign_results(file));
     const bool same_shard =
         results.shards == (shard.count == 1 ? std::vector<campaign_shard>{} : std::vector{shard});
     if (!same_shard) {
@@ -74,10 +74,10 @@ bool is_done(const fs::path& file, const campaign& campaign, const campaign_shar
 
 /// Overwrites only a result file.
 void write_results(const fs::path& file, const campaign_results& results) {
-    if (fs::exists(file)) (void)need(read_campaign_results(file));
+    if (fs::exists(file)) (void)value_or_throw(read_campaign_results(file));
     // A log left by a crashed reader of the old file would be applied to the new one.
     for (const char* const log : {"-wal", "-shm"}) fs::remove(fs::path(file) += log);
-    write_file(file, need(to_corpus_bytes(results)));
+    write_file(file, value_or_throw(to_corpus_bytes(results)));
 }
 
 engine_shard shard_asked_for(const campaign_arguments& args) {

@@ -190,7 +190,7 @@ history_file load_history(const check_arguments& arguments) {
                             .line_order = arguments.line_order};
     const decoded_text input = read_text_file(name, options.bounds.bytes_max);
     options.form = form_for(arguments, input.text);
-    history_file file = need(read_history(input.text, name, options));
+    history_file file = value_or_throw(read_history(input.text, name, options));
     if (arguments.verbose) {
         constexpr std::array forms{"JSON", "EDN", "Jepsen log"};
         complain(name + ": " + forms.at(static_cast<std::size_t>(options.form)) + ", " +

@@ -142,7 +142,7 @@ int run(const session& invocation, cluster_arguments args) {
     const cluster_run result = run_to_end(target, args);
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(target.of, {}, {});
-    need(check_message_types(target.of, target.base, result.made, trials));
+    value_or_throw(check_message_types(target.of, target.base, result.made, trials));
     if (args.json) {
         print(json_text(target, result, args.trace));
         if (compares)

@@ -143,7 +143,8 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
 /// application distinguishes them.
 std::vector<std::string> unnamed_nodes(const subject& target) {
     std::vector<std::string> names;
-    for (const node_id each : nodes_of(need(settings_of(target.of, target.base.application))))
+    for (const node_id each :
+         nodes_of(value_or_throw(settings_of(target.of, target.base.application))))
         names.push_back(each.name());
     const schedule work{{}, target.base.steps, target.base.deviations};
     for (const std::string& word : words_in(to_text(work))) std::erase(names, word);
@@ -370,7 +371,7 @@ int exit_code_for(const search_result& result) {
 }
 
 trial_frame frame_of(const subject& target, const plan_options& options) {
-    const settings config = need(settings_of(target.of, target.base.application));
+    const settings config = value_or_throw(settings_of(target.of, target.base.application));
     const auto commands =
         std::count_if(target.base.steps.begin(), target.base.steps.end(),
                       [](const step& each) { return std::holds_alternative<command>(each); });

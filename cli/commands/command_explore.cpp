@@ -122,7 +122,7 @@ std::string json_text(const session& invocation, const subject& target, const ex
 }
 
 trial_frame frame_of(const subject& target, const explore_arguments& args) {
-    const settings config = need(settings_of(target.of, target.base.application));
+    const settings config = value_or_throw(settings_of(target.of, target.base.application));
     const std::uint64_t most = args.commands != 0 ? args.commands : target.of.commands_most;
     return {config.number("nodes"),
             target.has_schedule ? "the given schedule"

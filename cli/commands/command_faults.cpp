@@ -34,7 +34,8 @@ std::vector<fault_line> lines_for(const application* application) {
 
 int print_faults(const session& invocation, const faults_arguments& args) {
     const application* const chosen =
-        args.application ? need(find_application(invocation, *args.application)) : nullptr;
+        args.application ? value_or_throw(find_application(invocation, *args.application))
+                         : nullptr;
     const std::vector<fault_line> all = lines_for(chosen);
     std::vector<std::string> objects;
     std::size_t widest = 0;

@@ -115,7 +115,7 @@ std::string declared_json(const application& application) {
 int list(const session& invocation, const list_arguments& args) {
     std::vector<const application*> chosen;
     if (args.application) {
-        chosen.push_back(need(find_application(invocation, *args.application)));
+        chosen.push_back(value_or_throw(find_application(invocation, *args.application)));
     } else {
         for (const application& each : invocation.applications) chosen.push_back(&each);
     }

@@ -58,12 +58,6 @@ struct node_arguments {
     std::vector<std::string> parameters;
 };
 
-template <typename T>
-T fine(tl::expected<T, std::string> value) {
-    if (!value) throw failure(value.error());
-    return std::move(*value);
-}
-
 // ---- options -----------------------------------------------------------------------------------
 
 /// Changes how many connections a channel has, declared or not.
@@ -99,7 +93,7 @@ parameter_values values_in(const std::vector<std::string>& parameters) {
 }
 
 overlay_options overlay_in(const application& application, const node_arguments& args) {
-    overlay_options options = fine(parse_overlay(args.overlay, application.overlays));
+    overlay_options options = value_or_throw(parse_overlay(args.overlay, application.overlays));
     if (row_of(options).takes_all) {
         throw failure("--overlay " + args.overlay +
                       ": expected one that can be joined; this one needs the names of all members");
@@ -173,7 +167,7 @@ class starter {
     starter(const application& app, const node_arguments& args)
         : app_(app), first_(args.first), values_(values_in(args.parameters)) {
         if (!first_) {
-            const settings parameters = need(deployed_settings_of(app, values_));
+            const settings parameters = value_or_throw(deployed_settings_of(app, values_));
             set_status({parameters, naming_problem(args.name, parameters)});
             return;
         }
@@ -183,7 +177,7 @@ class starter {
             throw failure(flag + "expected --data DIR, too: no node may forget whom it has chosen");
         parameter_values counted = values_;
         counted["nodes"] = std::to_string(*first_);
-        set_status({need(deployed_settings_of(app, counted)),
+        set_status({value_or_throw(deployed_settings_of(app, counted)),
                     app.name + " waits until the first " + counted["nodes"] +
                         " nodes have met (--join, --discover)"});
     }
@@ -206,7 +200,7 @@ class starter {
                     complain(name + ": the first nodes are " + joined(names));
                     parameter_values values = values_;
                     values["nodes"] = joined(names, ",");
-                    set_status({need(deployed_settings_of(app_, values)), ""});
+                    set_status({value_or_throw(deployed_settings_of(app_, values)), ""});
                     app_.start(here, status()->parameters);
                 },
                 [name](const std::string& reason) { complain(name + ": " + reason); }});
@@ -317,7 +311,7 @@ std::string name_of_this_host() {
 
 int be_node(const session& invocation, node_arguments args) {
     if (args.name.empty()) args.name = name_of_this_host();
-    const application app = *need(find_application(invocation, args.application));
+    const application app = *value_or_throw(find_application(invocation, args.application));
     starter launcher(app, args);
     const overlay_options overlay = overlay_in(app, args);
     open_commands open;
@@ -337,7 +331,7 @@ int be_node(const session& invocation, node_arguments args) {
     open_as_many_files_as_may_be();
     const sigset_t signals = end_signals();
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before there are threads
-    auto here = fine(socket_node::open(options, [&](node& local) {
+    auto here = value_or_throw(socket_node::open(options, [&](node& local) {
         know_overlays(local, app.overlays);
         launcher.start(local);
         local.spawn<newsreader>("", local);

@@ -204,11 +204,11 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
     std::size_t moved = 0;
     for (const regression& each : all) {
         const counterexample& stored = *each.from.finding;
-        need(store.set_status(stored.id, status_of(each.done)));
+        value_or_throw(store.set_status(stored.id, status_of(each.done)));
         const std::uint64_t hash = each.done.outcome.report.trace_hash;
         const bool same = each.done.reproduces() && each.done.outcome.fit == replay_fit::exact;
         if (!same || hash == stored.trace_hash) continue;
-        need(store.set_trace_hash(stored.id, hash));
+        value_or_throw(store.set_trace_hash(stored.id, hash));
         ++moved;
     }
     return moved;
@@ -222,7 +222,7 @@ int regress(const session& invocation, const regress_arguments& args) {
     std::optional<corpus> store;
     if (!args.from && !(args.target && is_file(*args.target))) {
         // Open read-only first: a regression run must not create a corpus.
-        store = need(corpus::open(corpus_file, corpus::access::read));
+        store = value_or_throw(corpus::open(corpus_file, corpus::access::read));
     }
     std::size_t damaged = 0;
     std::vector<regression> all = args.target ? read_one(*args.target, corpus_file)
@@ -252,7 +252,7 @@ int regress(const session& invocation, const regress_arguments& args) {
     if (store && !elsewhere) {
         store.reset();
         try {
-            corpus writable = need(corpus::open(corpus_file, corpus::access::write));
+            corpus writable = value_or_throw(corpus::open(corpus_file, corpus::access::write));
             const std::size_t moved = update(writable, all);
             if (moved != 0 && !args.json)
                 print(counted(moved, "stored trace") +

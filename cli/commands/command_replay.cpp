@@ -101,8 +101,9 @@ std::optional<std::string> recording_in(const std::string& target) {
 /// Runs the schedule once, without repairs.
 told replay_here(const session& invocation, const stored_schedule& input, replayed& result,
                  const here_options& options) {
-    const application& app = *need(find_application(invocation, input.schedule.application.name));
-    need(check_schedule(app, input.schedule));
+    const application& app =
+        *value_or_throw(find_application(invocation, input.schedule.application.name));
+    value_or_throw(check_schedule(app, input.schedule));
     result.of = input.finding ? focused(app, input.finding->violation.property).value_or(app) : app;
     result.outcome.replayed = meant_by(app, input);
     result.note = note_on_steps(app, input);

@@ -100,7 +100,7 @@ outcome trial_of(const subject& target, const run_arguments& args) {
     if (!target.story && !args.trace && !args.all && !tells) brief = run_briefly(target, isolation);
     outcome result = brief ? std::move(*brief) : run_isolated(target.of, target.base, isolation);
     process_runner trials(target.of, {}, isolation);
-    need(check_message_types(target.of, target.base, result, trials));
+    value_or_throw(check_message_types(target.of, target.base, result, trials));
     return result;
 }
 

@@ -28,8 +28,8 @@ subject find_subject(const session& invocation, const trace_arguments& args) {
         return subject_of(invocation, args.trial);
     const stored_schedule input = find_schedule(target, args.corpus);
     const application* const app =
-        need(find_application(invocation, input.schedule.application.name));
-    need(check_schedule(*app, input.schedule));
+        value_or_throw(find_application(invocation, input.schedule.application.name));
+    value_or_throw(check_schedule(*app, input.schedule));
     return {*app, input.schedule, {}};
 }
 

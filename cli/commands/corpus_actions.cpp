@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 corpus open(const corpus_action& action, corpus::access mode) {
-    return need(corpus::open(action.file, mode));
+    return value_or_throw(corpus::open(action.file, mode));
 }
 
 std::string line_of(const corpus& store, const counterexample& each) {
@@ -90,7 +90,7 @@ void make_directory(const fs::path& directory) {
 
 std::vector<counterexample> readable(const corpus& store, std::size_t* damaged) {
     std::vector<error> errors;
-    std::vector<counterexample> all = need(store.list(&errors));
+    std::vector<counterexample> all = value_or_throw(store.list(&errors));
     for (const error& each : errors) complain(each.message + " (left out)");
     if (damaged != nullptr) *damaged = errors.size();
     return all;
@@ -111,7 +111,7 @@ int list_corpus(const corpus_action& action, const corpus_filter& filter) {
 }
 
 int show_entry(const corpus_action& action, const std::string& id) {
-    const counterexample found = need(open(action, corpus::access::read).find(id));
+    const counterexample found = value_or_throw(open(action, corpus::access::read).find(id));
     print(action.json ? to_json(found) + "\n" : to_text(found));
     return exit_code::holds;
 }
@@ -119,7 +119,7 @@ int show_entry(const corpus_action& action, const std::string& id) {
 int export_entries(const corpus_action& action, const std::string& id,
                    const std::string& directory) {
     const corpus store = open(action, corpus::access::read);
-    const auto chosen = id.empty() ? readable(store) : std::vector{need(store.find(id))};
+    const auto chosen = id.empty() ? readable(store) : std::vector{value_or_throw(store.find(id))};
     make_directory(directory);
     std::vector<std::string> written;
     for (const counterexample& each : chosen) {
@@ -143,7 +143,7 @@ int add_file(const session& invocation, const corpus_action& action, const std::
     const schedule input = meant_by(app, read);
     const outcome result = run_isolated(app, input, isolation);
     process_runner trials(app, {}, isolation);
-    need(check_message_types(app, input, result, trials));
+    value_or_throw(check_message_types(app, input, result, trials));
     if (!action.json) print(note_on_steps(app, read));
     if (result.verdict == verdict::holds || !result.violation) {
         print(action.json
@@ -154,7 +154,7 @@ int add_file(const session& invocation, const corpus_action& action, const std::
     const counterexample found = make_counterexample(input, result.verdict, *result.violation,
                                                      result.trace_hash, provenance_of("scenario"));
     corpus store = open(action, corpus::access::write);
-    const bool fresh = need(store.add(found));
+    const bool fresh = value_or_throw(store.add(found));
     if (action.json) {
         print(json_object{}
                   .flag("added", fresh)
@@ -180,12 +180,12 @@ int remove_entries(const corpus_action& action, const std::string& id,
     if (id.size() == whole_id) {
         ids.push_back(id);  // the entry may be unreadable
     } else if (!id.empty()) {
-        ids.push_back(need(store.find(id)).id);
+        ids.push_back(value_or_throw(store.find(id)).id);
     } else {
         for (const counterexample& each : chosen(store, filter)) ids.push_back(each.id);
     }
     for (const std::string& each : ids) {
-        need(store.remove(each));
+        value_or_throw(store.remove(each));
         if (!action.json) print("removed " + each + "\n");
     }
     if (action.json) print(json_object{}.raw("removed", json_texts(ids)).done() + "\n");
@@ -196,11 +196,11 @@ int remove_entries(const corpus_action& action, const std::string& id,
 int import_files(const corpus_action& action, const std::vector<std::string>& files) {
     std::vector<counterexample> read;
     for (const std::string& file : files)
-        read.push_back(need(parse_counterexample(read_text_file(file).text, file)));
+        read.push_back(value_or_throw(parse_counterexample(read_text_file(file).text, file)));
     corpus store = open(action, corpus::access::write);
     std::vector<std::string> fresh;
     for (const counterexample& each : read) {
-        if (need(store.add(each))) fresh.push_back(each.id);
+        if (value_or_throw(store.add(each))) fresh.push_back(each.id);
     }
     if (action.json) {
         print(json_object{}.number("read", read.size()).raw("added", json_texts(fresh)).done() +
@@ -213,7 +213,7 @@ int import_files(const corpus_action& action, const std::vector<std::string>& fi
 
 int merge_corpus(const corpus_action& action, const std::string& other) {
     corpus store = open(action, corpus::access::write);
-    const std::size_t fresh = need(store.merge(other));
+    const std::size_t fresh = value_or_throw(store.merge(other));
     print(action.json ? json_object{}.number("added", fresh).done() + "\n"
                       : counted(fresh, "new counterexample") + "\n");
     return exit_code::holds;

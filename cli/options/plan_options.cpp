@@ -142,7 +142,7 @@ fault_plan with_custom(fault_plan plan, const application& application,
 
 fault_plan with_overlay(fault_plan plan, const application& application,
                         const application_reference& reference, const plan_options& options) {
-    const auto config = need(settings_of(application, reference));
+    const auto config = value_or_throw(settings_of(application, reference));
     if (!plan.allows(fault_kind::overlay_change) || !config.is("overlay", "none")) return plan;
     if (cli::names(options, fault_kind::overlay_change)) {
         throw failure("--kinds " + *options.kinds +

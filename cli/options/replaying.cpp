@@ -56,7 +56,8 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
     result.otherwise = expected && now && !same_failure(*expected, *now);
     result.note = note_on_steps(*result.of, input);
     if (!may_be_stale && result.is_stale()) {
-        need(check_message_types(*result.of, input.schedule, result.outcome.report, trials));
+        value_or_throw(
+            check_message_types(*result.of, input.schedule, result.outcome.report, trials));
     }
     return result;
 }

@@ -34,7 +34,7 @@ std::size_t line_in(const scenario& story, const error& cause) {
 
 /// parse_counterexample keeps no lines and sorts the deviations, so its text is parsed again.
 std::size_t line_in_export(const stored_schedule& read, const error& cause) {
-    const located_schedule file = need(locate_schedule(read.text, read.name));
+    const located_schedule file = value_or_throw(locate_schedule(read.text, read.name));
     if (cause.part == schedule_part::app_line) return file.app_line;
     if (cause.part == schedule_part::steps) return file.step_lines.at(cause.index);
     const auto& deviations = file.schedule.deviations;
@@ -64,12 +64,12 @@ stored_schedule read_schedule(const fs::path& file) {
     read.text = read_text_file(file).text;
     read.name = file.string();
     if (is_json(read.text)) {
-        read.schedule = need(parse_schedule_json(read.text, read.name));
+        read.schedule = value_or_throw(parse_schedule_json(read.text, read.name));
     } else if (read.text.starts_with("# id:")) {
-        read.finding = need(parse_counterexample(read.text, read.name));
+        read.finding = value_or_throw(parse_counterexample(read.text, read.name));
         read.schedule = read.finding->schedule;
     } else {
-        read.story = need(parse_scenario(read.text, read.name));
+        read.story = value_or_throw(parse_scenario(read.text, read.name));
         read.schedule = read.story->schedule;
     }
     return read;
@@ -81,9 +81,9 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
     if (!is_id)
         throw failure(id_or_file +
                       ": no such file; expected the id of a counterexample, or a schedule file");
-    const corpus store = need(corpus::open(corpus_file, corpus::access::read));
+    const corpus store = value_or_throw(corpus::open(corpus_file, corpus::access::read));
     stored_schedule found;
-    found.finding = need(store.find(id_or_file));
+    found.finding = value_or_throw(store.find(id_or_file));
     found.schedule = found.finding->schedule;
     found.name = id_or_file;
     found.in_corpus = true;

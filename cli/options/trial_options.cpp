@@ -51,7 +51,7 @@ void apply(const application& application, const setting& each, application_refe
 /// Removes parameters with default values so that equal trials get equal schedules and ids. Keeps
 /// the node count, on which every label depends.
 void normalise(const application& application, application_reference& reference) {
-    const settings usual = need(settings_of(application, {application.name, {}}));
+    const settings usual = value_or_throw(settings_of(application, {application.name, {}}));
     std::erase_if(reference.parameters, [&](const auto& each) {
         return each.first != "nodes" && usual.value(each.first) == each.second;
     });
@@ -73,7 +73,7 @@ bool add_lines(const trial_options& options, schedule& base, std::optional<scena
         }
         text += line + "\n";
     }
-    const schedule added = need(parse_schedule(text, "--with"));
+    const schedule added = value_or_throw(parse_schedule(text, "--with"));
     const bool has_commands =
         std::any_of(added.steps.begin(), added.steps.end(), [](const step& each) {
             return std::holds_alternative<command>(each) ||
@@ -154,8 +154,9 @@ subject subject_of(const session& invocation, const trial_options& options) {
                       options.target);
     }
     const bool from_file_only = file && *file == options.target;
-    const application& app = from_file_only ? application_of(invocation, *read)
-                                            : *need(find_application(invocation, options.target));
+    const application& app = from_file_only
+                                 ? application_of(invocation, *read)
+                                 : *value_or_throw(find_application(invocation, options.target));
     subject target{app, undisturbed(app), words_for(options, file)};
     if (read) {
         check_file(target.of, *read);
@@ -169,11 +170,11 @@ subject subject_of(const session& invocation, const trial_options& options) {
     if (!read) target.base.steps = undisturbed(target.of, target.base.application.parameters).steps;
     target.replaces_workload = add_lines(options, target.base, target.story);
     normalise(target.of, target.base.application);
-    need(check_schedule(target.of, target.base));
-    need(options.lines.empty() ? check_nodes(target.of, target.base)
-                               : check_input(target.of, target.base));
+    value_or_throw(check_schedule(target.of, target.base));
+    value_or_throw(options.lines.empty() ? check_nodes(target.of, target.base)
+                                         : check_input(target.of, target.base));
     target.has_schedule = read || !options.lines.empty();
-    if (options.property) target.of = need(focused(target.of, *options.property));
+    if (options.property) target.of = value_or_throw(focused(target.of, *options.property));
     return target;
 }
 

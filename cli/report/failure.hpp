@@ -26,11 +26,16 @@ class failure : public std::runtime_error {
 
 /// Returns the value or throws failure.
 template <typename T>
-[[nodiscard]] T need(result<T> value) {
+[[nodiscard]] T value_or_throw(result<T> value) {
     if (!value) throw failure(value.error().message);
     return std::move(*value);
 }
-inline void need(const result<void>& value) {
+template <typename T>
+[[nodiscard]] T value_or_throw(tl::expected<T, std::string> value) {
+    if (!value) throw failure(value.error());
+    return std::move(*value);
+}
+inline void value_or_throw(const result<void>& value) {
     if (!value) throw failure(value.error().message);
 }
 

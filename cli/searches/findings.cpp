@@ -31,7 +31,8 @@ findings::findings(const application& application, const isolation_options& isol
     if (can_wait) return;
     auto store = corpus::open(file, corpus::access::write);
     // A corpus that can only be read is no reason to refuse the search.
-    if (store || !corpus::open(file, corpus::access::read)) corpus_ = need(std::move(store));
+    if (store || !corpus::open(file, corpus::access::read))
+        corpus_ = value_or_throw(std::move(store));
 }
 
 void findings::warn_if_unsaved() const {

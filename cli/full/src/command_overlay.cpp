@@ -212,7 +212,7 @@ int draw(session invocation, const overlay_arguments& args) {
     // Only the workload limits an application's node count, and it does not run here.
     for (application& each : invocation.applications) each.nodes_most = nodes_most;
     const subject target = subject_of(invocation, args.trial);
-    const settings config = need(settings_of(target.of, target.base.application));
+    const settings config = value_or_throw(settings_of(target.of, target.base.application));
     const bool is_usual = !target.base.application.parameters.contains("overlay");
     const std::string name =
         is_usual && config.is("overlay", "none") ? "hyparview" : config.value("overlay");

@@ -54,7 +54,7 @@ std::vector<hunt> hunts_of(const std::vector<std::string>& names) {
 }
 
 exploration run(const hunt& target, const zoo_arguments& args) {
-    const schedule base = need(parse_schedule("app " + target.line + "\n", "zoo"));
+    const schedule base = value_or_throw(parse_schedule("app " + target.line + "\n", "zoo"));
     const fault_plan plan = plan_of(*target.family, base.application);
     explore_options options;
     options.seed = args.seed;
