@@ -52,7 +52,8 @@ class word_reader {
         for (const fault_word each : form_.words) take(each, arguments);
         if (!rest_.empty()) complain("expected nothing more");
         if (!problem_.empty())
-            return fail(error_code::bad_input, "fault " + std::string(name) + ": " + problem_);
+            return fail(error_code::bad_input, "fault " + std::string(name) + ": " + problem_,
+                        problem_word_);
         return arguments;
     }
 
@@ -127,6 +128,7 @@ class word_reader {
     }
     void complain(std::string_view message) {
         if (!problem_.empty()) return;
+        if (!rest_.empty()) problem_word_ = next();
         problem_ = std::string(message) + (rest_.empty() ? ", found nothing more"
                                                          : ", found '" + std::string(next()) + "'");
     }
@@ -135,6 +137,7 @@ class word_reader {
     std::span<const std::string> rest_;
     bool ends_;
     std::string problem_;
+    std::string problem_word_;
 };
 
 std::string usage_of(const window_form& form) {
@@ -290,7 +293,7 @@ result<read_fault> parse_fault(const fault_step& words, const std::vector<std::s
         return read({fault_kind::custom, &custom_row.windows.front()}, has_end);
     for (const std::string& own : custom) expected += ", " + own;
     return fail(error_code::unknown_name,
-                "unknown fault '" + name + "': expected one of " + expected);
+                "unknown fault '" + name + "': expected one of " + expected, name);
 }
 
 // ---- actions at sites --------------------------------------------------------------------------

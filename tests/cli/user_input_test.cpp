@@ -4,6 +4,7 @@
 
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
+#include <partita/text/decimal.hpp>
 
 #include "background_program.hpp"
 
@@ -83,6 +84,28 @@ TEST_F(user_input, the_expectations_of_a_scenario_count_with_any_option) {
                 HasSubstr("- n2 pay 5 : 5\n+ n2 pay 5 : 10"));
     EXPECT_EQ(shop(words("cluster shop --schedule s --set bug=twice --json")).code, 1);
     expect_refusal(shop(words("run s --set bug=twice --rewrite")), "no options");
+}
+
+TEST_F(user_input, an_error_in_a_fault_has_the_column_of_its_word) {
+    here.write("s", "app shop\nfault crush n1\n");
+    expect_refusal(shop({"run", "s"}), "s:2:7: ");
+    here.write("s", "app shop\nfault crash n1 twice\n");
+    expect_refusal(shop({"run", "s"}), "s:2:16: ");
+}
+
+TEST_F(user_input, an_error_unpacks_into_code_and_message) {
+    const auto [code, message] = fail(error_code::bad_input, "no", "word").value();
+    EXPECT_EQ(code, error_code::bad_input);
+    EXPECT_EQ(message, "no");
+}
+
+TEST_F(user_input, a_number_has_at_most_one_sign) {
+    EXPECT_EQ(parse_number<double>("-0.5"), -0.5);
+    EXPECT_EQ(canonical_decimal("1e+-2"), std::nullopt);
+}
+
+TEST_F(user_input, tables_are_listed_as_json) {
+    EXPECT_THAT(here.call(words("tables --list --json")).out, HasSubstr("\"table\":"));
 }
 
 TEST_F(user_input, a_repair_keeps_the_violation_of_the_file) {

@@ -59,7 +59,8 @@ class preparer {
             const auto fault = parse_fault(application_, struck_there(*action, each.site));
             if (!fault) {
                 return fail(fault.error().code,
-                            "deviation '" + to_text(each) + "': " + fault.error().message);
+                            "deviation '" + to_text(each) + "': " + fault.error().message,
+                            fault.error().word);
             }
             if (application_.find_custom_fault(fault->name)->on_node)
                 action->arguments.text = "NODE";

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string>
 #include <tl/expected.hpp>
+#include <tuple>
 
 namespace partita {
 
@@ -26,6 +27,16 @@ struct error {
     std::string word{};                        ///< the offending word of the input, if known
     schedule_part part = schedule_part::none;  ///< set by the checks of a parsed schedule
     std::size_t index = 0;                     ///< of that step or deviation, from 0
+
+    /// For `auto [code, message] = error`.
+    template <std::size_t Index>
+    auto& get() {
+        return std::get<Index>(std::tie(code, message));
+    }
+    template <std::size_t Index>
+    const auto& get() const {
+        return std::get<Index>(std::tie(code, message));
+    }
 };
 
 /// A value or an error.
@@ -46,3 +57,11 @@ using result = tl::expected<T, error>;
 }
 
 }  // namespace partita
+
+/// @cond
+template <>
+struct std::tuple_size<partita::error> : std::integral_constant<std::size_t, 2> {};
+template <std::size_t Index>
+struct std::tuple_element<Index, partita::error>
+    : std::tuple_element<Index, std::tuple<partita::error_code, std::string>> {};
+/// @endcond
