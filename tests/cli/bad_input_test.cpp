@@ -114,7 +114,7 @@ const std::vector<bad_schedule>& bad_schedules() {
         {"node",
          "app lampson-2pc nodes=4\n# five\nn5 broadcast 42\n",
          {"bad.schedule:3:1:", "'n5'", "n1 to n4"}},
-        {"fault", "app lampson-2pc\nfault meteor n1\n", {"bad.schedule:2:1:", "meteor"}},
+        {"fault", "app lampson-2pc\nfault meteor n1\n", {"bad.schedule:2:7:", "meteor"}},
         {"node of a fault", "app lampson-2pc\nfault crash n9\n", {"bad.schedule:2:13:", "n9"}},
         {"action",
          "app lampson-2pc\nloose n1 -> n2 commit #1\n",
