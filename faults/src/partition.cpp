@@ -262,10 +262,10 @@ fault_step partition(std::initializer_list<std::string_view> first,
                      std::initializer_list<std::string_view> second) {
     return cut("partition", {{first.begin(), first.end()}, {second.begin(), second.end()}});
 }
-fault_step isolation(node_id target, const std::vector<node_id>& nodes) {
-    node_groups groups{{target}, {}};
+fault_step isolation(node_id isolated, const std::vector<node_id>& nodes) {
+    node_groups groups{{isolated}, {}};
     std::ranges::copy_if(nodes, std::back_inserter(groups[1]),
-                         [target](node_id each) { return each != target; });
+                         [isolated](node_id each) { return each != isolated; });
     return cut("partition", groups);
 }
 fault_step one_way_partition(std::initializer_list<std::string_view> from,

@@ -6,6 +6,7 @@
 
 #include "fifo_queue.hpp"
 #include "multi_register.hpp"
+#include "reading/records.hpp"
 
 namespace partita::detail {
 namespace {

@@ -182,8 +182,9 @@ class history_builder {
         const history_value* ordered_client = nullptr;
         if (size > 1) {
             // Whole operations end before the next begins, in whichever order they were written.
-            std::ranges::stable_partition(
-                events, [&](const auto* it) { return open_records_.contains(it->record); });
+            std::stable_partition(events.begin(), events.end(), [&](const auto* it) {
+                return open_records_.contains(it->record);
+            });
             for (const history_event* each : events) {
                 if (each->type != event_type::invoke) {
                     responders.insert(each->process);
