@@ -26,7 +26,7 @@ namespace partita {
                                    std::initializer_list<std::string_view> second);
 [[nodiscard]] fault_step one_way_partition(std::initializer_list<std::string_view> from,
                                            std::initializer_list<std::string_view> to);
-/// Partitions `target` from the rest of `nodes`.
+/// Partitions `isolated` from the rest of `nodes`.
 [[nodiscard]] fault_step isolation(node_id isolated, const std::vector<node_id>& nodes);
 [[nodiscard]] fault_step crash(std::string_view node);
 [[nodiscard]] fault_step restart(std::string_view node);
