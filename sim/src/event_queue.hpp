@@ -10,6 +10,9 @@
 
 namespace partita::detail {
 
+/// Marks a delivery to any incarnation of its node. Incarnations start at 1.
+inline constexpr std::uint64_t any_incarnation = 0;
+
 /// `laned`: a delivery through the lane_table. `catch_up`: a resumed node handles its oldest missed
 /// event. `wake`: see world::wake().
 enum class pending_kind : std::uint8_t {

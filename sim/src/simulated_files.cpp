@@ -94,7 +94,7 @@ disk_result<void> simulated_files::make(change&& edit) {
         const std::uint64_t bit = *operation.flipped % (edit.bytes.size() * 8);
         edit.bytes[bit / 8] = static_cast<char>(edit.bytes[bit / 8] ^ (1 << bit % 8));
     }
-    edit.number = ++changes_ever_;
+    edit.number = ++change_count_;
     visible_.apply(edit);
     unsynced_.push_back(std::move(edit));
     return {};
@@ -117,7 +117,7 @@ std::vector<simulated_files::change> simulated_files::take(std::optional<file_nu
 
 disk_result<void> simulated_files::sync(const std::string& name, std::optional<file_number> file) {
     disk_operation operation{disk_verb::sync, name, ++ordinals_[{disk_verb::sync, name}]};
-    const std::uint64_t last = changes_ever_;  // what is written while it waits is not synced
+    const std::uint64_t last = change_count_;  // what is written while it waits is not synced
     ask(operation);
     if (operation.lost) return {};
     // As on Linux, a failed write is not retried: readers still see the data, but later syncs do
@@ -156,7 +156,7 @@ disk_result<std::unique_ptr<disk_file>> simulated_files::open(std::string_view n
     auto entry = visible_.names.find(name);
     if (entry == visible_.names.end()) {
         if (!create) return tl::unexpected(disk_error::not_found);
-        const auto status = make({disk_verb::create, std::string(name), ++files_ever_, 0, {}});
+        const auto status = make({disk_verb::create, std::string(name), ++file_count_, 0, {}});
         if (!status) return tl::unexpected(status.error());
         entry = visible_.names.find(name);
         // The create reported success but was lost.

@@ -63,8 +63,8 @@ class simulated_files final : public file_port {
     contents visible_;
     contents durable_;
     std::vector<change> unsynced_;
-    file_number files_ever_ = 0;
-    std::uint64_t changes_ever_ = 0;
+    file_number file_count_ = 0;
+    std::uint64_t change_count_ = 0;
     std::map<std::pair<disk_verb, std::string>, std::uint64_t> ordinals_;
 };
 

@@ -8,7 +8,7 @@ namespace partita {
 void simulated_storage::write(const storage_batch& changes, envelope_ptr receipt,
                               clock_port& clock) {
     clock_ = &clock;
-    disk_operation operation{disk_verb::write, {}, ++batches_ever_};
+    disk_operation operation{disk_verb::write, {}, ++batch_count_};
     operation.awaited = false;
     ask(operation);
     const time_point now = clock.now();
@@ -24,7 +24,7 @@ void simulated_storage::write(const storage_batch& changes, envelope_ptr receipt
 /// Without changes there is nothing to lose, and no site.
 void simulated_storage::sync() {
     if (!dirty_) return;
-    disk_operation operation{disk_verb::sync, {}, ++syncs_ever_};
+    disk_operation operation{disk_verb::sync, {}, ++sync_count_};
     operation.of_storage = true;
     ask(operation);
     if (watcher_ == nullptr) return;  // the node crashed first

@@ -82,8 +82,8 @@ class simulated_storage final : public storage_port {
     const disk_watcher* watcher_;           // null after a crash
     std::optional<simulated_files> files_;  // created on first use
     const clock_port* clock_ = nullptr;     // from the first batch on
-    std::uint64_t batches_ever_ = 0;
-    std::uint64_t syncs_ever_ = 0;
+    std::uint64_t batch_count_ = 0;
+    std::uint64_t sync_count_ = 0;
 };
 
 }  // namespace partita

@@ -34,7 +34,7 @@ struct rolling_hash {
 };
 
 /// Whether to hash the payload. Other events cannot change it.
-bool tells_content(event_kind kind) {
+bool includes_content(event_kind kind) {
     return kind <= event_kind::local || kind == event_kind::rewrite || kind == event_kind::note;
 }
 
@@ -55,7 +55,7 @@ event_id trace::append(const trace_event& event) {
     hash.digest(event.node.bits() ^ event.actor.local * 0x9e3779b97f4a7c15ULL);
     if (event.message != nullptr) {
         hash.digest(*event.message);
-        if (tells_content(event.kind)) hash.digest(digest_of(event.message->payload.bytes()));
+        if (includes_content(event.kind)) hash.digest(digest_of(event.message->payload.bytes()));
     }
     if (!event.text.empty()) hash.digest(name_hash(event.text));
     hash_ = hash.value;

@@ -30,18 +30,18 @@ struct row {
     bool marked = false;  ///< a fault, or its effect
 };
 
-bool begins_letter(char byte) { return (static_cast<unsigned char>(byte) & 0xc0) != 0x80; }
+bool begins_character(char byte) { return (static_cast<unsigned char>(byte) & 0xc0) != 0x80; }
 
 /// Returns the display width, counting one column per UTF-8 character.
 std::size_t width_of(std::string_view text) {
-    return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins_letter));
+    return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins_character));
 }
 
 std::string cut_to(std::string text, std::size_t width) {
     if (width_of(text) <= width) return text;
     std::size_t count = 0;
     std::size_t end = 0;
-    while (end < text.size() && (count += begins_letter(text[end]) ? 1 : 0) < width) ++end;
+    while (end < text.size() && (count += begins_character(text[end]) ? 1 : 0) < width) ++end;
     text.resize(end);
     return text.append(ellipsis);
 }
@@ -65,7 +65,7 @@ std::vector<std::string> lines_of(const row& row, std::size_t width) {
     while (width_of(text) > width && lines.size() + 1 < lines_max) {
         std::size_t count = 0;
         std::size_t end = 0;
-        while ((count += begins_letter(text[end]) ? 1 : 0) <= width) ++end;
+        while ((count += begins_character(text[end]) ? 1 : 0) <= width) ++end;
         const std::size_t blank = text.rfind(' ', end - 1);
         if (blank != std::string::npos && blank > end / 2) end = blank + 1;
         lines.push_back(text.substr(0, end));

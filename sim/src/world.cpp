@@ -1,8 +1,6 @@
 #include <partita/sim/world.hpp>
 
 #include <algorithm>
-#include <list>
-#include <map>
 #include <stdexcept>
 #include <utility>
 
@@ -10,9 +8,8 @@
 
 #include <partita/sim/progress.hpp>
 
-#include "connections.hpp"
 #include "event_queue.hpp"
-#include "lanes.hpp"
+#include "network.hpp"
 #include "world_host.hpp"
 
 namespace partita {
@@ -20,46 +17,15 @@ namespace partita {
 using detail::pending;
 using detail::pending_kind;
 
-/// Marks a delivery to any incarnation of its node. Incarnations start at 1.
-constexpr std::uint64_t any_incarnation = 0;
-
-/// A per-node transport, so that congested() knows the sender.
-class world::node_transport final : public transport_port {
-   public:
-    node_transport(world& owner, std::uint32_t index) : world_(owner), place_(index) {}
-    void send(envelope_ptr message, const passage_options& passage) override {
-        world_.send(std::move(message), passage);
-    }
-    std::uint64_t next_ordinal(const envelope& message) override {
-        return world_.next_ordinal(message);
-    }
-    bool congested(node_id target, const channel& traffic,
-                   std::uint64_t partition_key) const override {
-        return world_.is_congested(place_, target, traffic, partition_key);
-    }
-
-   private:
-    world& world_;
-    std::uint32_t place_;
-};
-
 world::world(const world_options& options, workspace& space)
-    : options_(options),
-      space_(space),
-      trace_(std::move(space.trace_)),
-      places_(space.places_),
-      connections_(std::make_unique<detail::connection_table>()) {
+    : options_(options), space_(space), trace_(std::move(space.trace_)), places_(space.places_) {
     space_.queue_->clear();
     space_.ordinals_.clear();
     places_.clear();
     trace_.clear(options.detail);
-    constant_latency_ = std::holds_alternative<constant_latency>(options_.latency);
-    lanes_matter_ = !constant_latency_;
     static const auto no_channels = std::make_shared<const channel_table>();
     if (!options_.node.channels) options_.node.channels = no_channels;
-    if (detail::lane_table::needed(options_.link, *options_.node.channels)) {
-        lanes_ = std::make_unique<detail::lane_table>(options_.link, options_.node.channels);
-    }
+    network_ = std::make_unique<network>(*this);
 }
 
 world::~world() {
@@ -70,7 +36,7 @@ world::~world() {
     // Destroy nodes before their disks: destructors may close files.
     for (host& machine : hosts_) machine.running.reset();
     hosts_.clear();
-    graveyard_.clear();
+    crashed_nodes_.clear();
     old_disks_.clear();
     space_.queue_->clear();
     space_.trace_ = std::move(trace_);
@@ -83,7 +49,7 @@ void world::start(const std::vector<node_id>& names, start_function boot_node) {
         places_.insert(name.bits()).value = static_cast<std::uint32_t>(hosts_.size());
         hosts_.emplace_back().id = name;
         hosts_.back().storage = std::make_unique<simulated_storage>(name, disk_);
-        if (!constant_latency_)
+        if (!std::holds_alternative<constant_latency>(options_.latency))
             hosts_.back().link_random = random_source(seed_of("link " + name.name()));
     }
     std::vector<node_id> sorted = names;
@@ -98,12 +64,8 @@ void world::boot(host& machine) {
     options.incarnation = machine.incarnation;
     ports node_ports;
     node_ports.clock = this;
-    node_ports.transport = this;
-    node_ports.connections = this;
-    if (lanes_ && !machine.transport) {
-        machine.transport = std::make_unique<node_transport>(*this, place_of(machine.id));
-    }
-    if (lanes_) node_ports.transport = machine.transport.get();
+    node_ports.transport = &network_->transport_of(machine);
+    node_ports.connections = &network_->connections;
     node_ports.random = this;
     node_ports.storage = machine.storage.get();
     node_ports.tasks = this;
@@ -114,7 +76,7 @@ void world::boot(host& machine) {
         options_.overlay
             ? options_.overlay({machine.id, machine.id.name(), {}, {}}, machine.incarnation)
             : std::make_unique<preset_overlay>(members_);
-    connections_matter_ = connections_matter_ || node_overlay->dynamic();
+    if (node_overlay->dynamic()) network_->needs_connections = true;
     machine.running = running_node::make(machine.id, options, node_ports, std::move(node_overlay),
                                          space_.stacks_);
     machine.role = machine.running->overlay().self().role;
@@ -122,8 +84,7 @@ void world::boot(host& machine) {
     const bool outer = std::exchange(in_event_, true);
     start_(*machine.running);
     in_event_ = outer;
-    const std::uint32_t self = place_of(machine.id);
-    for (const std::uint32_t other : connections_->wanting(self)) open(other, self);
+    network_->connections.started(host_index(machine.id));
 }
 
 // ---- the clock ---------------------------------------------------------------------------------
@@ -142,7 +103,7 @@ bool world::quiescent() {
 // Always inlined: after a fiber switch, the return from each frame is mispredicted.
 [[gnu::always_inline]] inline void world::handle_at(host& machine, pending&& event) {
     if (!machine.running || (event.incarnation != machine.incarnation &&
-                             event.incarnation != any_incarnation)) [[unlikely]] {
+                             event.incarnation != detail::any_incarnation)) [[unlikely]] {
         return lose(event, machine.running ? "connection lost" : "node down");
     }
     running_node& instance = *machine.running;
@@ -152,7 +113,8 @@ bool world::quiescent() {
         case pending_kind::delivery:
             return instance.deliver(std::move(event.message));
         case pending_kind::laned:
-            if (const std::string_view reason = lanes_->why_lost(event.subject); !reason.empty())
+            if (const std::string_view reason = network_->lanes().why_lost(event.subject);
+                !reason.empty())
                 return lose(event, reason);
             return instance.deliver(std::move(event.message));
         case pending_kind::local:
@@ -169,7 +131,7 @@ bool world::quiescent() {
         case pending_kind::peer_silent:
             return instance.peer_down(node_id::from_bits(event.subject), "no sign of life");
         case pending_kind::peer_up:
-            return peer_up_at(machine, node_id::from_bits(event.subject));
+            return network_->connections.peer_up_at(machine, node_id::from_bits(event.subject));
         case pending_kind::action:
         case pending_kind::catch_up:
         case pending_kind::wake:
@@ -207,7 +169,7 @@ void world::catch_up(host& machine) {
 
 /// With thousands of nodes, each message causes dependent cache misses on host, node, actor and
 /// stack. Prefetches them in a pipeline, each one event after the object that points to it.
-void world::fetch_ahead() const {
+void world::prefetch_events() const {
     constexpr std::size_t cached_nodes = 256;
     if (hosts_.size() < cached_nodes) return;
     const detail::event_queue& queue = *space_.queue_;
@@ -239,7 +201,7 @@ template <typename Event>
 }
 
 bool world::step() {
-    graveyard_.clear();
+    crashed_nodes_.clear();
     old_disks_.clear();
     if (end_ || quiescent()) return false;
     if (handled_ >= options_.events_max) {
@@ -248,7 +210,7 @@ bool world::step() {
     }
     ++handled_;
     count_progress();
-    fetch_ahead();
+    prefetch_events();
     if (woken_ != 0) [[unlikely]] {
         const pending& next = space_.queue_->next();
         now_ = space_.queue_->next_time();
@@ -261,7 +223,7 @@ bool world::step() {
 }
 
 void world::wake(node_id id) {
-    const std::uint32_t index = place_of(id);
+    const std::uint32_t index = host_index(id);
     if (std::exchange(hosts_[index].woken, true)) return;
     ++woken_;
     // Run after all other events of this instant, as a delayed message would.
@@ -312,7 +274,7 @@ void world::lose(const pending& event, std::string_view reason) {
     const envelope& message = *event.message;
     // If the node has restarted, this would close a connection of its new incarnation.
     if (message.is_letter && !hosts_[event.host].running)
-        tell_peer_down(message.link_from, message.link_to);
+        network_->connections.notify_peer_down(message.link_from, message.link_to);
     record({event_kind::drop, now_, message.link_to, message.destination, &message, message.cause,
             reason});
 }
@@ -330,7 +292,7 @@ std::uint64_t world::push_for(std::uint32_t index, pending_kind kind, time_point
 
 timer_id world::start_timer(duration delay, envelope_ptr message) {
     envelope& timer = *message;
-    const std::uint32_t index = place_of(timer.destination.node);
+    const std::uint32_t index = host_index(timer.destination.node);
     // +1: a ticket may be 0, a timer_id that names a timer may not.
     const timer_id id{push_for(index, pending_kind::timer, later(now_, delay), std::move(message)) +
                       1};
@@ -377,7 +339,7 @@ void world::cancel_timer(timer_id timer) {
 }
 
 std::vector<const envelope*> world::under_way_to(node_id id) const {
-    return space_.queue_->messages_to(place_of(id));
+    return space_.queue_->messages_to(host_index(id));
 }
 
 void world::after(duration delay, std::function<void()> action) {
@@ -393,186 +355,33 @@ void world::after(duration delay, std::function<void()> action) {
     }
 }
 
-// ---- the network -------------------------------------------------------------------------------
+bool world::only_timers_wait() const { return space_.queue_->only_timers(); }
+
+bool world::is_idle() const { return space_.queue_->empty(); }
+
+bool world::is_connected() const { return !network_->connections.table().is_any_missing(); }
+
+void world::links_changed() { network_->connections.links_changed(); }
 
 void world::post(envelope_ptr message) {
-    const std::uint32_t index = place_of(message->destination.node);
+    const std::uint32_t index = host_index(message->destination.node);
     push_for(index, pending_kind::local, now_, std::move(message));
-}
-
-void world::send(envelope_ptr message, const passage_options& passage) {
-    const auto index = index_of(message->link_to);
-    if (!index) [[unlikely]] {  // a corrupted name, or a node not yet added
-        record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
-                message->cause, "no such node"});
-        return;
-    }
-    const std::uint32_t target = *index;
-    // If `fate` is set, it also determines connectivity.
-    if (connections_matter_ && !message->is_letter && !options_.fate &&
-        !connections_->up(place_of(message->link_from), target)) [[unlikely]] {
-        record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
-                message->cause, "not connected"});
-        return;
-    }
-    if (!connections_matter_ && connections_->is_any_missing()) [[unlikely]]
-        reconnect(place_of(message->link_from), target);
-    if (options_.fate && meets_fate(message)) [[unlikely]]
-        return;
-    if (lanes_) [[unlikely]]
-        return send_in_lane(std::move(message), passage, target);
-    const time_point time = arrival_of(*message, passage, target);
-    push_for(target, pending_kind::delivery, time, std::move(message));
-}
-
-/// Returns true if `fate` handled the message instead of the latency model.
-bool world::meets_fate(envelope_ptr& message) {
-    auto fate = options_.fate(*message);
-    if (!fate) return false;
-    if (fate->arrivals.empty()) {
-        record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
-                message->cause, fate->reason});
-    }
-    if (fate->content) message->payload = std::move(*fate->content);
-    const std::uint32_t target = place_of(message->link_to);
-    for (std::size_t left = fate->arrivals.size(); left > 0; --left) {
-        envelope_ptr each = left == 1 ? std::move(message) : space_.envelopes_.copy(*message);
-        push(std::max(now_, fate->arrivals[fate->arrivals.size() - left]),
-             {pending_kind::delivery, target, any_incarnation, 0, std::move(each)});
-    }
-    return true;
-}
-
-time_point world::arrival_of(const envelope& message, const passage_options& passage,
-                             std::uint32_t target) {
-    if (constant_latency_ && !lanes_matter_ && passage.delay == duration{0}) {
-        return later(now_, std::get<constant_latency>(options_.latency).time);
-    }
-    host& sender = host_of(message.link_from);
-    const time_point time = later(later(now_, travel_time(sender)), passage.delay);
-    if (passage.overtakable) return time;
-    // Under constant latency lanes keep their order by themselves until the first delay.
-    if (passage.delay > duration{0}) lanes_matter_ = true;
-    if (!lanes_matter_) return time;
-    const std::uint32_t parallelism = options_.node.channels->of(message.channel).parallelism;
-    const std::uint32_t index = lane_of(message.partition_key, parallelism);
-    time_point& end = sender.lane_ends[{std::uint64_t{target} << 32 | index, message.channel.hash}];
-    end = std::max(end, time);
-    return end;
-}
-
-duration world::travel_time(host& sender) {
-    return constant_latency_ ? std::get<constant_latency>(options_.latency).time
-                             : sample(options_.latency, sender.link_random);
-}
-
-void world::send_in_lane(envelope_ptr&& message, const passage_options& passage,
-                         std::uint32_t target) {
-    const std::uint32_t sender = place_of(message->link_from);
-    const detail::journey timing{travel_time(hosts_[sender]), passage.delay, passage.overtakable};
-    const std::uint64_t incarnation = hosts_[target].incarnation;
-    const auto transit = lanes_->send(*message, {sender, target, incarnation}, timing, now_);
-    if (!transit.refusal.empty()) {
-        record({event_kind::drop, now_, message->link_from, message->destination, message.get(),
-                message->cause, transit.refusal});
-        return;
-    }
-    push(transit.arrives,
-         {pending_kind::laned, target, incarnation, transit.number, std::move(message)});
-}
-
-bool world::is_congested(std::uint32_t from, node_id to, const channel& traffic,
-                         std::uint64_t partition_key) {
-    const auto index = index_of(to);
-    return index && lanes_->congested({from, *index, hosts_[*index].incarnation}, traffic,
-                                      partition_key, now_);
-}
-
-void world::connect(node_id self, const peer_spec& peer) {
-    if (options_.fate) return;
-    const std::string_view address = peer.address;
-    const node_id id =
-        peer.id != node_id{} ? peer.id : node_id(address.substr(0, address.rfind(':')));
-    const auto index = index_of(id);
-    const std::uint32_t sender = place_of(self);
-    if (!hosts_[sender].running || (index && *index == sender)) return;
-    if (!index) return tell_peer_down(self, id);
-    connections_->want(sender, *index, peer.address);
-    open(sender, *index);
-}
-
-/// Opening a connection takes as long as detecting its loss.
-void world::open(std::uint32_t from, std::uint32_t to) {
-    if (!hosts_[from].running || !connections_->wants(from, to)) return;
-    if (!hosts_[to].running) {
-        // A node that has never started does not count as down.
-        if (hosts_[to].started) tell_peer_down(hosts_[from].id, hosts_[to].id);
-        return;
-    }
-    const std::uint64_t attempt = connections_->begin(from, to);
-    if (attempt == 0) return;
-    after(notice_time(), [this, from, to, attempt] {
-        if (!hears(from, to) || !hears(to, from)) return void(connections_->close(from, to));
-        if (!connections_->complete(from, to, attempt)) return;
-        // A silence that ended the last connection in one direction may still last in the other.
-        silences_.erase({from, to});
-        silences_.erase({to, from});
-        tell_peer_up(from, to);
-        tell_peer_up(to, from);
-    });
-}
-
-void world::disconnect(node_id self, node_id peer) {
-    constexpr duration retry = std::chrono::seconds(1);
-    const auto index = index_of(peer);
-    if (!index) return;
-    const std::uint32_t from = place_of(self);
-    const std::uint32_t to = *index;
-    connections_->unwant(from, to);
-    const bool peer_wants = connections_->wants(to, from);
-    if (!connections_->up(from, to)) {
-        if (!peer_wants) connections_->close(from, to);
-        return;
-    }
-    connections_->close(from, to);
-    tell_peer_down(peer, self);
-    if (peer_wants) after(retry, [this, from, to] { open(to, from); });
-}
-
-void world::release(node_id self, node_id peer) {
-    const std::uint32_t from = place_of(self);
-    const auto index = index_of(peer);
-    if (!index) return;
-    const std::uint32_t to = *index;
-    connections_->unwant(from, to);
-    if (connections_->wants(to, from) || !connections_->close(from, to)) return;
-    tell_peer_down(self, peer);
-    tell_peer_down(peer, self);
-}
-
-std::uint64_t world::next_ordinal(const envelope& message) {
-    if (!options_.numbers) return 0;
-    // The key is a hash of source, destination, type and channel.
-    constexpr std::uint64_t odd = 0x9e3779b97f4a7c15ULL;
-    const std::uint64_t route = message.source.node.bits() * odd + message.destination.node.bits();
-    const std::uint64_t kind = message.type->hash ^ message.channel.hash * odd;
-    return ++space_.ordinals_.insert(mix_bits(route) ^ kind).value;
 }
 
 // ---- node lookup -------------------------------------------------------------------------------
 
 running_node* world::find(node_id id) {
-    const auto index = index_of(id);
+    const auto index = find_index(id);
     return index ? hosts_[*index].running.get() : nullptr;
 }
 
-std::uint32_t world::place_of(node_id id) const {
-    if (const auto index = index_of(id)) return *index;
+std::uint32_t world::host_index(node_id id) const {
+    if (const auto index = find_index(id)) return *index;
     throw std::out_of_range("this world has no node " + id.name());
 }
 
-world::host& world::host_of(node_id id) { return hosts_[place_of(id)]; }
-const world::host& world::host_of(node_id id) const { return hosts_[place_of(id)]; }
+world::host& world::host_of(node_id id) { return hosts_[host_index(id)]; }
+const world::host& world::host_of(node_id id) const { return hosts_[host_index(id)]; }
 
 // ---- randomness and the trace ------------------------------------------------------------------
 

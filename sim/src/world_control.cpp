@@ -1,14 +1,12 @@
 // Node crashes, restarts and pauses.
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include <partita/sim/world.hpp>
 
-#include "connections.hpp"
 #include "event_queue.hpp"
-#include "lanes.hpp"
+#include "network.hpp"
 #include "world_host.hpp"
 
 namespace partita {
@@ -29,29 +27,18 @@ bool world::is_paused(node_id id) const { return host_of(id).paused; }
 
 void world::crash(node_id id) {
     host& machine = host_of(id);
-    std::erase(returning_, place_of(id));
+    std::erase(returning_, host_index(id));
     if (!machine.running) return;
     record_node(event_kind::crash, id);
     machine.running->crash();
-    graveyard_.push_back(std::move(machine.running));
+    crashed_nodes_.push_back(std::move(machine.running));
     if (machine.paused || machine.catching_up) --stalls_;
     machine.paused = machine.catching_up = false;
     for (const pending& event : std::exchange(machine.stalled, {})) lose(event, "node down");
     // The handler that crashed may keep writing. Those writes must not reach the new disk.
     auto disk = machine.storage->after_crash();
     old_disks_.push_back(std::exchange(machine.storage, std::move(disk)));
-    machine.lane_ends.clear();
-    const std::uint32_t self = place_of(id);
-    std::erase_if(silences_, [self](const auto& each) {
-        return each.first.first == self || each.first.second == self;
-    });
-    if (lanes_) lanes_->forget(self, now_);
-    std::vector<node_id> peers = std::exchange(machine.watched_by, {});
-    const std::set<node_id> watchers(peers.begin(), peers.end());
-    for (const std::uint32_t other : connections_->forget(self)) {
-        if (!watchers.contains(hosts_[other].id)) peers.push_back(hosts_[other].id);
-    }
-    for (const node_id watcher : peers) tell_peer_down(watcher, id);
+    network_->crashed(host_index(id));
 }
 
 void world::restart(node_id id) {
@@ -69,11 +56,11 @@ void world::restart_at_once(node_id id) {
     crash(id);
     // Messages sent from now on go to the next incarnation.
     ++machine.incarnation;
-    returning_.push_back(place_of(id));
+    returning_.push_back(host_index(id));
 }
 
 bool world::is_returning(node_id id) const {
-    return std::find(returning_.begin(), returning_.end(), place_of(id)) != returning_.end();
+    return std::find(returning_.begin(), returning_.end(), host_index(id)) != returning_.end();
 }
 
 void world::boot_returning() {
@@ -108,7 +95,7 @@ void world::resume(node_id id) {
 void world::schedule_catch_up(const host& machine) {
     pending event;
     event.kind = pending_kind::catch_up;
-    event.host = place_of(machine.id);
+    event.host = host_index(machine.id);
     push(now_, std::move(event));
 }
 

@@ -17,7 +17,7 @@ namespace partita {
 /// The per-node state of the world. It outlives crashes.
 struct world::host {
     node_id id;
-    std::unique_ptr<node_transport> transport;  // null: the world itself
+    std::unique_ptr<transport_port> transport;  // null: the network itself
     std::unique_ptr<running_node> running;      // null while down
     std::uint64_t incarnation = 1;
     std::string role;  // from the overlay of this incarnation

@@ -32,8 +32,6 @@ struct pending_timers {
 };
 
 namespace detail {
-class connection_table;
-class lane_table;
 struct pending;
 enum class pending_kind : std::uint8_t;
 }  // namespace detail
@@ -89,8 +87,6 @@ struct world_end {
 /// to the next event. Events of one instant happen in the order in which they were caused. Single
 /// threaded; any number of worlds may live at once, each with a workspace of its own.
 class world final : private clock_port,
-                    private transport_port,
-                    private connection_port,
                     private random_port,
                     private task_port,
                     private node_control_port,
@@ -155,17 +151,11 @@ class world final : private clock_port,
 
    private:
     struct host;
-    class node_transport;
+    class connectivity;
+    class network;
 
     timer_id start_timer(duration, envelope_ptr) override;
     void cancel_timer(timer_id) override;
-    void send(envelope_ptr, const passage_options&) override;
-    std::uint64_t next_ordinal(const envelope&) override;
-    void watch(node_id watcher, node_id target) override;
-    void connect(node_id self, const peer_spec&) override;
-    void disconnect(node_id self, node_id peer) override;
-    void release(node_id self, node_id peer) override;
-    void introduce(node_id, const peer_spec&) override {}
     void post(envelope_ptr) override;
     void crash(node_id) override;
     void restart(node_id) override;
@@ -186,35 +176,19 @@ class world final : private clock_port,
     void run_event(const Event&);
     [[nodiscard]] bool deliver_next_released(host&);
     void handle_at(host&, detail::pending&&);
-    void fetch_ahead() const;
+    void prefetch_events() const;
     void catch_up(host&);
     void schedule_catch_up(const host&);
     void lose(const detail::pending&, std::string_view reason);
     std::uint64_t push(time_point, detail::pending&&);
     std::uint64_t push_for(std::uint32_t index, detail::pending_kind, time_point, envelope_ptr&&);
-    void tell_peer_down(node_id watcher, node_id peer, bool silent = false);
-    [[nodiscard]] bool meets_fate(envelope_ptr&);
-    void send_in_lane(envelope_ptr&&, const passage_options&, std::uint32_t target);
-    [[nodiscard]] duration travel_time(host& sender);
-    [[nodiscard]] bool is_congested(std::uint32_t from, node_id to, const channel&,
-                                    std::uint64_t partition_key);
-    void open(std::uint32_t from, std::uint32_t to);
-    void reconnect(std::uint32_t from, std::uint32_t to);
-    [[nodiscard]] bool hears(std::uint32_t listener, std::uint32_t speaker) const;
-    void listen(std::uint32_t listener, std::uint32_t speaker);
-    void fall_silent(std::uint32_t listener, std::uint32_t speaker, std::uint64_t silence_id);
-    void tell_peer_up(std::uint32_t watcher, std::uint32_t peer_id);
-    void peer_up_at(host&, node_id peer_id);
-    [[nodiscard]] duration notice_time() const;
     /// Throws std::out_of_range for an unknown node.
-    [[nodiscard]] std::uint32_t place_of(node_id) const;
+    [[nodiscard]] std::uint32_t host_index(node_id) const;
     [[nodiscard]] host& host_of(node_id);
     [[nodiscard]] const host& host_of(node_id) const;
-    [[nodiscard]] const std::uint32_t* index_of(node_id id) const {
+    [[nodiscard]] const std::uint32_t* find_index(node_id id) const {
         return places_.find(id.bits());
     }
-    [[nodiscard]] time_point arrival_of(const envelope&, const passage_options&,
-                                        std::uint32_t target);
     void record_node(event_kind, node_id, std::string_view text = {});
     void at_disk(node_id, disk_operation&);
 
@@ -232,7 +206,7 @@ class world final : private clock_port,
     std::vector<host> hosts_;              // all made by start()
     digest_table<std::uint32_t>& places_;  // in hosts_, by the bits of the node
     // Crashed nodes and their disks, kept until none of their code can be running.
-    std::vector<std::unique_ptr<running_node>> graveyard_;
+    std::vector<std::unique_ptr<running_node>> crashed_nodes_;
     std::vector<std::unique_ptr<simulated_storage>> old_disks_;
     std::vector<std::uint32_t> returning_;        // crashed, and back before the next event
     std::size_t woken_ = 0;                       // nodes; see wake()
@@ -240,14 +214,7 @@ class world final : private clock_port,
     std::size_t stalls_ = 0;                      // nodes paused, or catching up
     std::vector<std::function<void()>> actions_;  // callbacks of after(), by number
     std::vector<std::uint64_t> actions_free_;     // numbers to use again
-    std::unique_ptr<detail::connection_table> connections_;
-    /// The id of the current silence, by (listener, speaker).
-    std::map<std::pair<std::uint32_t, std::uint32_t>, std::uint64_t> silences_;
-    std::uint64_t silences_ever_ = 0;
-    bool connections_matter_ = false;  // an overlay manages its own connections
-    bool constant_latency_ = true;
-    bool lanes_matter_ = false;
-    std::unique_ptr<detail::lane_table> lanes_;  // null: links have no limits
+    std::unique_ptr<network> network_;
 };
 
 }  // namespace partita
