@@ -56,7 +56,7 @@ constexpr std::array crash_sites{
         .argument = fault_word::time,
         .required = false,
         .own = nullptr,
-        .about = "the node loses its memory just before, and comes back after that time, or never",
+        .about = "the node crashes just before the event, and restarts after that time or never",
         .offered = crashes<back::in_time>,
         .fits = fits_every_message,
         .act =
@@ -79,7 +79,7 @@ constexpr std::array crash_sites{
               .argument = fault_word::own,
               .required = true,
               .own = &quiet_word,
-              .about = "the same; it comes back when nothing else is left to happen",
+              .about = "the same; the node restarts when the world is quiescent",
               .offered = crashes<back::when_quiet>,
               .fits = fits_every_message,
               .act =

@@ -11,7 +11,7 @@ constexpr std::array custom_windows{
                 .words = {fault_word::rest, fault_word::none, fault_word::none},
                 .own = nullptr,
                 .usual_time = {},
-                .about = "one of the application's own",
+                .about = "an application-defined fault",
                 .effect = by_application{},
                 .weaker = nothing_weaker}};
 

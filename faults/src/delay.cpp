@@ -36,7 +36,7 @@ constexpr std::array delay_sites{
               .argument = fault_word::time,
               .required = true,
               .own = nullptr,
-              .about = "it, and what follows it in its lane, is late",
+              .about = "delays the message and later ones in its lane",
               .offered = offered_by_own_size<fault_kind::delay>,
               .fits = fits_every_message,
               .act = [](const fault_arguments& words, const passing&,

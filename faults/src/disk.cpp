@@ -22,7 +22,7 @@ bool needs_room(const disk_operation& operation) {
 }
 
 constexpr std::array disk_windows{
-    window("slow_disk", "what the node does to its disk takes that much longer",
+    window("slow_disk", "each disk operation of the node takes this much longer",
            {[](const fault_arguments& words, disk_operation& operation) {
                if (!operation.unsynced) operation.delay += words.time;
            }},
@@ -31,8 +31,7 @@ constexpr std::array disk_windows{
            {[](const fault_arguments&, disk_operation& operation) {
                if (!operation.unsynced) operation.error = disk_error::failed;
            }}),
-    window("full_disk", "there is no room left on it",
-           {[](const fault_arguments&, disk_operation& operation) {
+    window("full_disk", "the disk is full", {[](const fault_arguments&, disk_operation& operation) {
                if (needs_room(operation)) operation.error = disk_error::full;
            }})};
 
@@ -65,7 +64,7 @@ constexpr std::array disk_sites{
               .argument = fault_word::none,
               .required = false,
               .own = nullptr,
-              .about = "it fails; what a sync was to write is not written by later ones either",
+              .about = "the operation fails; after a failed sync, later syncs skip its data",
               .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
               .fits = fits_every_message,
               .act = refuse<disk_error::failed>,
@@ -76,7 +75,7 @@ constexpr std::array disk_sites{
               .argument = fault_word::none,
               .required = false,
               .own = nullptr,
-              .about = "there is no room left for it",
+              .about = "the operation fails because the disk is full",
               .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
               .fits = fits_every_message,
               .act = refuse<disk_error::full>,

@@ -22,13 +22,13 @@ constexpr site_form silent(std::string_view verb, std::string_view summary,
 }
 
 constexpr std::array disk_corruption_sites{
-    silent("lose", "it is said to be done, and nothing is written",
+    silent("lose", "the write reports success but is discarded",
            [](const fault_arguments&, const passing& context, nemesis&) {
                if (context.operation != nullptr) context.operation->lost = true;
                return disposition::pass();
            }),
     silent(
-        "misdirect", "it goes to that offset of the file; without `to`, right behind its place",
+        "misdirect", "the write goes to that offset; by default, directly after the intended range",
         [](const fault_arguments& words, const passing& context, nemesis&) {
             disk_operation* const operation = context.operation;
             if (operation != nullptr)

@@ -25,7 +25,7 @@ constexpr std::array duplication_sites{
               .argument = fault_word::none,
               .required = false,
               .own = nullptr,
-              .about = "it arrives twice",
+              .about = "the message arrives twice",
               .offered = offered_by_size<fault_kind::duplication>,
               .fits = fits_every_message,
               .act = [](const fault_arguments&, const passing&,

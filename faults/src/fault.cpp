@@ -51,17 +51,26 @@ fault_step heal() { return {"heal", {}}; }
 fault_step resolve_all() { return {"resolve_all", {}}; }
 fault_step resolve_all_with_crash() { return {"resolve_all_with_crash", {}}; }
 
-fault_step end(const fault_step& start) {
-    const auto fault = parse_fault(start);
-    if (fault && !fault->form->ended_by.empty())
-        return {std::string(fault->form->ended_by), start.arguments};
-    fault_step words{"end", {start.name}};
-    for (const std::string& each : start.arguments) {
-        // The end step omits the duration.
-        const auto& all = fault ? fault->form->words : decltype(fault->form->words){};
-        const bool is_timed = std::ranges::find(all, fault_word::time) != all.end();
-        if (!is_timed || !parse_duration(each)) words.arguments.push_back(each);
+read_fault read_fault::ending() const {
+    read_fault fault = *this;
+    fault.ends = true;
+    if (!form->ended_by.empty()) {
+        fault.name = fault.words.name = form->ended_by;
+        return fault;
     }
+    fault.words = {"end", {words.name}};
+    // The end step omits the duration.
+    const bool is_timed = std::ranges::count(form->words, fault_word::time) != 0;
+    for (const std::string& each : words.arguments) {
+        if (!is_timed || !parse_duration(each)) fault.words.arguments.push_back(each);
+    }
+    return fault;
+}
+
+fault_step end(const fault_step& start) {
+    if (const auto fault = parse_fault(start)) return fault->ending().words;
+    fault_step words{"end", start.arguments};
+    words.arguments.insert(words.arguments.begin(), start.name);
     return words;
 }
 

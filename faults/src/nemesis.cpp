@@ -23,8 +23,14 @@ bool ended_by(const read_fault& fault, const read_fault& end) {
            fault.name == end.name && one.words == other.words;
 }
 
-void add_unique(std::vector<node_id>& nodes, node_id id) {
-    if (std::find(nodes.begin(), nodes.end(), id) == nodes.end()) nodes.push_back(id);
+/// The fault that ends a crash or a pause.
+read_fault end_of(fault_kind kind, node_id id) {
+    read_fault fault;
+    fault.kind = kind;
+    fault.form = &row_of(kind).windows.front();
+    fault.arguments.node = id;
+    fault.words.arguments = {id.name()};
+    return fault.ending();
 }
 
 const fault_plan& no_plan() {
@@ -79,7 +85,7 @@ void nemesis::attach(node& target) {
     target.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
         if (!awaited_.empty() && std::erase(awaited_, std::pair(here, message_site(message))) != 0)
             (void)outside_.find(here)->release(message_site(message).value);
-        const bool matters = sites_.nodes || !active_.empty() || !stalls_.empty() ||
+        const bool matters = sites_.nodes || !active_.empty() || nodes_.any_stalled() ||
                              (way == direction::send ? sites_.messages : sites_.arrivals);
         return matters ? answer(here, way, message) : disposition{};
     });
@@ -122,16 +128,14 @@ bool nemesis::when_quiet() {
         for (const node_id each : outside_.control->nodes()) handled(each);
         return true;
     }
-    const bool has_crashed = returning_.empty() && strike_at_end();
+    const bool has_crashed = !nodes_.any_returns_when_quiet() && choose_at_end();
     return restart_oldest() || has_crashed;
 }
 
 bool nemesis::restart_oldest() {
-    if (returning_.empty()) return false;
+    if (!nodes_.any_returns_when_quiet()) return false;
     last_fault_ = outside_.now();
-    const node_id next = returning_.front();
-    returning_.erase(returning_.begin());
-    if (!outside_.control->is_up(next)) restart(next);
+    nodes_.restart_oldest();
     return true;
 }
 
@@ -232,71 +236,33 @@ void nemesis::fit(const read_fault& fault, node& target, bool enabled) {
     if (effect != nullptr) effect->fit(fault.arguments, target, enabled);
 }
 
+void nemesis::apply(const read_fault& fault) {
+    if (const auto status = inject(fault); !status) note(status.error().message);
+}
+
 void nemesis::inject_after(duration delay, fault_step words) {
-    outside_.after(delay, [this, words = std::move(words)] { (void)inject(words); });
+    auto fault = parse_fault(words);
+    if (!fault) return note(fault.error().message);
+    outside_.after(delay, [this, fault = std::move(*fault)] { apply(fault); });
 }
 
-void nemesis::end_after(duration time, const fault_step& fault) {
-    if (!active_.empty()) active_.back().until = later(outside_.now(), time);
-    inject_after(time, partita::end(fault));
+void nemesis::end_after(duration time, const fault_step& words) {
+    // Faults of whole nodes, and those that a recording supplies, are not in the list.
+    if (active_.empty() || active_.back().words != words)
+        return inject_after(time, partita::end(words));
+    active_.back().until = later(outside_.now(), time);
+    outside_.after(time, [this, fault = active_.back().ending()] { apply(fault); });
 }
 
-// ---- whole nodes -------------------------------------------------------------------------------
-
-void nemesis::crash(node_id id) {
-    add_unique(crashed_, id);
-    std::erase(returning_, id);
-    last_crashes_.insert_or_assign(id, ++crashes_ever_);
-    waits_.lose(id);
-    outside_.control->crash(id);
-}
-
-void nemesis::restart_at_once(node_id id) {
-    if (outside_.recorded) return crash(id);  // the recording has the restart
-    std::erase(crashed_, id);
-    std::erase(returning_, id);
-    last_crashes_.insert_or_assign(id, ++crashes_ever_);
-    waits_.lose(id);
-    outside_.control->restart_at_once(id);
-}
-
-bool nemesis::returns_when_quiet(node_id id) const {
-    return std::find(returning_.begin(), returning_.end(), id) != returning_.end();
+void nemesis::resume_after(node_id id, duration time) {
+    outside_.after(time, [this, id] { apply(end_of(fault_kind::pause, id)); });
 }
 
 void nemesis::restart_after(node_id id, duration time) {
     back_at_ = std::max(back_at_, later(outside_.now(), time));
-    outside_.after(time, [this, id, crash_id = crashes_ever_] {
-        if (last_crashes_[id] == crash_id) (void)inject(partita::restart(id.name()));
+    outside_.after(time, [this, id, crash_id = nodes_.crash_count()] {
+        if (nodes_.last_crash(id) == crash_id) apply(end_of(fault_kind::crash, id));
     });
-}
-
-void nemesis::restart(node_id id) {
-    std::erase(crashed_, id);
-    std::erase(returning_, id);
-    outside_.control->restart(id);
-}
-
-void nemesis::pause(node_id id) { outside_.control->pause(id); }
-
-void nemesis::resume(node_id id) {
-    std::erase_if(stalls_, [id](const auto& each) { return each.first == id; });
-    outside_.control->resume(id);
-}
-
-void nemesis::stall(node_id id, duration time) {
-    pause(id);
-    stalls_.emplace_back(id, later(outside_.now(), time));
-}
-
-/// Returns the remaining pause of a node that paused at a site. The message at that site and those
-/// sent by the current handler are held for this long.
-duration nemesis::stalled_for(node_id here) const {
-    const time_point now = outside_.now();
-    for (const auto& [node, until] : stalls_) {
-        if (node == here && until > now) return until - now;
-    }
-    return duration{0};
 }
 
 void nemesis::lift(fault_kind kind) {
@@ -326,10 +292,7 @@ void nemesis::resolve(bool crash) {
         }
         return;
     }
-    returning_.clear();
-    for (const node_id id : std::exchange(crashed_, {})) {
-        if (!outside_.control->is_up(id)) outside_.control->restart(id);
-    }
+    nodes_.restart_all();
 }
 
 void nemesis::settle() {

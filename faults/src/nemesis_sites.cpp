@@ -79,7 +79,7 @@ passing nemesis::passing_of(node_id here, direction way, const envelope& message
     return {here, way, message, site, random_, rewrites_, active_, settling_, outside_.now()};
 }
 
-bool nemesis::may_suffer(const passing& context, bool at_node) const {
+bool nemesis::may_affect(const passing& context, bool at_node) const {
     if (context.message.channel.hash == membership_channel.hash && !plan_->membership) return false;
     if (at_node) return plan_->covers(context.here);
     return plan_->covers(context.message.source.node) ||
@@ -87,7 +87,7 @@ bool nemesis::may_suffer(const passing& context, bool at_node) const {
 }
 
 /// Returns the nodes that the action makes faulty. Valid until the next call.
-std::span<const node_id> nemesis::struck_by(const site_action& action, const passing& context) {
+std::span<const node_id> nemesis::affected_by(const site_action& action, const passing& context) {
     if (!action.form->at_node() || !row_of(action.kind).makes_faulty) return {};
     if (action.arguments.groups.empty()) return {&context.here, 1};
     targets_ = action.arguments.groups.front();
@@ -96,7 +96,7 @@ std::span<const node_id> nemesis::struck_by(const site_action& action, const pas
 }
 
 /// Whether an action for `place` applies `here`. Node faults also apply at disk operations.
-static bool is_met_at(site_place here, site_place place) {
+static bool applies_at(site_place here, site_place place) {
     const bool at_disk = here == site_place::disk || here == site_place::writing;
     return place == here || (at_disk && place >= site_place::node && place < here) ||
            (here == site_place::node && place >= here && place <= site_place::moment) ||
@@ -108,8 +108,7 @@ static bool is_met_at(site_place here, site_place place) {
 bool nemesis::is_unobservable(action_id id, const site_action& action, const passing& context) {
     if (outside_.observable == nullptr || action.arguments.time != duration{0}) return false;
     if (!action.form->at_node())
-        return !context.message.is_letter &&
-               std::ranges::count(crashed_, context.message.link_to) != 0;
+        return !context.message.is_letter && nodes_.is_crashed(context.message.link_to);
     if (action.kind != fault_kind::crash || !waits_.empty()) return false;
     // These are in the trace before they are done.
     const bool is_recorded =
@@ -126,10 +125,10 @@ void nemesis::permit(const passing& context, site_place here,
     for (const auto& alternative : alternatives_) {
         const site_action& action = *alternative.second;
         const auto precedes = [&](const site_action* each) { return combines(*each, action); };
-        if (!is_met_at(here, action.form->place) ||
+        if (!applies_at(here, action.form->place) ||
             (!restarts_offered_ && action.form->place == site_place::moment) ||
             !std::ranges::all_of(answers, precedes) ||
-            !budget_.permits(action.kind, struck_by(action, context)) ||
+            !budget_.permits(action.kind, affected_by(action, context)) ||
             !action.form->fits(action.arguments, context))
             continue;
         // In the settle phase a partition loses one message, as an omission does.
@@ -145,7 +144,7 @@ void nemesis::permit(const passing& context, site_place here,
 /// Calls the chooser until it has no more answers, and adds their effects to `sum`.
 void nemesis::decide(const site& point, const passing& context, site_place here, disposition& sum) {
     const bool at_node = here >= site_place::node;
-    const bool offers = !sum.dropped && !alternatives_.empty() && may_suffer(context, at_node);
+    const bool offers = !sum.dropped && !alternatives_.empty() && may_affect(context, at_node);
     // Collect all answers first: applying one may reach other sites.
     std::vector<const site_action*> answers;
     for (;;) {
@@ -156,7 +155,7 @@ void nemesis::decide(const site& point, const passing& context, site_place here,
         const site_action* const action = actions_.find(answer);
         if (action == nullptr) continue;
         answers.push_back(action);
-        budget_.take(action->kind, struck_by(*action, context));
+        budget_.take(action->kind, affected_by(*action, context));
         unobservable_ = 0;
         if (outside_.arrivals != nullptr) outside_.arrivals->deviated(context.here);
     }
@@ -215,8 +214,8 @@ disposition nemesis::answer(node_id here, direction way, const envelope& message
                site_place::leaving, sum);
     }
     if (arrives && !sum.dropped && (sites_.nodes || sites_.arrivals)) happened(label_of(message));
-    if (!sum.dropped && !stalls_.empty()) {
-        const duration stall_time = stalled_for(here);
+    if (!sum.dropped && nodes_.any_stalled()) {
+        const duration stall_time = nodes_.stalled_for(here);
         if (stall_time > duration{0}) add(sum, disposition::hold(stall_time, "paused"));
     }
     return sum;
@@ -265,7 +264,7 @@ void nemesis::at_timer(node_id here, const envelope& timer) {
         if (!outside_.control->is_up(here)) return;
     }
     happened(event);
-    if (stalled_for(here) > duration{0}) event_.reset();  // it is not handled yet
+    if (nodes_.stalled_for(here) > duration{0}) event_.reset();  // it is not handled yet
 }
 
 void nemesis::before_local(const envelope& message) {
@@ -337,13 +336,13 @@ void nemesis::at_disk(node_id here, disk_operation& operation) {
     }
     if (operation.unsynced ? sites_.unsynced : sites_.disks) choose_at_disk(here, operation);
     if (!operation.awaited || operation.unsynced) return;
-    const duration stall_time = stalled_for(here);
+    const duration stall_time = nodes_.stalled_for(here);
     const duration time = std::max(operation.delay, stall_time);
     node* const target = time > duration{0} ? outside_.find(here) : nullptr;
     if (target == nullptr || target->delay_fiber(time) || operation.delay <= stall_time) return;
     // A handler cannot be suspended, so stall the whole node.
     stall(here, operation.delay);
-    inject_after(operation.delay, partita::resume(here.name()));
+    resume_after(here, operation.delay);
 }
 
 void nemesis::choose_at_disk(node_id here, disk_operation& operation) {
@@ -373,13 +372,13 @@ void nemesis::choose_between_events(const std::string& event, std::uint64_t ordi
 }
 
 /// Visits the final site of each running node. Returns true if one crashed.
-bool nemesis::strike_at_end() {
+bool nemesis::choose_at_end() {
     if (!settling_ || !sites_.nodes || std::exchange(ended_, true)) return false;
-    const std::uint64_t old_crashes = crashes_ever_;
+    const std::uint64_t old_crashes = nodes_.crash_count();
     restarts_offered_ = false;  // nothing happened since the last event
     choose_between_events("end", 1);
     restarts_offered_ = true;
-    return crashes_ever_ != old_crashes;
+    return nodes_.crash_count() != old_crashes;
 }
 
 duration nemesis::before_command(std::uint64_t number) {

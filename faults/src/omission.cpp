@@ -52,7 +52,7 @@ constexpr std::array omission_sites{
               .argument = fault_word::none,
               .required = false,
               .own = nullptr,
-              .about = "it is lost",
+              .about = "the message is lost",
               .offered = offered_by_size<fault_kind::omission>,
               .fits = fits_every_message,
               .act = [](const fault_arguments&, const passing&,

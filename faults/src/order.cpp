@@ -6,7 +6,7 @@ namespace partita {
 namespace {
 
 constexpr std::array order_sites =
-    waits_of("hold", "it waits, and what follows it in its lane, until that has happened");
+    waits_of("hold", "holds the message and later ones in its lane until the event");
 
 }  // namespace
 

@@ -18,7 +18,7 @@ constexpr std::array overlay_windows{
                 .words = {fault_word::node, fault_word::own, fault_word::none},
                 .own = &overlay_word,
                 .usual_time = {},
-                .about = "the node has all move to another overlay",
+                .about = "the node switches the cluster to another overlay",
                 .effect = on_nodes{[](const fault_arguments& words, nemesis& injector) {
                                        injector.change_overlay(words.node, words.text);
                                    },

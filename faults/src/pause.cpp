@@ -29,10 +29,9 @@ constexpr std::array pause_sites{
               .fits = fits_every_message,
               .act =
                   [](const fault_arguments& words, const passing& context, nemesis& injector) {
-                      const std::string node = context.here.name();
-                      injector.note("pause " + node);
+                      injector.note("pause " + context.here.name());
                       injector.stall(context.here, words.time);
-                      injector.inject_after(words.time, resume(node));
+                      injector.resume_after(context.here, words.time);
                       return disposition::pass();
                   },
               .weaker =

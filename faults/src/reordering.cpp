@@ -36,7 +36,7 @@ constexpr std::array reordering_sites{
               .argument = fault_word::time,
               .required = true,
               .own = nullptr,
-              .about = "only it is late; others overtake it",
+              .about = "delays only this message; others overtake it",
               .offered = offered_by_own_size<fault_kind::reordering>,
               .fits = fits_every_message,
               .act = [](const fault_arguments& words, const passing&,

@@ -64,7 +64,7 @@ constexpr std::array writeback_windows{
                 .words = {fault_word::node, fault_word::none, fault_word::none},
                 .own = nullptr,
                 .usual_time = {},
-                .about = "a crash of the node leaves all that it did to its files, synced or not",
+                .about = "all file changes survive a crash of the node, synced or not",
                 .effect = on_disk{[](const fault_arguments&, disk_operation& operation) {
                     if (operation.unsynced) keep(operation, {{}});
                 }},

@@ -238,6 +238,8 @@ struct read_fault {
     [[nodiscard]] bool acts() const {
         return std::holds_alternative<Effect>(form->effect);
     }
+    /// The fault that ends this one.
+    [[nodiscard]] read_fault ending() const;
     /// Every node it names.
     [[nodiscard]] std::vector<node_id> nodes() const;
     /// The nodes that it makes faulty: for a partition, all outside the largest group.

@@ -11,6 +11,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/message_waits.hpp>
+#include <partita/faults/node_faults.hpp>
 #include <partita/runtime/ports.hpp>
 #include <partita/runtime/running_node.hpp>
 #include <partita/schedules/chooser.hpp>
@@ -110,15 +111,16 @@ class nemesis final : private event_gate {
 
     // Operations used by the rows of the fault table.
     [[nodiscard]] node_control_port& control() { return *outside_.control; }
-    void crash(node_id);
-    void restart(node_id);
-    void pause(node_id);
-    void resume(node_id);
+    void crash(node_id id) { nodes_.crash(id); }
+    void restart(node_id id) { nodes_.restart(id); }
+    void pause(node_id id) { nodes_.pause(id); }
+    void resume(node_id id) { nodes_.resume(id); }
     /// Pauses the node. Messages sent by its current handler are held for the duration.
-    void stall(node_id, duration);
+    void stall(node_id id, duration time) { nodes_.stall(id, time); }
     /// Makes the node switch the cluster to another overlay. No effect if it is down.
     void change_overlay(node_id, std::string_view overlay);
     void inject_after(duration, fault_step);
+    void resume_after(node_id, duration);
     /// Ends the most recent fault after the duration.
     void end_after(duration, const fault_step& fault);
     /// For a receive hook: holds a message until its node receives `other` or the settle phase
@@ -129,11 +131,13 @@ class nemesis final : private event_gate {
     /// Counts the node as faulty regardless of the chooser's answers.
     void expect_faulty(node_id id) { budget_.strike(id); }
     /// Restarts the node when the world is quiescent.
-    void restart_when_quiet(node_id id) { returning_.push_back(id); }
+    void restart_when_quiet(node_id id) { nodes_.restart_when_quiet(id); }
     /// Crashes the node if it is up, and restarts it before any other event.
-    void restart_at_once(node_id);
+    void restart_at_once(node_id id) { nodes_.restart_at_once(id); }
     /// Whether the node is down and will restart when the world is quiescent.
-    [[nodiscard]] bool returns_when_quiet(node_id) const;
+    [[nodiscard]] bool returns_when_quiet(node_id id) const {
+        return nodes_.returns_when_quiet(id);
+    }
     /// Call when quiescent. Releases the oldest held message, or else restarts a node, or crashes
     /// one if the chooser decides so. Returns false if there was nothing to do.
     bool when_quiet();
@@ -173,18 +177,19 @@ class nemesis final : private event_gate {
     void choose_at_disk(node_id, disk_operation&);
     void choose_between_sent_to(const envelope&);
     void choose_at_moment(node_id, const site&, const envelope&);
-    [[nodiscard]] bool strike_at_end();
+    [[nodiscard]] bool choose_at_end();
     /// Visits a site of each running node. Only whole-node faults apply there.
     void choose_between_events(const std::string& event, std::uint64_t ordinal);
     void permit(const passing&, site_place here, std::span<const site_action* const> answers);
     [[nodiscard]] bool is_unobservable(action_id, const site_action&, const passing&);
     void decide(const site&, const passing&, site_place here, disposition& sum);
     void decide(const site&, const passing&, site_place here);
-    [[nodiscard]] bool may_suffer(const passing&, bool at_node) const;
-    [[nodiscard]] std::span<const node_id> struck_by(const site_action&, const passing&);
+    [[nodiscard]] bool may_affect(const passing&, bool at_node) const;
+    [[nodiscard]] std::span<const node_id> affected_by(const site_action&, const passing&);
     void changed(fault_kind);
     [[nodiscard]] disposition lasting(const passing&);
-    [[nodiscard]] duration stalled_for(node_id) const;
+    /// Like inject(), but records an error in the trace.
+    void apply(const read_fault&);
     void begin(const read_fault&);
     void end(const read_fault&);
     void fit(const read_fault&, bool enabled);
@@ -205,20 +210,16 @@ class nemesis final : private event_gate {
     bool restarts_offered_ = true;
     time_point back_at_{};  // restart time of nodes that crashed before a command
     time_point last_fault_{};
-    std::vector<node_id> crashed_;
-    std::vector<node_id> returning_;  // restart when quiescent
-    std::map<node_id, std::uint64_t> last_crashes_;
-    std::uint64_t crashes_ever_ = 0;
     bool acting_ = false;           // applying a chosen action, which is already counted
-    std::vector<node_id> targets_;  // scratch of struck_by()
+    std::vector<node_id> targets_;  // scratch of affected_by()
     message_waits waits_;
+    node_faults nodes_{outside_, waits_};
     std::vector<std::pair<node_id, site_id>> awaited_;  // by hold()
     std::optional<event_label> event_;                  // the current event, for after_event()
     std::vector<node_id> sent_to_;                      // destinations during event_
     event_counts ordinals_;                             // sorted
     digest_table<std::uint64_t> last_offers_;           // by node and crash: the moment
     std::uint32_t unobservable_ = 0;
-    std::vector<std::pair<node_id, time_point>> stalls_;  // nodes paused at a site, until when
     random_source random_;
 };
 
