@@ -1,15 +1,16 @@
-# partita_add_library(NAME [INTERNAL] [PRECOMPILED trials] [PUBLIC target...] [PRIVATE target...]
-#                     [PRIVATE_HEADERS target...])
+# partita_add_library(NAME [INTERNAL] [COLD] [PRECOMPILED trials] [PUBLIC target...]
+#                     [PRIVATE target...] [PRIVATE_HEADERS target...])
 #
-# One folder, one static library: partita_NAME, used everywhere as partita::NAME. Public headers are
-# include/**/*.hpp, sources src/**/*.cpp. The targets linked are all that the folder may include, so
-# the link graph is the include law. PRIVATE_HEADERS are header-only third parties that no public
-# header mentions: a user of the installed package does not need them. The headers of an INTERNAL
-# library are for this project alone, and are not installed. PRECOMPILED trials: most of its units
-# are about applications under test.
+# Builds the current folder as the static library partita::NAME, from include/**/*.hpp and
+# src/**/*.cpp. The folder can include only the headers of the targets that it links.
+#
+#     INTERNAL            the headers are not installed
+#     COLD                not in the inner loop of a search: -O1 is enough, and compiles faster
+#     PRECOMPILED trials  precompile the application API as well as the standard headers
+#     PRIVATE_HEADERS     header-only libraries that users of the installed package do not need
 function(partita_add_library name)
     cmake_parse_arguments(
-        PARSE_ARGV 1 arg "INTERNAL" "PRECOMPILED" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
+        PARSE_ARGV 1 arg "INTERNAL;COLD" "PRECOMPILED" "PUBLIC;PRIVATE;PRIVATE_HEADERS")
     set(include_root ${CMAKE_CURRENT_SOURCE_DIR}/include)
     if(arg_INTERNAL AND NOT EXISTS ${include_root})
         # Headers are next to the sources, and are included by their path: <cli/options/files.hpp>.
@@ -29,6 +30,9 @@ function(partita_add_library name)
         endforeach()
         target_compile_definitions(${target} PRIVATE PARTITA_VERSION="${PROJECT_VERSION}")
         partita_set_build_options(${target} STRICT)
+        if(arg_COLD AND PROJECT_IS_TOP_LEVEL AND NOT PARTITA_PRECOMPILE)
+            target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O1>)
+        endif()
         if(arg_PRECOMPILED STREQUAL trials)
             partita_precompile(
                 ${target} trials
@@ -68,6 +72,19 @@ function(partita_add_library name)
     if(PARTITA_HEADER_CHECKS)
         partita_check_headers(${name})
     endif()
+endfunction()
+
+# partita_add_bundle(NAME library...)
+#
+# The target and package component partita::NAME, which only links those libraries.
+function(partita_add_bundle name)
+    list(TRANSFORM ARGN PREPEND partita:: OUTPUT_VARIABLE libraries)
+    add_library(partita_${name} INTERFACE)
+    add_library(partita::${name} ALIAS partita_${name})
+    set_target_properties(partita_${name} PROPERTIES EXPORT_NAME ${name})
+    target_link_libraries(partita_${name} INTERFACE ${libraries})
+    set_property(GLOBAL APPEND PROPERTY PARTITA_LIBRARIES ${name})
+    set_property(GLOBAL APPEND PROPERTY PARTITA_COMPONENTS ${name})
 endfunction()
 
 # partita_set_build_options(TARGET [STRICT])

@@ -1,2 +1,2 @@
 partita_add_library(
-    corpus PUBLIC partita::schedules PRIVATE SQLite::SQLite3 OpenSSL::Crypto)
+    corpus COLD PUBLIC partita::schedules PRIVATE SQLite::SQLite3 OpenSSL::Crypto)

@@ -1,3 +1,4 @@
 # Each example is a project of its own that also builds as part of this one.
 add_subdirectory(checker)
 add_subdirectory(consumer)
+add_subdirectory(simulation)

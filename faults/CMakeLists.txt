@@ -1,1 +1,2 @@
-partita_add_library(faults PUBLIC partita::runtime partita::schedules rapidcheck)
+partita_add_library(nemesis PUBLIC partita::actors partita::schedules rapidcheck)
+partita_add_bundle(faults nemesis runtime)

@@ -1,5 +1,3 @@
-partita_add_library(
-    runtime
-    PUBLIC partita::text
-    PRIVATE Boost::context OpenSSL::SSL OpenSSL::Crypto PkgConfig::libzstd PkgConfig::libxxhash
-            Threads::Threads)
+partita_add_library(actors PUBLIC partita::text PRIVATE Boost::context Threads::Threads)
+add_subdirectory(sockets)
+partita_add_bundle(runtime actors sockets)

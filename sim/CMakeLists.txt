@@ -1,1 +1,2 @@
-partita_add_library(sim PUBLIC partita::runtime partita::schedules)
+partita_add_library(world PUBLIC partita::actors partita::schedules)
+partita_add_bundle(sim world runtime)

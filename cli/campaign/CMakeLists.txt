@@ -1,4 +1,4 @@
 partita_add_library(
-    campaign INTERNAL PRECOMPILED trials
+    campaign INTERNAL COLD PRECOMPILED trials
     PUBLIC partita::searches partita::corpus
     PRIVATE_HEADERS CLI11::CLI11)

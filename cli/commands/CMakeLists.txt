@@ -1,5 +1,5 @@
 partita_add_library(
-    commands INTERNAL PRECOMPILED trials
+    commands INTERNAL COLD PRECOMPILED trials
     PUBLIC partita::searches
     PRIVATE partita::campaign partita::cluster partita::nodes
     PRIVATE_HEADERS CLI11::CLI11)

@@ -1,6 +1,6 @@
 # run_program with everything: stock applications, studies and discovery.
 partita_add_library(
-    cli PRECOMPILED trials
+    cli COLD PRECOMPILED trials
     PUBLIC partita::applications partita::testing
     PRIVATE partita::commands partita::discovery partita::studies)
 target_include_directories(

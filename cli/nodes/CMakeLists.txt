@@ -1,4 +1,4 @@
 partita_add_library(
-    nodes INTERNAL PRECOMPILED trials
+    nodes INTERNAL COLD PRECOMPILED trials
     PUBLIC partita::options
     PRIVATE prometheus-cpp::pull)

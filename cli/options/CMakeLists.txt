@@ -1,4 +1,4 @@
 partita_add_library(
-    options INTERNAL PRECOMPILED trials
+    options INTERNAL COLD PRECOMPILED trials
     PUBLIC partita::report partita::workers
     PRIVATE_HEADERS CLI11::CLI11)

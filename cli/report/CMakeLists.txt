@@ -1,3 +1,3 @@
 partita_add_library(
-    report INTERNAL PRECOMPILED trials PUBLIC partita::trials partita::corpus
+    report INTERNAL COLD PRECOMPILED trials PUBLIC partita::trials partita::corpus
     PRIVATE pugixml::pugixml)

@@ -1,1 +1,2 @@
-partita_add_library(testing PRECOMPILED trials PUBLIC partita::trials PRIVATE partita::options)
+partita_add_library(
+    testing COLD PRECOMPILED trials PUBLIC partita::trials PRIVATE partita::options)

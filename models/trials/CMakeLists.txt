@@ -1,4 +1,6 @@
 partita_add_library(
-    trials
-    PUBLIC partita::schedules partita::runtime partita::sim partita::faults partita::checkers
+    simulation
+    PUBLIC partita::world partita::nemesis partita::checkers
     PRIVATE rapidcheck)
+add_subdirectory(../asking ../asking)
+partita_add_bundle(trials simulation asking sim faults)

@@ -1,1 +1,2 @@
-partita_add_library(discovery PUBLIC partita::runtime PRIVATE PkgConfig::libcares CURL::libcurl)
+partita_add_library(
+    discovery COLD PUBLIC partita::runtime PRIVATE PkgConfig::libcares CURL::libcurl)

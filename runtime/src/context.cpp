@@ -64,7 +64,7 @@ envelope_ptr context::make_envelope(const message_type* type) {
 
 void context::send_envelope(actor_id target, envelope_ptr&& message, const send_options& options) {
     // Wait before sending, so that even a fiber's first message finds buffer space.
-    if (home_->delivery && target.node != home_->id) cell_->wait_for_room(*home_, target, options);
+    if (home_->delivery && target.node != home_->id) cell_->wait_for_space(*home_, target, options);
     home_->send(cell_->id, target, std::move(message), options);
     if (target.node != home_->id) cell_->hold_back(*home_, target, options);
 }

@@ -6,9 +6,9 @@
 
 #include <partita/runtime/prefetch.hpp>
 
+#include <partita/runtime/detail/delivery_stamp.hpp>
 #include "broadcast/broadcast_layer.hpp"
-#include "delivery_layer.hpp"
-#include "delivery_stamp.hpp"
+#include "delivery/layer.hpp"
 #include "node_messages.hpp"
 
 namespace partita {
@@ -198,7 +198,7 @@ void live_node::watch(node_id other) {
     trees().watch(other, false);
 }
 
-bool live_node::concerns_somebody(node_id other) const {
+bool live_node::is_watched_by_actors(node_id other) const {
     return monitors.concern(other) || (linked && linked->concern(other));
 }
 
@@ -209,7 +209,7 @@ void live_node::lost(node_id other) {
 
 bool live_node::doubts(node_id other) {
     const bool may_be_up = !overlay->knows_all() || peers.may_part(other);
-    if (!may_be_up || options.thread != 0 || !concerns_somebody(other)) return false;
+    if (!may_be_up || options.thread != 0 || !is_watched_by_actors(other)) return false;
     trees().watch(other, true);
     return true;
 }

@@ -10,7 +10,7 @@
 
 #include <partita/runtime/interposition.hpp>
 
-#include "actor_table.hpp"
+#include "actors/actor_table.hpp"
 #include "node_core.hpp"
 #include "node_held.hpp"
 #include "node_links.hpp"
@@ -60,7 +60,7 @@ class live_node final : public running_node, public node_core {
     void lose_waiting();
     void neighbours_changed() override;
     void watch(node_id) override;
-    [[nodiscard]] bool concerns_somebody(node_id) const override;
+    [[nodiscard]] bool is_watched_by_actors(node_id) const override;
     /// Notifies local monitors and links that a node is down.
     void lost(node_id);
     /// Called when a connection ends. Returns true, and starts probing, if the node may still be up

@@ -2,7 +2,7 @@
 
 #include <partita/runtime/running_node.hpp>
 
-#include "delivery_layer.hpp"
+#include "delivery/layer.hpp"
 #include "live_node.hpp"
 #include "overlays/membership_actor.hpp"
 

@@ -54,7 +54,7 @@ class node_core {
     /// Requests a notification when the node goes down.
     virtual void watch(node_id) = 0;
     /// Whether a monitor or link exists between this node and that one.
-    [[nodiscard]] virtual bool concerns_somebody(node_id) const = 0;
+    [[nodiscard]] virtual bool is_watched_by_actors(node_id) const = 0;
 
     /// Sends a runtime message, on the default channel unless `settings` names another.
     template <described T>

@@ -65,7 +65,7 @@ bool node_held::release(std::uint64_t ticket) {
             entry.ticket.reset();
             found = true;
         }
-        let_go(each);
+        send_held(each);
     }
     std::erase_if(lanes_, [](const auto& each) {
         return each.first.alone != 0 && each.second.waiting.empty();
@@ -75,7 +75,7 @@ bool node_held::release(std::uint64_t ticket) {
 
 /// Schedules the leading messages that have no ticket. The lane stays occupied, so that a message
 /// arriving at this instant cannot overtake them.
-void node_held::let_go(lane& queue) {
+void node_held::send_held(lane& queue) {
     const time_point now = home_.outside.clock->now();
     while (!queue.waiting.empty() && !queue.waiting.front().ticket) {
         waiting_envelope first = std::move(queue.waiting.front());

@@ -56,7 +56,7 @@ class node_held {
     };
     [[nodiscard]] lane_name name_of(const envelope&) const;
     void give_to_clock(lane&, duration wait, envelope_ptr);
-    void let_go(lane&);
+    void send_held(lane&);
 
     node_core& home_;
     std::map<lane_name, lane> lanes_;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "actor_cell.hpp"
+#include "actors/actor_cell.hpp"
 #include "node_messages.hpp"
 
 namespace partita::detail {

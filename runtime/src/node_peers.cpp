@@ -77,14 +77,14 @@ void peer_table::each_callback(const Call& call) {
     }
 }
 
-void peer_table::tell_up(node_id id, std::optional<std::uint64_t> channel) {
+void peer_table::notify_up(node_id id, std::optional<std::uint64_t> channel) {
     each_callback([&](const callback& each) {
         if (each.up && each.wants(id, channel)) each.up(id);
     });
 }
 
-void peer_table::tell_down(node_id id, std::optional<std::uint64_t> channel,
-                           std::string_view reason) {
+void peer_table::notify_down(node_id id, std::optional<std::uint64_t> channel,
+                             std::string_view reason) {
     each_callback([&](const callback& each) {
         if (each.down && each.wants(id, channel)) each.down(id, reason);
     });
@@ -95,12 +95,12 @@ void peer_table::tell_down(node_id id, std::optional<std::uint64_t> channel,
 actor_id node_peers::manager() const { return actor_id::named(home_.id, membership_name); }
 
 template <described Event>
-void node_peers::tell_manager(const Event& event) {
+void node_peers::notify_manager(const Event& event) {
     if (home_.overlay->dynamic()) home_.send_plain(manager(), manager(), event);
 }
 
 void node_peers::contact_known(const std::string& address, node_id peer) {
-    tell_manager(membership_contact{address, peer});
+    notify_manager(membership_contact{address, peer});
 }
 
 void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
@@ -108,25 +108,25 @@ void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
     if (home_.moves) home_.moves->parted.erase(peer.id);
     tell(node_up{peer.id, incarnation});
     // Only the first thread notifies the membership actor.
-    if (home_.options.thread == 0) tell_manager(membership_peer_up{peer, incarnation});
-    table_.tell_up(peer.id, {});
+    if (home_.options.thread == 0) notify_manager(membership_peer_up{peer, incarnation});
+    table_.notify_up(peer.id, {});
 }
 
 void node_peers::down(node_id peer, std::string_view reason) {
     const bool was_up = table_.contains(peer);
     if (was_up) forget(peer, reason);
     if (home_.options.thread != 0) return;  // as in up()
-    if (reason == nobody_asks) return tell_manager(membership_peer_parted{peer});
-    if (was_up || home_.overlay->writes_letters()) tell_manager(membership_peer_down{peer});
+    if (reason == nobody_asks) return notify_manager(membership_peer_parted{peer});
+    if (was_up || home_.overlay->writes_letters()) notify_manager(membership_peer_down{peer});
 }
 
 void node_peers::channel_up(node_id peer, std::uint64_t channel) {
-    if (table_.add_channel(peer, channel)) table_.tell_up(peer, channel);
+    if (table_.add_channel(peer, channel)) table_.notify_up(peer, channel);
 }
 
 bool node_peers::channel_down(node_id peer, std::uint64_t channel) {
     if (!table_.remove_channel(peer, channel)) return false;
-    table_.tell_down(peer, channel, "connection lost");
+    table_.notify_down(peer, channel, "connection lost");
     return table_.contains(peer) && table_.channels_of(peer).empty();
 }
 
@@ -134,14 +134,14 @@ void node_peers::forget(node_id peer, std::string_view reason) {
     const std::vector<std::uint64_t> channels = table_.channels_of(peer);
     if (!table_.remove(peer)) return;
     tell(node_down{peer, std::string(reason)});
-    for (const std::uint64_t channel : channels) table_.tell_down(peer, channel, reason);
-    table_.tell_down(peer, {}, reason);
+    for (const std::uint64_t channel : channels) table_.notify_down(peer, channel, reason);
+    table_.notify_down(peer, {}, reason);
 }
 
 // ---- membership --------------------------------------------------------------------------------
 
 void node_peers::join(const peer_spec& contact) {
-    if (home_.overlay->dynamic()) return tell_manager(membership_join{contact, duration{0}});
+    if (home_.overlay->dynamic()) return notify_manager(membership_join{contact, duration{0}});
     const overlay_actions actions = home_.overlay->handle(join_asked{contact});
     for (const peer_spec& each : actions.connect)
         home_.outside.connections->connect(home_.id, each);
@@ -149,7 +149,7 @@ void node_peers::join(const peer_spec& contact) {
 }
 
 void node_peers::leave(node_id peer) {
-    if (home_.overlay->dynamic()) return tell_manager(membership_leave{peer});
+    if (home_.overlay->dynamic()) return notify_manager(membership_leave{peer});
     const overlay_actions actions = home_.overlay->handle(leave_asked{peer});
     for (const node_id each : actions.disconnect) {
         home_.outside.connections->disconnect(home_.id, each);

@@ -38,8 +38,8 @@ class peer_table {
     event_handle on_up(up_callback, const event_filter&);
     event_handle on_down(down_callback, const event_filter&);
     bool cancel(event_handle handle) { return callbacks_.erase(handle.value) != 0; }
-    void tell_up(node_id, std::optional<std::uint64_t> channel);
-    void tell_down(node_id, std::optional<std::uint64_t> channel, std::string_view reason);
+    void notify_up(node_id, std::optional<std::uint64_t> channel);
+    void notify_down(node_id, std::optional<std::uint64_t> channel, std::string_view reason);
 
    private:
     struct entry {
@@ -108,7 +108,7 @@ class node_peers {
     /// The membership actor, which exists only for dynamic overlays.
     [[nodiscard]] actor_id manager() const;
     template <described Event>
-    void tell_manager(const Event&);
+    void notify_manager(const Event&);
     void ask_for_all();
 
     node_core& home_;

@@ -8,7 +8,7 @@
 #include <partita/runtime/stack_pool.hpp>
 #include <partita/text/digest_table.hpp>
 
-#include "actor_cell.hpp"
+#include "actors/actor_cell.hpp"
 #include "live_node.hpp"
 
 namespace partita {

@@ -14,10 +14,10 @@ namespace {
 // JSON strings must be UTF-8, but schedule words may hold any bytes. An invalid byte B >= 0x80 is
 // encoded as the private-use character U+EF00 + B. If the word itself contains such a character,
 // its bytes are encoded too, to avoid ambiguity.
-constexpr char32_t byte_letters = 0xef00;
+constexpr char32_t byte_code_points = 0xef00;
 
 bool stands_for_byte(char32_t character) {
-    return character >= byte_letters + 0x80 && character <= byte_letters + 0xff;
+    return character >= byte_code_points + 0x80 && character <= byte_code_points + 0xff;
 }
 
 std::string json_word(std::string_view word) {
@@ -30,7 +30,7 @@ std::string json_word(std::string_view word) {
         if (is_literal) {
             text += word.substr(0, size);
         } else {
-            append_utf8(text, byte_letters + static_cast<unsigned char>(word.front()));
+            append_utf8(text, byte_code_points + static_cast<unsigned char>(word.front()));
         }
         word.remove_prefix(size);
     }
@@ -45,7 +45,7 @@ std::string plain_word(std::string_view text) {
         const utf8_letter character = first_letter(text);
         const std::size_t size = std::max<std::size_t>(character.size, 1);
         if (stands_for_byte(character.code)) {
-            word += static_cast<char>(character.code - byte_letters);
+            word += static_cast<char>(character.code - byte_code_points);
         } else {
             word += text.substr(0, size);
         }

@@ -163,20 +163,19 @@ class line_lexer {
     bool bare_allows(std::size_t size) {
         const auto byte = line_.substr(offset_, 1);
         if (size == 0) {
-            return refuse(
-                offset_,
-                "expected UTF-8; other bytes stand only in quotes, as \\xHH, found " + shown(byte));
+            return refuse(offset_, "expected UTF-8; other bytes must be quoted, as \\xHH, found " +
+                                       shown(byte));
         }
         if (is_control(byte[0])) {
-            return refuse(
-                offset_, "control characters stand only in quotes, as \\xHH, found " + shown(byte));
+            return refuse(offset_,
+                          "control characters must be quoted, as \\xHH, found " + shown(byte));
         }
         if (byte == "\"") {
-            return refuse(offset_, "a quote stands only at the start and the end of a word");
+            return refuse(offset_, "a quote may appear only at the start and the end of a word");
         }
         if (byte == "#") {
             return refuse(offset_,
-                          "expected a blank before # (a word with # in it stands in quotes)");
+                          "expected a blank before # (a word with # in it must be quoted)");
         }
         return true;
     }
@@ -188,7 +187,7 @@ class line_lexer {
             if (at_end()) {
                 return refuse(begin, "the quote that begins here is not closed on this line");
             }
-            if (!(next_is('\\') ? read_escape(text) : read_quoted_letter(text))) {
+            if (!(next_is('\\') ? read_escape(text) : read_quoted_character(text))) {
                 return false;
             }
         }
@@ -196,11 +195,11 @@ class line_lexer {
         return push(word_kind::quoted, std::move(text), begin);
     }
 
-    bool read_quoted_letter(std::string& text) {
+    bool read_quoted_character(std::string& text) {
         const char byte = line_[offset_];
         if (is_control(byte) && byte != '\t') {
             return refuse(
-                offset_, "control characters stand in quotes as \\xHH, found " + shown({&byte, 1}));
+                offset_, "control characters must be written as \\xHH, found " + shown({&byte, 1}));
         }
         text.push_back(byte);
         ++offset_;

@@ -36,7 +36,7 @@ bool same_failure(const violation& left, const violation& right) {
 trial_report runner::run_one(const trial_request& request) {
     std::optional<trial_report> report;
     run({&request, 1}, [&](std::size_t, const trial_report& outcome) { report = outcome; });
-    if (!report) throw trial_diverged("this runner runs no more trials");
+    if (!report) throw trial_diverged("this runner has stopped");
     return std::move(*report);
 }
 

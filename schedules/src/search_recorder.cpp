@@ -123,7 +123,7 @@ void recorder::record(const decision_set& decisions, const trial_report& report)
     }
     count(decisions, report);
     if (report.verdict == verdict::violated) keep_if_minimal(decisions, report);
-    tell_progress();
+    report_progress();
 }
 
 void recorder::keep_if_minimal(const decision_set& decisions, const trial_report& report) {
@@ -153,7 +153,7 @@ void recorder::note_tried(const decision& last) {
     sums.tried.push_back(last);
 }
 
-void recorder::tell_progress() const {
+void recorder::report_progress() const {
     if (!on_progress_ || sums.by_decisions.empty()) return;
     const std::uint64_t total = std::min(trials_expected_, options_.trials_max);
     const auto decisions = static_cast<std::uint32_t>(sums.by_decisions.size() - 1);

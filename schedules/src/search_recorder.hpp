@@ -68,7 +68,7 @@ class recorder {
     void count(const decision_set&, const trial_report&);
     void keep_if_minimal(const decision_set&, const trial_report&);
     /// Call last: the progress function may throw `interrupted`.
-    void tell_progress() const;
+    void report_progress() const;
 
     /// No more trials may be run.
     [[nodiscard]] bool stopped() const { return stopped_; }

@@ -51,7 +51,7 @@ std::string estimate(const std::vector<double>& sizes, std::uint64_t trials) {
     const auto count =
         static_cast<std::size_t>(std::find(sizes.begin(), sizes.end(), 0.0) - sizes.begin());
     const std::size_t group_size = count / groups;
-    if (group_size == 0) return "a sample too small to say of how many schedules";
+    if (group_size == 0) return "a sample too small to estimate the number of schedules";
     for (std::size_t index = 0; index < group_size * groups; ++index)
         sums[index % groups] += sizes[index];
     const double mean =
@@ -121,7 +121,7 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
                 record.count(set, report);
                 if (report.verdict == verdict::violated)
                     failures.push_back(detail::kept_trial(set, report));
-                record.tell_progress();
+                record.report_progress();
             };
             record.attempt([&] { batch.run(take); });
         }

@@ -323,7 +323,7 @@ class worklist_search {
             failed_.push_back(detail::kept_trial(omissions, report));
         }
         add_work(trace, omissions, messages_in(report.sites, protocol_.background));
-        recorder_.tell_progress();
+        recorder_.report_progress();
     }
 
     /// Queues a trial that has new types, unless a queued trace has the same ones.

@@ -181,14 +181,14 @@ class text_parser {
             } else if (each.kind == word_kind::close_brace) {
                 if (open.empty()) {
                     return refuse(each.column,
-                                  "a } that no { opens (as a plain word it stands in quotes)");
+                                  "a } that no { opens (as a plain word it must be quoted)");
                 }
                 open.pop_back();
             }
         }
         return open.empty() ||
                refuse(open.back(),
-                      "a { that no } closes on this line (as a plain word it stands in quotes)");
+                      "a { that no } closes on this line (as a plain word it must be quoted)");
     }
 
     bool read_directive(const words& tokens) {
@@ -374,7 +374,7 @@ class text_parser {
             if (is_bare(each, arrow) || (at_node && is_bare(each, at_event))) {
                 return refuse(end_column_,
                               "expected an ordinal such as #1 after the site (in a command " +
-                                  each.text + " stands in quotes)");
+                                  each.text + " must be quoted)");
             }
         }
         return true;
@@ -405,7 +405,7 @@ class text_parser {
         if (is_node || token.kind == word_kind::ordinal) {
             return refuse(token.column, "expected an action such as omit before the site, found " +
                                             shown(token.text) +
-                                            " (in a command #1 stands in quotes)");
+                                            " (in a command #1 must be quoted)");
         }
         return check_name(token, "an action such as omit");
     }

@@ -354,7 +354,7 @@ TEST(transaction_checker, refuses_what_it_cannot_read_by_line) {
     twice.txn(0, {append("x", 1)}).txn(1, {append("y", 1)}).txn(2, {append("x", 1)});
     EXPECT_EQ(refusal(twice),
               "line 3: appends 1 to \"x\" again, after line 1; each element may be appended once, "
-              "so that reads tell by whom");
+              "so that reads identify its writer");
     history_writer other;
     other.write(0, "x", 1);
     EXPECT_EQ(refusal(other), "line 1: no function `write`; txn");

@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "net/frame.hpp"
-#include "net/handshake.hpp"
+#include "protocol/frame.hpp"
+#include "protocol/handshake.hpp"
 
 /// For any input, the decoders of the socket transport return a value that encodes to the same
 /// bytes, or a one-line error. No handshake succeeds without the secret.

@@ -8,8 +8,8 @@
 
 #include <partita/runtime/wire.hpp>
 
-#include "delivery_stamp.hpp"
-#include "net/frame_reader.hpp"
+#include <partita/runtime/detail/delivery_stamp.hpp>
+#include "protocol/frame_reader.hpp"
 
 namespace {
 

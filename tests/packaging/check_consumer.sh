@@ -11,7 +11,7 @@ user=$work/user
 rm -rf "$work"
 mkdir -p "$user"
 # Copies, so that nothing beside the examples is found by accident.
-cp -R "$source/examples/consumer" "$source/examples/checker" "$user"
+cp -R "$source"/examples/{consumer,checker,simulation} "$user"
 
 must_not_configure() {
     local why=$1 said=$2
@@ -63,6 +63,8 @@ find_package)
         unneeded+=("-DCMAKE_DISABLE_FIND_PACKAGE_$package=ON")
     done
     build_and_test "$user/checker" "$work/checker" "${arguments[@]}" "${unneeded[@]}"
+    build_and_test "$user/simulation" "$work/simulation" "${arguments[@]}" \
+        -DCMAKE_DISABLE_FIND_PACKAGE_{OpenSSL,PkgConfig}=ON
     ;;
 add_subdirectory)
     launcher="$python;$source/tests/packaging/reuse_object.py;$build;$work"

@@ -14,7 +14,7 @@
 
 #include <partita/runtime/random_source.hpp>
 
-#include "delivery_core.hpp"
+#include "delivery/core.hpp"
 
 // Two to four delivery_core machines on a channel that loses, repeats and reorders, between nodes
 // that restart; and an oracle that knows what happened before what by keeping whole histories.

@@ -13,7 +13,7 @@
 #include <partita/runtime/delivery.hpp>
 #include <partita/runtime/random_source.hpp>
 
-#include "delivery_core.hpp"
+#include "delivery/core.hpp"
 
 namespace {
 
@@ -136,7 +136,7 @@ TEST(reliable_sender, sends_what_waited_for_one_given_up_at_once) {
 
 TEST(reliable_sender, sends_all_to_a_new_life_but_what_was_for_the_old_one) {
     reliable_sender sender(unknown_lives());
-    (void)sender.destination_lives(3, at(0s));
+    (void)sender.destination_started(3, at(0s));
     (void)sender.add(lane_a, false, at(0s));
     (void)sender.add(lane_a, true, at(0s));
     EXPECT_EQ(sender.life_of(2), 3U);
@@ -282,13 +282,13 @@ TEST_F(reliable_receiver_of_c, ignores_what_was_for_another_life_of_it) {
     const std::vector<causal_row> row{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
     EXPECT_EQ(second.arrive(from_b, causal(1, row, 2), at(0s)), arrival::deliver);
     EXPECT_EQ(second.arrive(from_a, causal(2, {}, 1), at(0s)), arrival::destination_restarted);
-    EXPECT_EQ(second.arrive(from_a, causal(3, {}, 0), at(0s)), arrival::life_unknown);
+    EXPECT_EQ(second.arrive(from_a, causal(3, {}, 0), at(0s)), arrival::incarnation_unknown);
 }
 
 TEST_F(reliable_receiver_of_c, waits_no_longer_when_the_life_it_waited_for_ended) {
     const std::vector<causal_row> after_a1{{from_a.node, 1, 1, false, {{node_id("c"), 1, 1}}}};
     EXPECT_EQ(arrive(from_b, causal(1, after_a1)), arrival::hold);
-    c.node_lives(from_a.node, 2);
+    c.node_started(from_a.node, 2);
     EXPECT_EQ(released(c), (sequences{1}));
     EXPECT_EQ(arrive(from_a, causal(1, {})), arrival::source_restarted);
 }
@@ -360,9 +360,9 @@ TEST(causal_order, forgets_what_a_destination_has) {
 TEST(causal_order, forgets_lives_that_ended_but_passes_on_that_they_did) {
     causal_order b(node_id("b"), 1);
     b.learn({{node_id("a"), 1, 5, false, {{node_id("c"), 1, 2}, {node_id("d"), 1, 9}}}});
-    b.node_lives(node_id("d"), 2);
+    b.node_started(node_id("d"), 2);
     ASSERT_EQ(b.past()[0].entries.size(), 1U);
-    b.node_lives(node_id("a"), 2);
+    b.node_started(node_id("a"), 2);
     const auto past = b.past();
     ASSERT_EQ(past.size(), 2U);
     EXPECT_EQ(past[0], (causal_row{node_id("a"), 2, 0, true, {}}));

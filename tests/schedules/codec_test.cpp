@@ -237,10 +237,10 @@ TEST(codec, a_wait_has_one_duration) {
 TEST(codec, an_ordinal_is_a_number_from_1) {
     EXPECT_EQ(error_of_line("omit n1 -> n2 commit"),
               "bad.schedule:2:21: expected an ordinal such as #1 after the site (in a command -> "
-              "stands in quotes)");
+              "must be quoted)");
     EXPECT_EQ(error_of_line("omit n1 -> n2 commit #"),
               "bad.schedule:2:23: expected an ordinal such as #1 after the site (in a command -> "
-              "stands in quotes)");
+              "must be quoted)");
     EXPECT_EQ(error_of_line("omit n1 -> n2 commit #0"),
               "bad.schedule:2:22: ordinals count from #1, found \"#0\"");
     EXPECT_EQ(error_of_line("omit n1 -> n2 commit #01"),
@@ -260,10 +260,10 @@ TEST(codec, an_ordinal_stands_only_in_a_deviation_behind_its_action) {
         "after # for a comment");
     EXPECT_EQ(error_of_line("n1 -> n2 commit #1"),
               "bad.schedule:2:1: expected an action such as omit before the site, found \"n1\" "
-              "(in a command #1 stands in quotes)");
+              "(in a command #1 must be quoted)");
     EXPECT_EQ(error_of_line("#1 is a comment"),
               "bad.schedule:2:1: expected an action such as omit before the site, found \"#1\" "
-              "(in a command #1 stands in quotes)");
+              "(in a command #1 must be quoted)");
     EXPECT_EQ(error_of_line("{ n1 } #1"),
               "bad.schedule:2:1: expected an action such as omit, found \"{\"");
     EXPECT_EQ(
@@ -288,10 +288,9 @@ TEST(codec, quotes_are_closed_and_escapes_known) {
     EXPECT_EQ(error_of_line("n1 write \"a\"b"),
               "bad.schedule:2:13: expected a blank after the closing quote, found \"b\"");
     EXPECT_EQ(error_of_line("n1 write a\"b\""),
-              "bad.schedule:2:11: a quote stands only at the start and the end of a word");
-    EXPECT_EQ(
-        error_of_line("n1 write x# comment"),
-        "bad.schedule:2:11: expected a blank before # (a word with # in it stands in quotes)");
+              "bad.schedule:2:11: a quote may appear only at the start and the end of a word");
+    EXPECT_EQ(error_of_line("n1 write x# comment"),
+              "bad.schedule:2:11: expected a blank before # (a word with # in it must be quoted)");
 }
 
 TEST(codec, braces_pair_up_on_their_line) {
@@ -299,20 +298,18 @@ TEST(codec, braces_pair_up_on_their_line) {
               "bad.schedule:2:24: a { that no } closes on this line (as a plain word it stands in "
               "quotes)");
     EXPECT_EQ(error_of_line("fault partition n1 }"),
-              "bad.schedule:2:20: a } that no { opens (as a plain word it stands in quotes)");
+              "bad.schedule:2:20: a } that no { opens (as a plain word it must be quoted)");
 }
 
 TEST(codec, bytes_that_are_no_text_stand_only_in_quotes) {
-    EXPECT_EQ(
-        error_of_line(std::string("n1 w\0 x", 7)),
-        "bad.schedule:2:5: control characters stand only in quotes, as \\xHH, found \"\\x00\"");
-    EXPECT_EQ(
-        error_of_line("n1 w\rx"),
-        "bad.schedule:2:5: control characters stand only in quotes, as \\xHH, found \"\\x0d\"");
+    EXPECT_EQ(error_of_line(std::string("n1 w\0 x", 7)),
+              "bad.schedule:2:5: control characters must be quoted, as \\xHH, found \"\\x00\"");
+    EXPECT_EQ(error_of_line("n1 w\rx"),
+              "bad.schedule:2:5: control characters must be quoted, as \\xHH, found \"\\x0d\"");
     EXPECT_EQ(error_of_line("n1 w \"\x01\""),
-              "bad.schedule:2:7: control characters stand in quotes as \\xHH, found \"\\x01\"");
+              "bad.schedule:2:7: control characters must be written as \\xHH, found \"\\x01\"");
     EXPECT_EQ(error_of_line("n1 w\xc3 x"),
-              "bad.schedule:2:5: expected UTF-8; other bytes stand only in quotes, as \\xHH, found "
+              "bad.schedule:2:5: expected UTF-8; other bytes must be quoted, as \\xHH, found "
               "\"\\xc3\"");
 }
 

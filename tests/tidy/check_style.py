@@ -31,12 +31,14 @@ LAW = {
     "schedules": set(),
     "runtime": set(),
     "runtime/discovery": {"runtime"},
+    "runtime/sockets": {"runtime"},
     "runtime/sqlite": {"runtime"},
     "sim": {"runtime", "schedules"},
     "faults": {"runtime", "schedules"},
     "corpus": {"schedules"},
     "models/checkers": {"schedules"},
     "models/trials": WORLD | {"checkers"},
+    "models/asking": TRIALS,
     "models/applications": TRIALS | {"sqlite"},
     "cli/workers": TRIALS,
     "cli/report": TRIALS | {"corpus", "workers"},
@@ -67,18 +69,18 @@ def room_of(path):
 
 
 # Where clocks, threads and the environment may be.
-OUTSIDE = ("runtime/src/net/", "runtime/discovery/")
+OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/")
 
 # Where a third party may be included: prefixes of paths.
 THIRD_PARTIES = {
     "nlohmann/": ("text/src/",),
     "pugixml.hpp": ("cli/report/",),
-    "boost/asio": ("runtime/src/net/",),
+    "boost/asio": ("runtime/sockets/src/",),
     "boost/": ("runtime/",),
-    "openssl/": ("runtime/src/net/", "corpus/src/"),
+    "openssl/": ("runtime/sockets/src/", "corpus/src/"),
     "ares": ("runtime/discovery/",),
-    "zstd": ("runtime/src/net/",),
-    "xxhash": ("runtime/src/net/",),
+    "zstd": ("runtime/sockets/src/",),
+    "xxhash": ("runtime/sockets/src/",),
     "sqlite3.h": ("corpus/src/", "runtime/sqlite/src/", "models/applications/src/sqlite/"),
     "raft.h": ("models/applications/libraft/src/",),
     "valgrind/": ("runtime/src/foreign.cpp",),
@@ -373,7 +375,7 @@ def self_cases():
     for ban in BANS:
         yield ban.pattern, True, "sim/src/a.cpp", ban.bad
         yield ban.pattern, False, "sim/src/a.cpp", ban.good
-        yield "in net", False, "runtime/src/net/a.cpp", ban.bad
+        yield "in net", False, "runtime/sockets/src/a.cpp", ban.bad
         yield "in cli", False, "cli/src/a.cpp", ban.bad
         yield "in a comment", False, "sim/src/a.cpp", "int x;  // " + ban.bad
     for ban in PORTABILITY:

@@ -112,7 +112,7 @@ class client {
     void on_message(context& self, const next_time&) {
         if (total_ >= options_.threshold) return;
         self.send_after(options_.every, next_time{});
-        if (options_.planted != "does-not-wait" && !all_have_heard()) return;
+        if (options_.planted != "does-not-wait" && !all_converged()) return;
         // With this bug, the count includes the impressions of other clients.
         const bool one = options_.planted == "one-number";
         own_count_ = one ? total_ + 1 : own_count_ + 1;
@@ -120,14 +120,14 @@ class client {
         self.storage().sync();
         self.note(shown{});
         learn({one ? node_id("n1") : self.node(), own_count_}, {});
-        tell_soon(self);
+        schedule_gossip(self);
     }
 
     void on_message(context& self, const news& update) {
         const std::uint64_t before = total_;
         for (const impressions& each : update.counts) learn(each, self.sender().node);
         self.send(self.sender(), heard{update.position, incarnation_});
-        if (total_ != before) tell_soon(self);
+        if (total_ != before) schedule_gossip(self);
     }
     void on_message(context& self, const heard& answer) {
         const auto found = neighbours_.find(self.sender().node);
@@ -138,7 +138,7 @@ class client {
         timer_.fired();
         if (std::exchange(noted_, total_) != total_) self.note(knows_of{total_});
         for (auto& [id, each] : neighbours_) tell(self, id, each);
-        if (!all_have_heard() && !neighbours_.empty()) timer_.arm(self);
+        if (!all_converged() && !neighbours_.empty()) timer_.arm(self);
     }
 
     void on_message(context& self, const node_up& up) {
@@ -171,7 +171,7 @@ class client {
         log_.push_back({update.by, sender});
     }
     /// Batches updates into one note, because each client receives updates from all clients.
-    void tell_soon(context& self) { timer_.arm_soon(self); }
+    void schedule_gossip(context& self) { timer_.arm_soon(self); }
     /// Sends the changes that the peer has neither acknowledged nor supplied.
     void tell(context& self, node_id id, neighbour& peer) {
         news update{{}, log_.size()};
@@ -182,7 +182,7 @@ class client {
         if (!update.counts.empty()) self.send(self.peer(id), update);
         if (update.counts.empty() || options_.planted == "told-once") peer.heard = log_.size();
     }
-    [[nodiscard]] bool all_have_heard() const {
+    [[nodiscard]] bool all_converged() const {
         return !neighbours_.empty() &&
                std::all_of(neighbours_.begin(), neighbours_.end(),
                            [&](const auto& each) { return each.second.heard == log_.size(); });

@@ -62,10 +62,11 @@ class register_reader {
             (failed ? failed_ : written_)
                 .try_emplace({accesses_[index].key, operation.argument}, index);
         if (fresh || failed) return {};
-        return unreadable(history_, index,
-                          "writes " + to_text(operation.argument) + " again, after " +
-                              place(history_, first->second) +
-                              "; each value may be written once, so that reads tell who wrote it");
+        return unreadable(
+            history_, index,
+            "writes " + to_text(operation.argument) + " again, after " +
+                place(history_, first->second) +
+                "; each value may be written once, so that reads identify its writer");
     }
 
     void find_sources() {

@@ -373,7 +373,8 @@ constexpr std::array<stock_model, 12> models{{
      check_model<line_model<false>>},
     {"stack", "push value, pop -> the newest or nothing; by key", check_model<line_model<true>>},
     {"set",
-     "add value and remove value -> true, false (no change) or nothing (not told), contains value "
+     "add value and remove value -> true, false (no change) or nothing (not reported), contains "
+     "value "
      "-> true or false, read -> list; by key",
      check_model<set_model>},
     {"counter", "add number, read -> number; by key", check_model<counter_model>},

@@ -407,11 +407,10 @@ result<settings> deployed_settings_of(const application& application,
     const std::vector<parameter> common = common_parameters(application);
     for (const parameter& each : common) {
         if (each.name == "nodes" || !parameters.contains(each.name)) continue;
-        return fail(
-            error_code::bad_input,
-            each.name + (each.name == "overlay"
-                             ? ": of real nodes it is said by --overlay " + parameters.at(each.name)
-                             : ": only a simulated world has it"));
+        return fail(error_code::bad_input,
+                    each.name + (each.name == "overlay"
+                                     ? ": on real nodes, use --overlay " + parameters.at(each.name)
+                                     : ": only a simulated world has it"));
     }
     application_reference reference{application.name, parameters};
     const auto nodes_entry = parameters.find("nodes");

@@ -56,7 +56,7 @@ class preparer {
             }
         }
         if (action->form->argument == fault_word::rest) {
-            const auto fault = parse_fault(application_, struck_there(*action, each.site));
+            const auto fault = parse_fault(application_, affected_nodes(*action, each.site));
             if (!fault) {
                 return fail(fault.error().code,
                             "deviation '" + to_text(each) + "': " + fault.error().message,
@@ -70,7 +70,8 @@ class preparer {
 
    private:
     /// Returns the equivalent fault step on the node of the site.
-    [[nodiscard]] fault_step struck_there(const site_action& action, const site_label& site) const {
+    [[nodiscard]] fault_step affected_nodes(const site_action& action,
+                                            const site_label& site) const {
         std::vector<std::string> words = action.arguments.words;
         const std::string name = words.front();
         words.erase(words.begin());

@@ -27,12 +27,12 @@ class repetition final : public observer {
 
     event_id record(const trace_event& event) override {
         observable_ += site_of(event.kind).is_observable ? 1 : 0;
-        if (listens_ && tells_news(event)) since_ = event.at;
+        if (listens_ && is_new_information(event)) since_ = event.at;
         return next_ != nullptr ? next_->record(event) : event_id{};
     }
 
    private:
-    [[nodiscard]] bool tells_news(const trace_event& event) {
+    [[nodiscard]] bool is_new_information(const trace_event& event) {
         if (event.message == nullptr) return event.kind != event_kind::disk;
         const envelope& message = *event.message;
         const bool begins = event.kind == event_kind::send || event.kind == event_kind::local ||

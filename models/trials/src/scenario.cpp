@@ -94,7 +94,7 @@ class scenario_reader {
         }
         for (const std::size_t line : verdict_lines_) {
             if (!input.step_lines.empty() && input.step_lines.back() > line) {
-                return error_at(input.step_lines.back(), "a step behind `verdict`");
+                return error_at(input.step_lines.back(), "a step after `verdict`");
             }
             add({kind::shows_verdict, 0, line});
         }
@@ -295,7 +295,7 @@ std::optional<scenario_mismatch> mismatch(const scenario& scenario, const outcom
     const auto lines =
         static_cast<std::size_t>(std::count(scenario.text.begin(), scenario.text.end(), '\n'));
     const auto ending = teller::verdict_lines(trial);
-    std::string message = "- holds (no `verdict` says otherwise)";
+    std::string message = "- holds (the default without `verdict`)";
     for (const std::string& each : ending) message += "\n+ " + each;
     return scenario_mismatch{lines, message};
 }

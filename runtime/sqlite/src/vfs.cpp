@@ -294,7 +294,7 @@ int find_named(sqlite3_vfs*, const char* name, int flags, int* exists) {
     return size || size.error() == disk_error::not_found ? SQLITE_OK : SQLITE_IOERR_ACCESS;
 }
 
-int tell_time(sqlite3_vfs*, sqlite3_int64* now) {
+int current_time(sqlite3_vfs*, sqlite3_int64* now) {
     constexpr sqlite3_int64 epoch_ms = 210'866'760'000'000;  // 1970, in Julian days
     const duration time = current == nullptr ? duration{} : current->now().time_since_epoch();
     *now = epoch_ms + std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
@@ -316,7 +316,7 @@ bool register_vfs() {
     vfs.xSleep = [](sqlite3_vfs*, int microseconds) {
         return real_directory.empty() ? 0 : system_vfs->xSleep(system_vfs, microseconds);
     };
-    vfs.xCurrentTimeInt64 = tell_time;
+    vfs.xCurrentTimeInt64 = current_time;
     return sqlite3_vfs_register(&vfs, 0) == SQLITE_OK;
 }
 

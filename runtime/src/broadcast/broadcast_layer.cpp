@@ -5,8 +5,8 @@
 #include <utility>
 #include <variant>
 
-#include "actor_cell.hpp"
-#include "delivery_stamp.hpp"
+#include <partita/runtime/detail/delivery_stamp.hpp>
+#include "actors/actor_cell.hpp"
 
 namespace partita::detail {
 namespace {
@@ -252,7 +252,7 @@ void broadcast_layer::watch(node_id peer, bool at_once) {
 
 void broadcast_layer::ask_watched(time_point now) {
     for (const auto& [peer, unanswered] : watched_.tick(now)) {
-        if (unanswered == far_watch::answers_max || !home_.concerns_somebody(peer)) {
+        if (unanswered == far_watch::answers_max || !home_.is_watched_by_actors(peer)) {
             if (unanswered == far_watch::answers_max) lost_.push_back(peer);
             watched_.forget(peer);
         } else if (unanswered != 0 || !(home_.overlay->next_hop(peer) || way_to(peer))) {

@@ -7,7 +7,7 @@
 namespace partita::detail {
 namespace {
 
-bool same_life(const membership_record& one, const membership_record& other) {
+bool same_incarnation(const membership_record& one, const membership_record& other) {
     return one.incarnation == other.incarnation && one.joining == other.joining;
 }
 
@@ -19,7 +19,7 @@ bool says_left(const membership_news& message, node_id id) {
 /// Limits on a record's numbers. They double for a node's own record, so that it can refute any
 /// claim. Incarnations are at most microseconds since 1970, far below the limit. All nodes must use
 /// the same limits, or a node would ignore a claim about itself that others accept.
-constexpr std::uint64_t life_most = std::uint64_t{1} << 53;
+constexpr std::uint64_t incarnation_max = std::uint64_t{1} << 53;
 constexpr std::uint64_t joinings_most = std::uint64_t{1} << 32;
 
 /// Returns false if the message has another type or is corrupted.
@@ -148,7 +148,7 @@ overlay_actions gossip_overlay::handle(const overlay_event& event) {
     check_all_ = overdue_ = false;
     std::visit([&](const auto& each) { on(each, out); }, event);
     ask_those_in_doubt(out);
-    tell_guests_in_doubt(out);
+    notify_guests_in_doubt(out);
     if (agreeing_ != peers_.size() || guests_agreeing_ != guests_.size())
         out.tick = options_.exchange_every;
     return out;
@@ -179,7 +179,7 @@ void gossip_overlay::on(const join_asked& request, overlay_actions& out) {
 }
 
 void gossip_overlay::on(const leave_asked& request, overlay_actions& out) {
-    if (request.who == self_.id) return be_gone(out);
+    if (request.who == self_.id) return become_departed(out);
     const membership_record* const current = member(request.who);
     if (gone() || current == nullptr) return;
     if (request.life != 0 && current->incarnation >= request.life)
@@ -236,7 +236,7 @@ void gossip_overlay::on(const peer_said& event, overlay_actions& out) {
     if (event.from == hub_.second) without_hub_ = false;
     // Verify checksums: a corrupted member would be dialled and gossiped indefinitely.
     if (read(event, news)) {
-        gone() ? hear_when_gone(event.from, news, out) : hear(event.from, news, out);
+        gone() ? on_message_after_leave(event.from, news, out) : hear(event.from, news, out);
     } else if (read(event, equal)) {
         hear(event.from, equal);
     } else {
@@ -282,7 +282,7 @@ void gossip_overlay::keep(membership_record record, node_id source, overlay_acti
 
 bool gossip_overlay::believes(node_id source, const membership_record& claim) const {
     const std::uint64_t factor = claim.node.id == source || claim.node.id == self_.id ? 2 : 1;
-    if (claim.joining > factor * joinings_most || claim.incarnation > factor * life_most)
+    if (claim.joining > factor * joinings_most || claim.incarnation > factor * incarnation_max)
         return false;
     if (self_.address.empty() || claim.node.id == source || records_.contains(claim.node.id))
         return true;
@@ -294,7 +294,7 @@ void gossip_overlay::meet(node_id id) {
     if (it != records_.end() && !std::exchange(it->second.met, true)) ++met_;
 }
 
-void gossip_overlay::be_gone(overlay_actions& out) {
+void gossip_overlay::become_departed(overlay_actions& out) {
     if (gone()) return;
     membership_record record = own();
     record.left = true;
@@ -317,7 +317,7 @@ void gossip_overlay::hear(node_id source, const membership_news& message, overla
         const auto it = records_.find(each.node.id);
         if (!believes(source, each)) continue;
         if (each.node.id == self_.id) {
-            hear_of_myself(each, out);
+            on_own_record(each, out);
             if (gone()) return;
         } else if (each.node.id != node_id{} &&
                    (it == records_.end() || newer(each, it->second.record))) {
@@ -329,7 +329,7 @@ void gossip_overlay::hear(node_id source, const membership_news& message, overla
     if (!connected(source)) return;
     // The peer knows that it has left and waits for the disconnect.
     if (says_left(message, source) && member(source) == nullptr) return drop(source, out);
-    if (guests_.contains(source)) return hear_guest(source, message, now() != before, out);
+    if (guests_.contains(source)) return on_guest_message(source, message, now() != before, out);
     peer& other = peers_.at(source);
     const bool answered = message.answers != 0 && message.answers == other.asked;
     if (message.digest == digest_) {
@@ -344,8 +344,8 @@ void gossip_overlay::hear(node_id source, const membership_news& message, overla
     tell(source, other, message.digest, out);
 }
 
-void gossip_overlay::hear_when_gone(node_id source, const membership_news& message,
-                                    overlay_actions& out) {
+void gossip_overlay::on_message_after_leave(node_id source, const membership_news& message,
+                                            overlay_actions& out) {
     for (const membership_record& each : message.records) {
         if (each.node.id != self_.id || !believes(source, each) || !newer(each, own())) continue;
         membership_record record = own();
@@ -355,15 +355,15 @@ void gossip_overlay::hear_when_gone(node_id source, const membership_news& messa
     }
     if (says_left(message, source)) return drop(source, out);
     if (says_left(message, self_.id)) return;
-    if (guests_.contains(source)) return tell_guest(source, message.digest, out);
+    if (guests_.contains(source)) return notify_guest(source, message.digest, out);
     const auto sender = peers_.find(source);
     if (sender != peers_.end()) tell(source, sender->second, message.digest, out);
 }
 
 /// Peers only echo this node's record, so a newer one is a removal or is corrupted.
-void gossip_overlay::hear_of_myself(const membership_record& claim, overlay_actions& out) {
+void gossip_overlay::on_own_record(const membership_record& claim, overlay_actions& out) {
     if (!newer(claim, own())) return;
-    if (claim.left && same_life(claim, own())) return be_gone(out);
+    if (claim.left && same_incarnation(claim, own())) return become_departed(out);
     membership_record record = own();
     record.incarnation = claim.incarnation;
     record.joining = claim.joining + 1;
@@ -371,7 +371,7 @@ void gossip_overlay::hear_of_myself(const membership_record& claim, overlay_acti
 }
 
 void gossip_overlay::hear(node_id source, const membership_equal& message) {
-    if (guests_.contains(source)) return hear_guest(source, message);
+    if (guests_.contains(source)) return on_guest_message(source, message);
     const auto sender = peers_.find(source);
     if (sender == peers_.end()) return;
     peer& other = sender->second;

@@ -113,10 +113,10 @@ class gossip_overlay final : public overlay {
     void keep(membership_record, node_id source, overlay_actions&);
     [[nodiscard]] bool believes(node_id source, const membership_record&) const;
     void meet(node_id);
-    void be_gone(overlay_actions&);
+    void become_departed(overlay_actions&);
     void hear(node_id source, const membership_news&, overlay_actions&);
-    void hear_when_gone(node_id source, const membership_news&, overlay_actions&);
-    void hear_of_myself(const membership_record&, overlay_actions&);
+    void on_message_after_leave(node_id source, const membership_news&, overlay_actions&);
+    void on_own_record(const membership_record&, overlay_actions&);
     void hear(node_id source, const membership_equal&);
     void attach(node_id client, bool connected, overlay_actions&);
 
@@ -148,10 +148,10 @@ class gossip_overlay final : public overlay {
     void set_agreeing(guest&, bool);
     void doubt(node_id);
     void doubt_silent_guests();
-    void tell_guest(node_id, std::uint64_t answers, overlay_actions&);
-    void hear_guest(node_id, const membership_news&, bool learned, overlay_actions&);
-    void hear_guest(node_id, const membership_equal&);
-    void tell_guests_in_doubt(overlay_actions&);
+    void notify_guest(node_id, std::uint64_t answers, overlay_actions&);
+    void on_guest_message(node_id, const membership_news&, bool learned, overlay_actions&);
+    void on_guest_message(node_id, const membership_equal&);
+    void notify_guests_in_doubt(overlay_actions&);
 
     // Connections.
     [[nodiscard]] bool connected(node_id id) const {

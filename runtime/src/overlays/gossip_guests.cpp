@@ -8,7 +8,7 @@ namespace partita::detail {
 namespace {
 
 /// Omits the client list, which changes often.
-membership_record as_told_to_guests(const membership_record& server) {
+membership_record for_guests(const membership_record& server) {
     membership_record record;
     record.node = server.node;
     record.incarnation = server.incarnation;
@@ -20,7 +20,7 @@ membership_record as_told_to_guests(const membership_record& server) {
 std::uint64_t digest_for_guests(const membership_record& record) {
     if (role_of(record.node) != overlay_role::server) return 0;
     payload bytes;
-    encode(bytes, as_told_to_guests(record));
+    encode(bytes, for_guests(record));
     return digest_of(bytes.bytes());
 }
 
@@ -79,10 +79,10 @@ std::uint64_t gossip_overlay::common_with(node_id id) const {
     return servers_digest_ + (it == records_.end() ? 0 : it->second.digest);
 }
 
-void gossip_overlay::tell_guest(node_id target, std::uint64_t answers, overlay_actions& out) {
+void gossip_overlay::notify_guest(node_id target, std::uint64_t answers, overlay_actions& out) {
     membership_news news{{}, common_with(target), answers};
     for (const node_id each : servers_)
-        news.records.push_back(as_told_to_guests(records_.at(each).record));
+        news.records.push_back(for_guests(records_.at(each).record));
     const auto own = records_.find(target);
     if (own != records_.end() && own->second.told_by != target)
         news.records.push_back(own->second.record);
@@ -90,8 +90,8 @@ void gossip_overlay::tell_guest(node_id target, std::uint64_t answers, overlay_a
     out.messages.push_back(overlay_message::of(target, checked(std::move(news))));
 }
 
-void gossip_overlay::hear_guest(node_id source, const membership_news& message, bool learned,
-                                overlay_actions& out) {
+void gossip_overlay::on_guest_message(node_id source, const membership_news& message, bool learned,
+                                      overlay_actions& out) {
     guest& other = guests_.at(source);
     const std::uint64_t common = common_with(source);
     const bool answered = message.answers != 0 && message.answers == other.asked;
@@ -106,10 +106,10 @@ void gossip_overlay::hear_guest(node_id source, const membership_news& message, 
     if (!answered && other.asked != 0 && self_.id < source) return;
     // The guest has received the full state, so resending would not help.
     if (answered && message.answers == common && !learned) return;
-    tell_guest(source, message.digest, out);
+    notify_guest(source, message.digest, out);
 }
 
-void gossip_overlay::hear_guest(node_id source, const membership_equal& message) {
+void gossip_overlay::on_guest_message(node_id source, const membership_equal& message) {
     guest& other = guests_.at(source);
     if (message.digest == common_with(source)) {
         set_agreeing(other, true);
@@ -120,11 +120,11 @@ void gossip_overlay::hear_guest(node_id source, const membership_equal& message)
     }
 }
 
-void gossip_overlay::tell_guests_in_doubt(overlay_actions& out) {
+void gossip_overlay::notify_guests_in_doubt(overlay_actions& out) {
     for (const node_id each : std::exchange(guests_in_doubt_, {})) {
         const auto it = guests_.find(each);
         if (it != guests_.end() && !it->second.agrees && it->second.asked == 0)
-            tell_guest(each, 0, out);
+            notify_guest(each, 0, out);
     }
 }
 

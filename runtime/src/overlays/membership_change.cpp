@@ -275,11 +275,11 @@ void membership_actor::end_others(context& self) {
         (newest.refused.contains(each) ? rest.disconnect : rest.release).push_back(each);
     }
     newest.refused.clear();
-    tell_difference(members, home_.overlay->members(), rest);
+    report_difference(members, home_.overlay->members(), rest);
     act(self, newest, rest);
     home_.neighbours_changed();
     for (const node_id each : rest.disconnect) {
-        if (home_.concerns_somebody(each)) home_.watch(each);
+        if (home_.is_watched_by_actors(each)) home_.watch(each);
     }
     // Absent members may have no other contact, so they learn of the switch only if dialled.
     for (peer_spec& each : absent) {
@@ -362,7 +362,7 @@ tl::expected<void, std::string> switch_overlay(node& instance, std::string_view 
     }
     if (row_of(*options).takes_all && !home.overlay->knows_all()) {
         return tl::unexpected("overlay \"" + std::string(overlay) +
-                              "\" has to be told of all nodes, and here each knows some: expected "
+                              "\" needs the full membership, but views here are partial: expected "
                               "to go by full-mesh");
     }
     const actor_id manager = actor_id::named(home.id, membership_name);

@@ -20,8 +20,8 @@ std::vector<node_id> joined_lists(const std::vector<std::unique_ptr<overlay>>& a
 
 }  // namespace
 
-void tell_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
-                     overlay_actions& out) {
+void report_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
+                       overlay_actions& out) {
     out.joined.clear();
     out.left.clear();
     std::set_difference(now.begin(), now.end(), before.begin(), before.end(),
@@ -33,7 +33,7 @@ void tell_difference(const std::vector<node_id>& before, const std::vector<node_
 void overlay_succession::refresh(overlay_actions& out) {
     std::vector<node_id> now =
         joined_lists(all_, [](const overlay& each) { return each.members(); });
-    tell_difference(members_, now, out);
+    report_difference(members_, now, out);
     members_ = std::move(now);
 }
 

@@ -43,7 +43,7 @@ class overlay_succession final : public overlay {
 };
 
 /// Sets `out.joined` and `out.left` to the difference between two sorted lists.
-void tell_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
-                     overlay_actions& out);
+void report_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
+                       overlay_actions& out);
 
 }  // namespace partita::detail

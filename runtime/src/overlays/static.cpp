@@ -29,7 +29,7 @@ overlay_actions static_overlay::handle(const overlay_event& event) {
     std::vector<node_id> now{self_.id};
     for (const auto& [id, each] : links_) now.push_back(id);
     std::sort(now.begin(), now.end());
-    detail::tell_difference(members_, now, out);
+    detail::report_difference(members_, now, out);
     members_ = std::move(now);
     return out;
 }

@@ -299,7 +299,7 @@ bool strategy_overlay::refuses(const peer_address& peer) const {
 void strategy_overlay::refresh_members(overlay_actions& out) {
     std::vector<node_id> now = neighbours();
     now.insert(std::lower_bound(now.begin(), now.end(), self_.id), self_.id);
-    detail::tell_difference(members_, now, out);
+    detail::report_difference(members_, now, out);
     members_ = std::move(now);
 }
 

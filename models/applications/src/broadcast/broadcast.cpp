@@ -194,7 +194,7 @@ std::optional<finding> all_deliver(const evidence& trial) {
 
 bool by_actor(const settings& settings) { return settings.is("by", "actor"); }
 
-std::optional<finding> only_the_living_are_asked(const evidence& trial) {
+std::optional<finding> only_live_nodes_count(const evidence& trial) {
     std::map<node_id, std::set<node_id>> down;
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) down.erase(each.node);
@@ -306,7 +306,7 @@ application to_all() {
             {{"thrifty", "when all had one broadcast in peace, the next costs a message a node",
               one_message_a_node, by_actor},
              {"asks-the-living", "no node requests a message from a node that it knows has left",
-              only_the_living_are_asked, by_actor}})
+              only_live_nodes_count, by_actor}})
         .bounds(bounds);
 }
 

@@ -79,7 +79,7 @@ void tree_keeper::on_message(context& self, const client_read&) {
 
 void tree_keeper::on_message(context& self, const value& message) {
     const node_id sender = self.sender().node;
-    if (gone_.contains(sender)) return;
+    if (departed_.contains(sender)) return;
     if (tree_->take(sender, {message.id, message.round, content_of(message), message.age},
                     self.now())) {
         delivered_.add(self, message, sender);
@@ -106,7 +106,7 @@ void tree_keeper::on_message(context& self, const summary& message) { hear(self,
 /// Disconnected senders are ignored, or they would become neighbours again.
 template <typename Word>
 void tree_keeper::hear(context& self, const Word& message) {
-    if (gone_.contains(self.sender().node)) return;
+    if (departed_.contains(self.sender().node)) return;
     tree_->hear(self.sender().node, message, self.now());
     proceed(self);
 }
@@ -122,7 +122,7 @@ void tree_keeper::on_message(context& self, const node_up& up) {
     const auto [entry, fresh] = connected_.try_emplace(up.node, up.incarnation);
     if (!fresh && entry->second != up.incarnation) tree_->lost(up.node, self.now());
     entry->second = up.incarnation;
-    gone_.erase(up.node);
+    departed_.erase(up.node);
     tree_->found(up.node);
     proceed(self);
 }
@@ -130,7 +130,7 @@ void tree_keeper::on_message(context& self, const node_up& up) {
 void tree_keeper::on_message(context& self, const node_down& down) {
     self.note(link_changed{down.node, false});
     connected_.erase(down.node);
-    gone_.insert(down.node);
+    departed_.insert(down.node);
     tree_->lost(down.node, self.now());
     proceed(self);
 }

@@ -80,7 +80,7 @@ class tree_keeper {
     std::optional<flawed_tree> tree_;
     deliveries delivered_;
     std::map<node_id, std::uint64_t> connected_;  // peer to incarnation
-    std::set<node_id> gone_;                      // disconnected peers
+    std::set<node_id> departed_;                  // disconnected peers
     timer_id timer_;
     std::optional<time_point> timer_due_;
 };

@@ -65,7 +65,7 @@ void broadcaster::on_start(context& self) {
         delivered_.push_back(std::move(*message));
     }
     self.note(node_started{});
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void broadcaster::deliver(context& self, const text& message) {
@@ -93,7 +93,7 @@ void broadcaster::on_message(context& self, const client_broadcast& request) {
     }
     broadcast(self, request.value);
     self.reply(self.caller(), client_done{});
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void broadcaster::answer_waiting(context& self) {
@@ -119,12 +119,12 @@ void broadcaster::on_message(context& self, const text& message) {
         answer_waiting(self);
     }
     self.send(self.sender(), delivered_so_far{order_.clock()});
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void broadcaster::on_message(context& self, const delivered_so_far& ack) {
     common::join(peer_clocks_[self.sender().node], ack.clock);
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 /// Returns the messages that `peer` is not known to have delivered, in causal order.
@@ -138,7 +138,7 @@ std::vector<text> broadcaster::lacking(node_id peer) const {
     return all;
 }
 
-void broadcaster::arm_unless_told(context& self) {
+void broadcaster::arm_if_pending(context& self) {
     if (timer_.armed()) return;
     for (const node_id each : others_) {
         if (!lacking(each).empty()) return timer_.arm(self);
@@ -150,7 +150,7 @@ void broadcaster::on_message(context& self, const tell_again&) {
     for (const node_id each : others_) {
         for (const text& message : lacking(each)) self.send(self.peer(each), message);
     }
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 /// Received only with dynamic membership.

@@ -124,7 +124,7 @@ class broadcaster {
     void deliver(context&, const text&);
     void answer_waiting(context&);
     [[nodiscard]] std::vector<text> lacking(node_id) const;
-    void arm_unless_told(context&);
+    void arm_if_pending(context&);
 
     bug planted_;
     std::uint64_t incarnation_;

@@ -108,7 +108,7 @@ void op_replica::on_start(context& self) {
     }
     dots_used_ = options_.has("dots-forgotten") ? 0 : common::count_of(clock_, self.node());
     say(self);
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void op_replica::take(const operation_is& update) {
@@ -142,7 +142,7 @@ void op_replica::on_message(context& self, const client_update& message) {
     carry_out(self, update, &by_client);
     self.reply(self.caller(), client_done{});
     self.send_peers(others_, update);
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void op_replica::on_message(context& self, const client_read&) {
@@ -178,12 +178,12 @@ void op_replica::on_message(context& self, const operation_is& update) {
         carry_out(self, update);
     }
     self.send(self.sender(), operations_taken{clock_});
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void op_replica::on_message(context& self, const operations_taken& remote) {
     common::join(peer_clocks_[self.sender().node], remote.applied);
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void op_replica::tell(context& self, node_id peer) {
@@ -193,7 +193,7 @@ void op_replica::tell(context& self, node_id peer) {
     }
 }
 
-void op_replica::arm_unless_told(context& self) {
+void op_replica::arm_if_pending(context& self) {
     for (const node_id each : others_) {
         const vector_clock& remote = peer_clocks_[each];
         const bool lacks = std::any_of(clock_.begin(), clock_.end(), [&](const auto& entry) {
@@ -206,7 +206,7 @@ void op_replica::arm_unless_told(context& self) {
 void op_replica::on_message(context& self, const tell_again&) {
     timer_.fired();
     for (const node_id each : others_) tell(self, each);
-    arm_unless_told(self);
+    arm_if_pending(self);
 }
 
 void op_replica::on_message(context& self, const common::others_are& peers) {

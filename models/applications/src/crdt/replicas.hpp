@@ -139,7 +139,7 @@ class op_replica {
     [[nodiscard]] bool is_due(const operation_is&) const;
     void say(context&);
     void tell(context&, node_id peer);
-    void arm_unless_told(context&);
+    void arm_if_pending(context&);
 
     object_options options_;
     std::uint64_t incarnation_;

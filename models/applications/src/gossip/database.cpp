@@ -28,7 +28,7 @@ void database::recover(const storage_port& disk) {
 
 bool database::is_active(const item& content, time_point now) const {
     if (!content.deleted || options_.mails()) return true;
-    return nanoseconds(now) - content.activated < options_.certificate_life.count();
+    return nanoseconds(now) - content.activated < options_.certificate_lifetime.count();
 }
 
 bool database::later(const timestamp& one, const timestamp& other) const {

@@ -45,7 +45,7 @@ enum class protocol_kind : std::uint8_t {
 /// The parameters of a node, read once when it starts.
 struct gossip_options {
     protocol_kind protocol = protocol_kind::rumor_mongering;
-    duration certificate_life{};
+    duration certificate_lifetime{};
     bug planted{};
     std::shared_ptr<const std::vector<node_id>> nodes{};
 

@@ -43,7 +43,7 @@ void gossiper::on_message(context& self, const common::others_are& peers) {
     neighbours_ = peers.near;
     for (const node_id each : peers.gone) {
         std::erase(to_compare_, each);
-        forget_letters_to(self, each);
+        forget_messages_to(self, each);
     }
     compare_with(self, peers.fresh, {});
 }
@@ -148,7 +148,7 @@ void gossiper::mail(context& self, const std::string& key) {
     }
 }
 
-void gossiper::forget_letters_to(context& self, node_id peer) {
+void gossiper::forget_messages_to(context& self, node_id peer) {
     for (auto it = owed_.lower_bound({peer, {}}); it != owed_.end() && it->first == peer;) {
         self.storage().erase(owed_key(peer, it->second));
         it = owed_.erase(it);

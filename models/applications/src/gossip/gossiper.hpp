@@ -142,7 +142,7 @@ class gossiper {
     /// Marks the key as unacknowledged by all peers. Durable after the next sync.
     void owe_to_all(context&, const std::string& key);
     void mail(context&, const std::string& key);
-    void forget_letters_to(context&, node_id);
+    void forget_messages_to(context&, node_id);
     void tend(context&);
     void compare_with(context&, const std::vector<node_id>&, node_id source);
 

@@ -84,23 +84,23 @@ class tests_when_sending final : public hyparview {
    public:
     using hyparview::hyparview;
     void found(const peer_address& peer) override {
-        std::erase(gone_, peer);
+        std::erase(departed_, peer);
         hyparview::found(peer);
     }
     void lost(const peer_address& peer) override {
         if (!connects_to(peer)) return hyparview::lost(peer);
-        std::erase(gone_, peer);
-        gone_.push_back(peer);
+        std::erase(departed_, peer);
+        departed_.push_back(peer);
     }
     void wake(std::uint32_t tag) override {
         const bool shuffles = tag == 0 && !view().empty();
         const peer_address target = shuffles ? view()[random().below(view().size())] : self();
-        if (std::erase(gone_, target) != 0) hyparview::lost(target);
+        if (std::erase(departed_, target) != 0) hyparview::lost(target);
         hyparview::wake(tag);
     }
 
    private:
-    std::vector<peer_address> gone_;
+    std::vector<peer_address> departed_;
 };
 
 /// Nodes with even and odd names are in two places, far from each other.

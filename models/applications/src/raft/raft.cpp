@@ -171,7 +171,7 @@ std::optional<finding> all_apply_the_same(const evidence& trial) {
     return std::nullopt;
 }
 
-std::optional<finding> nobody_cuts_what_is_committed(const evidence& trial) {
+std::optional<finding> committed_entries_stay(const evidence& trial) {
     std::map<node_id, log_index> reached;  // highest applied index
     for (const traced_event& event : trial.trace.events()) {
         if (const auto note = common::note_in<applied>(trial.trace, event))
@@ -322,8 +322,7 @@ std::vector<property> raft_properties() {
          leaders_have_what_is_committed},
         {"state-machine-safety", "no two servers apply different entries at one index",
          all_apply_the_same},
-        {"keeps-committed", "no server cuts off what it has applied",
-         nobody_cuts_what_is_committed},
+        {"keeps-committed", "no server cuts off what it has applied", committed_entries_stay},
         {"linearizable", "each operation took effect at one moment while it ran",
          operations_are_linearizable},
         {"converges", "in the end all members that are up have applied the same", members_converge},

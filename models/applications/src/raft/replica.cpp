@@ -173,7 +173,7 @@ void replica::answer_reads(context& self, const server_output& output) {
 }
 
 void replica::answer(context& self, const caller& client, answer_kind kind, std::string text) {
-    self.reply(client, client_answer{kind, std::move(text), server_.whom_to_ask()});
+    self.reply(client, client_answer{kind, std::move(text), server_.redirect_target()});
 }
 
 void replica::give_up_lead(context& self) {

@@ -368,7 +368,7 @@ change_outcome server::change(node_id peer, bool joins) {
     return change_outcome::begun;
 }
 
-node_id server::whom_to_ask() const {
+node_id server::redirect_target() const {
     const bool knows = leader_ != node_id{} || members_.contains(options_.self);
     return knows || members_.empty() ? leader_ : *members_.begin();
 }

@@ -94,7 +94,7 @@ class server {
     [[nodiscard]] bool leads() const { return role_ == role::leader; }
     [[nodiscard]] node_id leader() const { return leader_; }
     /// Returns the leader, or a member if the leader is unknown and this server is not a member.
-    [[nodiscard]] node_id whom_to_ask() const;
+    [[nodiscard]] node_id redirect_target() const;
     [[nodiscard]] const raft::ballot& ballot() const { return ballot_; }
     [[nodiscard]] const raft::log& log() const { return log_; }
     [[nodiscard]] log_index commit() const { return commit_; }

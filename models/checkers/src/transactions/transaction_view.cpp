@@ -105,7 +105,7 @@ class transaction_reader {
                 history_, index,
                 "appends " + to_text(*append.value) + " to " + to_text(*append.key) +
                     " again, after " + place(history_, view_.appends[first->second].transaction) +
-                    "; each element may be appended once, so that reads tell by whom");
+                    "; each element may be appended once, so that reads identify its writer");
         }
         view_.appends.push_back({.transaction = static_cast<std::uint32_t>(index),
                                  .key = key,

@@ -1,0 +1,1 @@
+partita_add_library(asking PUBLIC partita::simulation partita::sockets)

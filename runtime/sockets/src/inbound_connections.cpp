@@ -1,0 +1,160 @@
+#include "inbound_connections.hpp"
+
+#include "node_thread.hpp"
+#include "protocol/type_table.hpp"
+
+namespace partita::detail {
+
+void inbound_connections::accept(connection::socket socket, std::uint64_t number) {
+    connection::purpose purpose;
+    purpose.role_with = [](const handshake_options& self, const admission& admit) {
+        return accepting(self, admit);
+    };
+    auto accepted = std::make_shared<connection>(thread_.environment(), std::move(socket), *this,
+                                                 group_.identity(), std::move(purpose));
+    accepted->notes.number = number;
+    accepted_[number] = accepted;
+    accepted->start();
+}
+
+void inbound_connections::evict(std::uint64_t number) {
+    const auto it = accepted_.find(number);
+    if (it != accepted_.end() && !it->second->is_ready())
+        it->second->close("evicted before authentication");
+}
+
+void inbound_connections::greeted(connection& source) { group_.greeted(source.notes.number); }
+
+void inbound_connections::ready(connection& source) {
+    const bool is_guest = source.lane().channel == guest_lane;
+    const auto route = is_guest ? channel{} : lasting_channel(source.lane().channel);
+    if (!route) return source.close("too many channels that no node declared");
+    group_.proved(source.notes.number);
+    ++group_.counters.accepted;
+    ++group_.counters.connections;
+    source.notes.is_guest = is_guest;
+    if (is_guest) return;
+    const node_identity& identity = source.peer();
+    source.notes.lane_channel = *route;
+    source.notes.turn = group_.came_in({source.peer_id, route->hash, source.lane().index});
+    const peer_spec peer{source.peer_id, identity.node, source.address_of_peer(), identity.tag};
+    node_thread* const first = group_.threads.front().get();
+    if (first != &thread_) {
+        first->post_to_peers(
+            [peer, number = identity.life](peer_table& peers) { peers.answer(peer, number); });
+        return;
+    }
+    thread_.peers().answer(peer, identity.life);
+    // Let the overlay react before the peer's first message, which may need a reply.
+    thread_.run_local();
+}
+
+void inbound_connections::received(connection& source, envelope_ptr message) {
+    if (source.notes.is_guest) return serve(source, std::move(message));
+    if (!source.notes.turn.take()) return source.close("replaced by a newer connection");
+    if (message->relays == 0 && message->source.node != source.peer_id) {
+        return source.close("a message from another node that was not relayed",
+                            connection::ending::malformed);
+    }
+    const std::uint64_t incarnation = latest_claimed(*message);
+    if (incarnation > group_.incarnation() && incarnation > incarnation_limit())
+        return thread_.drop(*message, "of a life that never was");
+    group_.counters.messages_received.fetch_add(1, std::memory_order_relaxed);
+    message->channel = source.notes.lane_channel;
+    thread_.deliver(source, std::move(message));
+}
+
+/// Serves a request on the first thread and replies on the same connection. Disconnects a guest
+/// that has too many open requests or does not read.
+void inbound_connections::serve(connection& guest, envelope_ptr message) {
+    constexpr std::uint32_t requests_max = 1'000;
+    if (++guest.notes.asked > requests_max) return guest.close("a guest that awaits no answers");
+    const std::weak_ptr<connection> origin = guest.shared_from_this();
+    const answer_function answer = [this, origin,
+                                    number = message->correlation](envelope_ptr response) {
+        const std::shared_ptr<envelope> copy(detached(std::move(response)).release(),
+                                             envelope_release{});
+        copy->correlation = number;
+        copy->is_reply = true;
+        thread_.post_action([this, origin, copy](node&) {
+            if (const auto target = origin.lock()) reply(*target, *copy);
+        });
+    };
+    const std::shared_ptr<const envelope> request(detached(std::move(message)).release(),
+                                                  envelope_release{});
+    const auto type = guest.notes.request_type;  // must outlive the request
+    group_.threads.front()->post_action([this, request, type, answer](node& local) {
+        try {
+            group_.options.serve(local, *request, answer);
+        } catch (const std::exception& error) {
+            group_.log(std::string("a guest gets no answer: ") + error.what());
+        }
+    });
+}
+
+void inbound_connections::reply(connection& guest, const envelope& answer) {
+    if (!guest.is_ready()) return;
+    if (guest.queued_bytes() > group_.options.limits.queue_bytes_max / 2)
+        return guest.close("a guest that does not read its answers");
+    if (guest.notes.asked != 0) --guest.notes.asked;
+    if (const envelope_ptr unsent = guest.send(thread_.environment().envelopes->copy(answer)))
+        return thread_.drop_too_long(*unsent);
+    thread_.flush_later(guest);
+}
+
+void inbound_connections::closed(connection& source, const std::string& reason,
+                                 connection::ending cause) {
+    const auto it = accepted_.find(source.notes.number);
+    if (it == accepted_.end()) return;
+    const bool is_guest = source.notes.is_guest;
+    const bool was_ready = is_guest || source.notes.turn.number != 0;
+    if (was_ready) --group_.counters.connections;
+    const bool malformed = cause == connection::ending::malformed;
+    if (malformed) {
+        ++group_.counters.malformed;
+    } else if (!was_ready) {
+        ++group_.counters.refused;
+    }
+    // A refused node keeps retrying; log the reason once.
+    const bool is_repeat = !was_ready && source.notes.has_greeted && reason == last_refusal_;
+    if (!was_ready && source.notes.has_greeted) last_refusal_ = reason;
+    if (!is_repeat && (malformed || !was_ready)) {
+        group_.log("a connection" + (was_ready ? " from " + source.peer().node : std::string()) +
+                   " ended: " + reason);
+    }
+    if (was_ready && !is_guest) {
+        group_.went_away(source.peer_id,
+                         {source.peer_id, source.notes.lane_channel.hash, source.lane().index});
+    }
+    thread_.stop_polling(source);
+    accepted_.erase(it);
+    group_.gone(source.notes.number, was_ready);
+}
+
+/// Closes connections dialled by earlier incarnations. They are usually dead.
+void inbound_connections::close_older(node_id peer, std::uint64_t incarnation) {
+    for (const auto& [number, each] : std::map(accepted_)) {
+        const bool former = each->is_ready() && !each->notes.is_guest && each->peer_id == peer &&
+                            each->peer().life < incarnation;
+        if (former) each->close("a later incarnation of the node is connected");
+    }
+}
+
+void inbound_connections::asked_for(connection& source, bool asks) {
+    node_thread* const first = group_.threads.front().get();
+    if (first == &thread_) return thread_.peers().set_requested_by(source.peer_id, asks);
+    first->post_to_peers(
+        [peer = source.peer_id, asks](peer_table& peers) { peers.set_requested_by(peer, asks); });
+}
+
+void inbound_connections::close_from(node_id peer) {
+    for (const auto& [number, each] : std::map(accepted_)) {
+        if (each->peer_id == peer && !each->notes.is_guest) each->close("this node disconnected");
+    }
+}
+
+void inbound_connections::abandon_all() {
+    for (auto& [number, each] : accepted_) each->abandon(true);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,148 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include <partita/runtime/running_node.hpp>
+#include <partita/runtime/socket_node.hpp>
+
+#include "connection.hpp"
+#include "log_gate.hpp"
+#include "unauthenticated.hpp"
+
+namespace partita::detail {
+
+class node_thread;
+
+/// Peer, channel hash and lane index.
+using lane_key = std::tuple<node_id, std::uint64_t, std::uint32_t>;
+
+/// State shared by the threads of one node. Mutable state is locked or atomic; none of it is on the
+/// message path of a single-threaded node.
+class node_group final : public gatekeeper {
+   public:
+    node_group(const socket_node_options&, std::optional<tls_context>);
+
+    const socket_node_options options;
+    std::shared_ptr<const channel_table> channels;
+    std::optional<tls_context> tls;
+    peer_spec self;
+    std::uint64_t seed = 0;
+    std::unique_ptr<storage_port> storage;  // safe to use on all threads
+    std::vector<std::unique_ptr<node_thread>> threads;
+
+    /// Returns this node's settings for a handshake.
+    [[nodiscard]] handshake_options identity() const;
+    void log(const std::string& line) const;
+
+    // ---- incarnations ----
+    [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
+    /// Call before starting threads.
+    [[nodiscard]] result<void> store_incarnation_in(const std::string& directory);
+    [[nodiscard]] std::optional<refusal> admit(const node_identity&, const lane_identity&,
+                                               bool accepted) override;
+    void outlived_by(std::uint64_t incarnation) override;
+
+    // ---- names ----
+    void name_changed(std::uint64_t digest, std::uint32_t thread, bool taken);
+    [[nodiscard]] std::optional<std::uint32_t> thread_of(std::uint64_t digest) const;
+
+    // ---- routes, for threads other than the first ----
+    struct route_table {
+        std::vector<node_id> members;
+        std::map<node_id, node_id> next_hops;
+        bool knows_all = true;
+        std::size_t relays_most = 0;
+        bool operator==(const route_table&) const = default;
+    };
+    /// Called by the first thread; the others see the routes from their next event.
+    void publish(const std::shared_ptr<const route_table>&);
+    [[nodiscard]] std::shared_ptr<const route_table> routes() const;
+
+    // ---- which peers can be reached ----
+    /// Record a connected or lost lane and notify the first thread's node of any resulting change.
+    /// Connections to earlier incarnations are ignored.
+    void lane_opened(const peer_spec&, std::uint64_t incarnation, std::uint64_t channel);
+    void lane_lost(node_id peer, std::uint64_t incarnation, std::uint64_t channel,
+                   const std::string& reason);
+    /// All attempts to reach this incarnation of the peer have failed.
+    void unreachable(node_id peer, std::uint64_t incarnation, const std::string& reason);
+    /// The peer is requested again: report it again if it is still unreachable.
+    void requested_again(node_id peer);
+    /// The peer's address is unknown.
+    void not_found(node_id peer);
+    /// Records the peer's incarnation and marks it up. The caller notifies the node.
+    void heard_from(node_id peer, std::uint64_t incarnation);
+    /// Returns 0 if not yet known.
+    [[nodiscard]] std::uint64_t life_of(node_id peer) const;
+    void forget(node_id peer);
+    /// Returns why the peer is unreachable; empty if reachable or not yet known.
+    [[nodiscard]] std::string trouble(node_id peer) const;
+
+    // ---- accepted connections ----
+    // Stages of a connection: admit_unauthenticated, optionally greeted and proved, then gone.
+    /// May evict other connections, which are closed asynchronously.
+    [[nodiscard]] std::uint64_t admit_unauthenticated(const std::string& address,
+                                                      std::uint32_t thread);
+    void greeted(std::uint64_t number);
+    void proved(std::uint64_t number);
+    void gone(std::uint64_t number, bool was_proved);
+    /// A connection that the peer dialled is ready.
+    [[nodiscard]] lane_turn came_in(const lane_key&);
+    /// Whether a connection dialled by the peer is open.
+    [[nodiscard]] bool is_there(node_id peer) const;
+    void went_away(node_id peer, const lane_key&);
+
+    struct {
+        std::atomic<std::uint64_t> connections{0}, accepted{0}, refused{0}, malformed{0},
+            messages_sent{0}, messages_received{0}, messages_shed{0}, queued_bytes{0};
+    } counters;
+
+   private:
+    struct reach {
+        std::map<std::uint64_t, std::uint32_t> open;  // channel -> lanes
+        std::uint64_t life = 0;                       // the peer's incarnation
+        bool up = false;                              // reported to the node as up
+        std::string down;                             // why it is down
+    };
+    struct accepted_lane {
+        std::uint64_t last_number = 0;
+        std::size_t connections = 0;
+        std::shared_ptr<std::atomic<std::uint64_t>> in_use =
+            std::make_shared<std::atomic<std::uint64_t>>(0);
+    };
+    void tell(const peer_change&) const;
+    /// Returns the state of this incarnation, or null if a later one is connected. Requires: mutex_
+    /// is held.
+    reach* reach_of(node_id peer, std::uint64_t incarnation);
+    [[nodiscard]] bool complete(const reach&) const;
+    [[nodiscard]] static bool none_open(const reach&);
+    [[nodiscard]] std::uint32_t lanes_of(std::uint64_t channel) const;
+
+    [[nodiscard]] bool is_present(node_id) const;
+    void evict(std::optional<std::uint64_t> number);
+
+    mutable std::mutex mutex_;
+    own_incarnation own_incarnation_;
+    std::atomic<std::uint64_t> incarnation_;  // its number
+    incarnation_table incarnations_;          // of the peers
+    std::map<std::uint64_t, std::uint32_t> names_;
+    std::shared_ptr<const route_table> routes_ = std::make_shared<const route_table>();
+    std::map<node_id, reach> reach_;
+    std::map<lane_key, accepted_lane> accepted_lanes_;
+    std::map<node_id, std::size_t> accepted_from_;
+    std::size_t proved_now_ = 0;
+    std::uint64_t last_number_ = 0;
+    strangers unauthenticated_;
+    mutable std::mutex log_mutex_;
+    mutable log_gate log_gate_;
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,479 @@
+#include "node_thread.hpp"
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <chrono>
+#include <utility>
+
+#include <partita/runtime/interposition.hpp>
+
+#include <partita/runtime/detail/delivery_stamp.hpp>
+#include "peer_link.hpp"
+#include "shared_routes.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// Local messages delivered between socket polls.
+constexpr std::size_t local_batch = 256;
+/// Due timers fired between socket polls.
+constexpr std::size_t due_batch = 100'000;
+/// One poll in this many checks all sockets; the others check only the last active one.
+constexpr unsigned polls_a_round = 16;
+
+/// Returns the header size of a reliable message. Causal messages need more.
+std::size_t frame_front_bytes() {
+    payload stamp;
+    encode(stamp, delivery_stamp{});
+    return message_header_bytes + stamp.size();
+}
+
+}  // namespace
+
+node_thread::node_thread(node_group& group, std::uint32_t number)
+    : group_(group),
+      number_(number),
+      io_(1),
+      environment_{&io_,
+                   &envelopes_,
+                   group.tls ? &*group.tls : nullptr,
+                   &group.options.limits,
+                   &group.options.timing,
+                   &group.options.passes,
+                   &group},
+      wake_up_(io_) {}
+
+node_thread::~node_thread() = default;
+
+namespace {
+
+/// Monotonic time since 1970, anchored to the system clock at first use. Stored or sent times are
+/// thus meaningful on other machines and after a reboot.
+duration since_1970() {
+    const auto steady = [] { return std::chrono::steady_clock::now().time_since_epoch(); };
+    static const auto boot = std::chrono::system_clock::now().time_since_epoch() - steady();
+    return std::chrono::duration_cast<duration>(boot + steady());
+}
+
+}  // namespace
+
+time_point node_thread::clock() const {
+    return keeps_time() ? group_.options.clock() : time_point(since_1970());
+}
+
+// ---- the loop ----------------------------------------------------------------------------------
+
+void node_thread::run(const std::function<void(node&)>& start) {
+    id_ = std::this_thread::get_id();
+    node_options options;
+    options.incarnation = group_.incarnation();
+    options.outlived_by = [this](std::uint64_t incarnation) { group_.outlived_by(incarnation); };
+    options.delivery = group_.options.delivery;
+    options.delivery.incarnation_assumed = 0;  // the transport reports incarnations
+    options.delivery.report_to_handlers = true;
+    options.delivery.outstanding_bytes_max =
+        std::min(options.delivery.outstanding_bytes_max, group_.options.limits.queue_bytes_max);
+    options.delivery.message_bytes_max = static_cast<std::uint32_t>(
+        std::min<std::size_t>(options.delivery.message_bytes_max,
+                              group_.options.limits.frame_bytes_max - frame_front_bytes()));
+    options.channels = group_.channels;
+    options.thread = number_;
+    ports outside;
+    outside.clock = this;
+    outside.transport = this;
+    outside.connections = &peers_;
+    outside.random = this;
+    outside.storage = group_.storage.get();
+    outside.tasks = this;
+    outside.events = group_.options.events;
+    outside.envelopes = &envelopes_;
+    if (keeps_time()) now_ = clock();
+    node_ = running_node::make(group_.self.id, options, outside, make_own_overlay(), stacks_);
+    if (is_first()) {
+        if (group_.self.role.empty()) group_.self.role = node_->overlay().self().role;
+        node_->start_membership();
+    }
+    if (start) start(*node_);
+    const auto work = boost::asio::make_work_guard(io_);
+    while (!stopping_) turn();
+    inbound_.abandon_all();
+    peers_.close_all();
+    node_->stop();
+    node_.reset();
+}
+
+std::unique_ptr<partita::overlay> node_thread::make_own_overlay() {
+    if (is_first()) return overlay_of(group_);
+    auto routes = std::make_unique<shared_routes>(group_.routes());
+    routes_ = routes.get();
+    return routes;
+}
+
+void node_thread::take_routes(std::shared_ptr<const node_group::route_table> routes) {
+    routes_->take(std::move(routes));
+}
+
+void node_thread::stop() {
+    stopping_ = true;
+    boost::asio::post(io_, [] {});
+}
+
+void node_thread::turn() {
+    peers_.free_closed();
+    const bool more = run_local();
+    if (routes_changed_) publish_routes();
+    const bool had_input = run_inbox();
+    run_timers();
+    if (routes_changed_) publish_routes();
+    flush_all();
+    // Items that this thread queues for itself, from a timer or a flush, do not wake it.
+    if (more || had_input || !local_.empty() || inbox_filled_.load(std::memory_order_acquire)) {
+        io_.poll_one();
+    } else {
+        wait();
+    }
+}
+
+/// Waits for an event, busy-polling first if one is likely soon. This avoids sleeping and waking,
+/// which dominate a short round trip.
+void node_thread::wait() {
+    const duration spin = group_.options.busy_poll;
+    if (spin <= duration{0}) {
+        arm_wake_up();
+        io_.run_one();
+        return;
+    }
+    const time_point start = clock();
+    if (last_wait_short_ && poll_until(start + spin)) return;
+    arm_wake_up();
+    io_.run_one();
+    // Allow for the wake-up time of a peer that also sleeps.
+    last_wait_short_ = clock() - start < 2 * spin;
+}
+
+/// Returns false if no event occurred.
+bool node_thread::poll_until(time_point deadline) {
+    if (!timers_.empty()) deadline = std::min(deadline, timers_.front().at);
+    do {
+        if (poll()) return true;
+    } while (clock() < deadline);
+    return !timers_.empty() && timers_.front().at <= deadline;
+}
+
+bool node_thread::poll() {
+    if (inbox_filled_.load(std::memory_order_acquire)) return true;
+    if (++polled_ % polls_a_round != 0 && busiest_ != nullptr) return busiest_->poll();
+    if (io_.poll_one() != 0) return true;
+    std::this_thread::yield();  // the sender may need this processor
+    return false;
+}
+
+bool node_thread::run_local() {
+    std::size_t count = 0;
+    while (!local_.empty() && count < local_batch) {
+        local_now_.swap(local_);
+        count += local_now_.size();
+        for (envelope_ptr& each : local_now_) node_->deliver_local(std::move(each));
+        local_now_.clear();
+    }
+    routes_changed_ = routes_changed_ || count != 0;  // the membership actor may have run
+    return count != 0;
+}
+
+void node_thread::flush_all() {
+    // Connections added during the flush wait for the next turn.
+    const auto batch = std::exchange(to_flush_, {});
+    for (const std::shared_ptr<connection>& each : batch) each->flush();
+}
+
+/// Messages, connections and application requests can change membership. Each sets routes_changed_,
+/// usually without an actual change.
+void node_thread::publish_routes() {
+    routes_changed_ = false;
+    if (number_ != 0 || group_.options.threads == 1) return;
+    auto routes = std::make_shared<node_group::route_table>();
+    routes->members = node_->members();
+    routes->knows_all = node_->overlay().knows_all();
+    routes->relays_most = node_->overlay().relays_most();
+    for (const node_id each : routes->members) {
+        if (const auto hop = node_->overlay().next_hop(each)) routes->next_hops[each] = *hop;
+    }
+    if (*group_.routes() != *routes) group_.publish(routes);
+}
+
+void node_thread::flush_later(connection& target) {
+    if (std::exchange(target.notes.to_be_flushed, true)) return;
+    to_flush_.push_back(target.shared_from_this());
+}
+
+// ---- work from other threads -------------------------------------------------------------------
+
+void node_thread::put(work_item item) {
+    {
+        const std::lock_guard guard(inbox_mutex_);
+        inbox_.push_back(std::move(item));
+    }
+    if (!inbox_filled_.exchange(true, std::memory_order_acq_rel) && !here()) {
+        boost::asio::post(io_, [] {});
+    }
+}
+
+void node_thread::post_action(std::function<void(running_node&)> action) {
+    put({work_item::kind::action, nullptr, std::move(action)});
+}
+void node_thread::post_message(envelope_ptr message) {
+    put({work_item::kind::message, std::move(message), {}});
+}
+void node_thread::post_delivery(envelope_ptr message) {
+    put({work_item::kind::delivery, std::move(message), {}});
+}
+void node_thread::post_send(envelope_ptr message) {
+    put({work_item::kind::send, std::move(message), {}});
+}
+
+bool node_thread::run_inbox() {
+    if (!inbox_filled_.exchange(false, std::memory_order_acq_rel)) return false;
+    {
+        const std::lock_guard guard(inbox_mutex_);
+        inbox_now_.swap(inbox_);
+    }
+    for (work_item& each : inbox_now_) {
+        switch (each.what) {
+            case work_item::kind::message:
+                node_->deliver_local(std::move(each.message));
+                break;
+            case work_item::kind::delivery:
+                node_->deliver(std::move(each.message));
+                break;
+            case work_item::kind::send:
+                send_now(std::move(each.message));
+                break;
+            case work_item::kind::action:
+                routes_changed_ = true;
+                if (keeps_time()) run_timers();
+                each.action(*node_);
+                break;
+        }
+    }
+    inbox_now_.clear();
+    return true;
+}
+
+// ---- clock and timers --------------------------------------------------------------------------
+
+timer_id node_thread::start_timer(duration delay, envelope_ptr message) {
+    return timer_id{set_timer(later(now(), delay), std::move(message))};
+}
+
+std::uint64_t node_thread::set_timer(time_point deadline, envelope_ptr message) {
+    const std::uint64_t id = ++last_timer_;
+    message->timer = timer_id{id};
+    timers_.push_back({deadline, id});
+    std::push_heap(timers_.begin(), timers_.end());
+    timer_envelopes_.emplace(id, std::move(message));
+    return id;
+}
+
+void node_thread::cancel_timer(timer_id timer) {
+    timer_envelopes_.erase(timer.value);
+    // Cancelled timers stay in the heap until they are due or too numerous.
+    if (timers_.size() < 64 || timers_.size() < timer_envelopes_.size() * 4) return;
+    std::erase_if(timers_,
+                  [&](const pending_timer& each) { return !timer_envelopes_.contains(each.id); });
+    std::make_heap(timers_.begin(), timers_.end());
+}
+
+void node_thread::run_timers() {
+    if (timers_.empty() && !keeps_time()) return;
+    now_ = clock();
+    for (std::size_t left = due_batch; left > 0; --left) {
+        if (timers_.empty() || timers_.front().at > now_) break;
+        const std::uint64_t id = timers_.front().id;
+        std::pop_heap(timers_.begin(), timers_.end());
+        timers_.pop_back();
+        const auto it = timer_envelopes_.find(id);
+        if (it == timer_envelopes_.end()) continue;
+        envelope_ptr message = std::move(it->second);
+        timer_envelopes_.erase(it);
+        // A message that a send hook held back, or a timer.
+        if (!message->is_timer && message->link_from == group_.self.id &&
+            message->link_to != node_id{}) {
+            send_held(std::move(message));
+        } else {
+            const bool was_held = message->source.node != message->destination.node;
+            if (keeps_time()) record_arrival(message->destination, nullptr, was_held ? "held" : "");
+            node_->deliver_timer(std::move(message));
+        }
+        // Reread the clock: the process may have been stopped or busy for a long time.
+        if (keeps_time()) now_ = clock();
+    }
+}
+
+void node_thread::arm_wake_up() {
+    const time_point next = timers_.empty() ? time_point::max() : timers_.front().at;
+    const time_point time = clock();
+    if (next == wake_up_at_ && next > time) return;
+    wake_up_at_ = next;
+    if (next == time_point::max()) return;
+    wake_up_.expires_after(std::max(next - time, duration{0}));
+    wake_up_.async_wait([](const boost::system::error_code&) {});
+}
+
+// ---- sending -----------------------------------------------------------------------------------
+
+std::uint32_t node_thread::thread_of_lane(const channel& route, std::uint32_t lane) const {
+    const std::size_t threads = group_.options.threads;
+    return threads == 1 ? 0 : static_cast<std::uint32_t>((route.hash % 61 + lane) % threads);
+}
+
+std::uint32_t node_thread::lane_for(const channel& route, std::uint64_t partition_key) const {
+    return lane_of(partition_key, group_.channels->of(route).parallelism);
+}
+
+void node_thread::send(envelope_ptr message, const passage_options& passage) {
+    if (!held_back(message, passage)) send_on_its_thread(std::move(message));
+}
+
+void node_thread::send_on_its_thread(envelope_ptr message) {
+    const std::uint32_t thread =
+        thread_of_lane(message->channel, lane_for(message->channel, message->partition_key));
+    if (thread == number_) return send_now(std::move(message));
+    group_.threads[thread]->post_send(detached(std::move(message)));
+}
+
+lane_key node_thread::lane_of_message(const envelope& message) const {
+    return {message.link_to, message.channel.hash,
+            lane_for(message.channel, message.partition_key)};
+}
+
+/// Holds the message if an interposer delayed it or an earlier one on its lane.
+bool node_thread::held_back(envelope_ptr& message, const passage_options& passage) {
+    const bool delayed = passage.delay > duration{0};
+    if (!delayed && (held_.empty() || passage.overtakable)) return false;
+    time_point deadline = later(now(), passage.delay);
+    if (passage.overtakable) {
+        (void)set_timer(deadline, std::move(message));
+        return true;
+    }
+    const lane_key lane = lane_of_message(*message);
+    const auto it = held_.find(lane);
+    if (it == held_.end() && !delayed) return false;
+    // Earlier messages may be due but still unsent.
+    if (it != held_.end()) deadline = std::max(deadline, it->second.until);
+    held_[lane] = {deadline, set_timer(deadline, std::move(message))};
+    return true;
+}
+
+/// Sends a held message. The last one unblocks its lane.
+void node_thread::send_held(envelope_ptr message) {
+    const auto it = held_.find(lane_of_message(*message));
+    if (it != held_.end() && it->second.last == message->timer.value) held_.erase(it);
+    send_on_its_thread(std::move(message));
+}
+
+void node_thread::send_now(envelope_ptr message) {
+    peer_link* const link = peers_.link_for(*message);
+    if (link == nullptr) return drop(*message, "not connected");
+    group_.counters.messages_sent.fetch_add(1, std::memory_order_relaxed);
+    const std::uint32_t lane = lane_for(message->channel, message->partition_key);
+    link->send(std::move(message), lane);
+}
+
+bool node_thread::congested(node_id peer, const channel& route, std::uint64_t partition_key) const {
+    const peer_link* const link = peers_.link_to(peer);
+    const std::uint32_t lane = lane_for(route, partition_key);
+    return link != nullptr && thread_of_lane(route, lane) == number_ &&
+           link->congested(route, lane);
+}
+
+void node_thread::drop(const envelope& message, std::string_view reason) {
+    group_.counters.messages_shed.fetch_add(1, std::memory_order_relaxed);
+    if (group_.options.events == nullptr) return;
+    group_.options.events->record({event_kind::drop, now(), group_.self.id, message.destination,
+                                   &message, message.cause, reason});
+}
+
+void node_thread::drop_too_long(const envelope& message) {
+    drop(message, too_long);
+    group_.log("a message is longer than frame_bytes_max: " + std::string(message.type->name) +
+               " to " + message.destination.node.name() + ", " +
+               std::to_string(message.payload.size()) + " bytes");
+}
+
+std::uint64_t node_thread::next_ordinal(const envelope& message) {
+    // Ordinals are needed only to identify messages in schedules and recordings.
+    if (group_.options.events == nullptr && node_->hooks().empty()) return 0;
+    if (group_.options.next_ordinal) return group_.options.next_ordinal(message);
+    return ++ordinals_[{message.source.node, message.destination.node, message.channel.hash,
+                        message.type->hash}];
+}
+
+// ---- receiving ---------------------------------------------------------------------------------
+
+void node_thread::hear(const peer_change& change) {
+    if (keeps_time()) {
+        envelope message;
+        message.type = &message_type_of<peer_change>;
+        encode(message.payload, change);
+        arrived(message);
+    }
+    node_->hear(change);
+    // With a partial view, a closed connection means little, and only the first thread can find out
+    // more.
+    if (!is_first() || !node_->overlay().knows_all()) return;
+    for (const auto& each : group_.threads) {
+        if (each.get() != this)
+            each->post_action([change](running_node& local) { local.hear(change); });
+    }
+}
+
+void node_thread::arrived(const envelope& message) {
+    run_timers();
+    record_arrival(message.destination, &message);
+}
+
+void node_thread::record_arrival(actor_id destination, const envelope* message,
+                                 std::string_view text) {
+    if (group_.options.events == nullptr) return;
+    group_.options.events->record(
+        {event_kind::arrive, now_, group_.self.id, destination, message, {}, text});
+}
+
+node_thread& node_thread::home_of(actor_id actor) {
+    if (group_.options.threads == 1) return *this;
+    const std::uint32_t thread =
+        actor.is_named() ? group_.thread_of(actor.local).value_or(0) : actor.thread();
+    return *group_.threads[thread < group_.threads.size() ? thread : 0];
+}
+
+void node_thread::deliver(connection& source, envelope_ptr message) {
+    if (busiest_.get() != &source) busiest_ = source.shared_from_this();
+    if (message->channel == membership_channel) routes_changed_ = true;
+    // Broadcast trees run on the first thread, regardless of the destination.
+    node_thread& home = message->delivery && message->delivery->tree
+                            ? *group_.threads.front()
+                            : home_of(message->destination);
+    if (keeps_time()) arrived(*message);
+    if (&home == this) return node_->deliver(std::move(message));
+    home.post_delivery(detached(std::move(message)));
+}
+
+// ---- randomness, tasks -------------------------------------------------------------------------
+
+std::uint64_t node_thread::seed_of(std::string_view stream) {
+    return mix_bits(group_.seed ^ mix_bits(name_hash(stream)));
+}
+
+void node_thread::post(envelope_ptr message) {
+    node_thread& home = home_of(message->destination);
+    if (&home != this) return home.post_message(detached(std::move(message)));
+    // Order it with the timers, as in simulation.
+    if (keeps_time()) return (void)start_timer(duration{0}, std::move(message));
+    local_.push_back(std::move(message));
+}
+
+void node_thread::name_changed(std::uint64_t digest, bool taken) {
+    if (group_.options.threads != 1) group_.name_changed(digest, number_, taken);
+}
+
+}  // namespace partita::detail

@@ -1,0 +1,183 @@
+#pragma once
+
+#include <atomic>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <unordered_map>
+#include <vector>
+
+#include <partita/runtime/stack_pool.hpp>
+
+#include "connection.hpp"
+#include "inbound_connections.hpp"
+#include "peer_table.hpp"
+
+namespace partita::detail {
+
+class shared_routes;
+
+/// One thread of a node: its actors, connections and ports. Actors, timers and connections stay on
+/// the thread that created them; messages between threads go through a queue.
+class node_thread final : private clock_port,
+                          private transport_port,
+                          private random_port,
+                          private task_port {
+   public:
+    node_thread(node_group&, std::uint32_t number);
+    ~node_thread() override;
+
+    /// Runs `start` with the node object, then the loop, until stop().
+    void run(const std::function<void(node&)>& start);
+    void stop();
+    [[nodiscard]] bool here() const { return std::this_thread::get_id() == id_.load(); }
+
+    // From any thread:
+    void post_action(std::function<void(running_node&)>);
+    void post_to_peers(std::function<void(peer_table&)> action) {
+        post_action([this, action = std::move(action)](node&) { action(peers_); });
+    }
+    void post_message(envelope_ptr);   ///< for an actor of this thread, from this node
+    void post_delivery(envelope_ptr);  ///< for an actor of this thread, from a peer
+    void post_send(envelope_ptr);      ///< over a connection of this thread
+
+    // From its connections and lanes:
+    [[nodiscard]] boost::asio::io_context& io() { return io_; }
+    [[nodiscard]] node_group& group() { return group_; }
+    [[nodiscard]] const connection_environment& environment() const { return environment_; }
+    [[nodiscard]] std::uint32_t number() const { return number_; }
+    [[nodiscard]] std::uint32_t thread_of_lane(const channel&, std::uint32_t lane) const;
+    /// The current time; now() is the time that the node sees.
+    [[nodiscard]] time_point clock() const;
+    [[nodiscard]] time_point now() const override { return keeps_time() ? now_ : clock(); }
+    void flush_later(connection&);
+    void flush_all();
+    void drop(const envelope&, std::string_view reason);
+    /// See socket_limits::frame_bytes_max.
+    void drop_too_long(const envelope&);
+    void hear(const peer_change&);
+    /// Installs new routes from the first thread.
+    void take_routes(std::shared_ptr<const node_group::route_table>);
+    /// Passes a received message to the thread of its actor.
+    void deliver(connection& source, envelope_ptr);
+    void stop_polling(const connection& source) {
+        if (busiest_.get() == &source) busiest_.reset();
+    }
+    void routes_may_change() { routes_changed_ = true; }
+
+    // On its own thread:
+    [[nodiscard]] std::size_t timers_pending() const { return timer_envelopes_.size(); }
+    [[nodiscard]] std::size_t messages_pending() const { return local_.size(); }
+    [[nodiscard]] running_node& local() { return *node_; }
+    [[nodiscard]] peer_table& peers() { return peers_; }
+    [[nodiscard]] inbound_connections& inbound() { return inbound_; }
+    [[nodiscard]] bool is_first() const { return number_ == 0; }
+    /// Delivers local messages. Returns false if there were none.
+    bool run_local();
+
+   private:
+    struct work_item {
+        enum class kind : std::uint8_t { message, delivery, send, action } what;
+        envelope_ptr message;
+        std::function<void(running_node&)> action;
+    };
+    struct pending_timer {
+        time_point at;
+        std::uint64_t id = 0;
+        /// For a heap with the earliest on top.
+        [[nodiscard]] friend bool operator<(const pending_timer& left, const pending_timer& right) {
+            return std::pair(left.at, left.id) > std::pair(right.at, right.id);
+        }
+    };
+
+    /// Messages that a send hook held back, and which must not be overtaken.
+    struct held_lane {
+        time_point until;    // when the last message is due
+        std::uint64_t last;  // its timer; when that fires, the lane is free
+    };
+
+    // clock_port
+    timer_id start_timer(duration, envelope_ptr) override;
+    void cancel_timer(timer_id) override;
+    // transport_port
+    void send(envelope_ptr, const passage_options&) override;
+    std::uint64_t next_ordinal(const envelope&) override;
+    [[nodiscard]] bool congested(node_id peer, const channel&,
+                                 std::uint64_t partition_key) const override;
+    // random_port, task_port
+    std::uint64_t seed_of(std::string_view stream) override;
+    void post(envelope_ptr) override;
+    void name_changed(std::uint64_t digest, bool taken) override;
+    std::size_t threads() const override { return group_.options.threads; }
+    void run_on(std::size_t thread, std::function<void(node&)> action) override {
+        group_.threads.at(thread)->post_action(std::move(action));
+    }
+
+    void turn();
+    [[nodiscard]] bool run_inbox();
+    void run_timers();
+    [[nodiscard]] std::uint64_t set_timer(time_point, envelope_ptr);
+    /// See socket_node_options::clock.
+    [[nodiscard]] bool keeps_time() const { return group_.options.clock != nullptr; }
+    /// Records external input.
+    void arrived(const envelope&);
+    /// `message` is null for a timer, a local message or a held message.
+    void record_arrival(actor_id destination, const envelope* message, std::string_view text = {});
+    void wait();
+    [[nodiscard]] bool poll();
+    [[nodiscard]] bool poll_until(time_point);
+    void arm_wake_up();
+    void put(work_item);
+    [[nodiscard]] node_thread& home_of(actor_id);
+    [[nodiscard]] std::uint32_t lane_for(const channel&, std::uint64_t partition_key) const;
+    [[nodiscard]] lane_key lane_of_message(const envelope&) const;
+    void send_on_its_thread(envelope_ptr);
+    void send_now(envelope_ptr);
+    [[nodiscard]] bool held_back(envelope_ptr&, const passage_options&);
+    void send_held(envelope_ptr);
+    void publish_routes();
+    [[nodiscard]] std::unique_ptr<partita::overlay> make_own_overlay();
+
+    node_group& group_;
+    std::uint32_t number_;
+    // Must outlive all holders of envelopes, including the connections in io_.
+    envelope_pool envelopes_;
+    stack_pool stacks_;
+    boost::asio::io_context io_;
+    connection_environment environment_;
+    std::unique_ptr<running_node> node_;
+    shared_routes* routes_ = nullptr;  // the node's overlay; null on the first thread
+
+    std::vector<envelope_ptr> local_;  // messages that stay on this thread
+    std::vector<envelope_ptr> local_now_;
+    std::mutex inbox_mutex_;
+    std::vector<work_item> inbox_;
+    std::vector<work_item> inbox_now_;
+    std::atomic<bool> inbox_filled_{false};
+    std::atomic<bool> stopping_{false};
+    std::atomic<std::thread::id> id_{};
+
+    std::vector<pending_timer> timers_;  // a heap
+    std::unordered_map<std::uint64_t, envelope_ptr> timer_envelopes_;
+    std::uint64_t last_timer_ = 0;
+    time_point now_{};  // if keeps_time(): start of the current event
+    boost::asio::steady_timer wake_up_;
+    time_point wake_up_at_ = time_point::max();
+
+    std::map<std::tuple<node_id, node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
+    std::map<lane_key, held_lane> held_;
+    peer_table peers_{*this};
+    inbound_connections inbound_{*this, group_};
+    std::vector<std::shared_ptr<connection>> to_flush_;
+    std::shared_ptr<connection> busiest_;  // delivered the last message
+    unsigned polled_ = 0;
+    bool last_wait_short_ = false;  // the last wait was short
+    bool routes_changed_ = true;    // routes may need publishing
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <boost/asio/steady_timer.hpp>
+#include <map>
+#include <random>
+#include <set>
+
+#include "node_group.hpp"
+
+namespace partita::detail {
+
+class peer_link;
+
+/// The outgoing links of one thread. The first thread decides which exist and notifies the others.
+class peer_table final : public connection_port {
+   public:
+    explicit peer_table(node_thread&);
+    ~peer_table() override;
+
+    void connect(node_id self, const peer_spec&) override;
+    void disconnect(node_id self, node_id peer) override;
+    void release(node_id self, node_id peer) override;
+    void introduce(node_id self, const peer_spec&) override;
+    void watch(node_id watcher, node_id peer) override;
+
+    [[nodiscard]] peer_link* link_to(node_id) const;
+    /// Like link_to(), but creates the link for a datagram to a known address.
+    [[nodiscard]] peer_link* link_for(const envelope&);
+    /// Returns a random retry delay between `limit` / 2 and `limit`.
+    [[nodiscard]] duration spread(duration limit);
+    /// Identifies a peer known only by address. Returns false if it already has a link.
+    [[nodiscard]] bool learn_peer(peer_link&, const peer_spec&, std::uint64_t incarnation);
+    enum class unknown : std::uint8_t { is_linked, stays_so };
+    /// Associates the link with the peer's name and `incarnation` (0: any).
+    void meet(const peer_spec&, std::uint64_t incarnation, unknown = unknown::is_linked);
+    /// Connects back to a peer that dialled this node, while that peer stays connected.
+    void answer(const peer_spec&, std::uint64_t incarnation);
+    void on_peer_disconnected(node_id);
+    /// Records whether a connected peer still requests the link.
+    void set_requested_by(node_id peer, bool asks);
+    /// Notifies the overlay, after a delay, that a requested peer has no known address.
+    void miss(node_id peer);
+    /// Records the peer's address for later connections by name.
+    void know(const peer_spec&);
+    /// Adopts the node's new incarnation and reconnects to announce it.
+    void adopt_incarnation();
+    void close_all();
+    /// Requires: no code of a link is running.
+    void free_closed();
+
+   private:
+    void on_other_threads(const std::function<void(peer_table&)>&);
+    void make_link(const peer_spec&, bool wanted);
+    void relocate(const peer_spec&);
+    void seek(node_id);
+    void plan_sweep();
+    void sweep();
+    void close_link(node_id peer, std::string_view reason);
+
+    node_thread& thread_;
+    node_group& group_;
+    std::vector<std::unique_ptr<peer_link>> links_;
+    std::vector<std::unique_ptr<peer_link>> old_links_;
+    std::map<node_id, peer_link*> links_by_id_;
+    std::map<node_id, std::string> addresses_;  // of nodes that an overlay may ask for by name
+    std::map<node_id, time_point> idle_links_;  // last use of links not requested here
+    std::set<node_id> released_by_;             // peers that released their connection
+    boost::asio::steady_timer sweeping_;
+    bool is_sweeping_ = false;
+    std::mt19937_64 spreading_;
+};
+
+}  // namespace partita::detail

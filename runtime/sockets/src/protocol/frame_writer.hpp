@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include <partita/runtime/envelope.hpp>
+
+#include "protocol/frame.hpp"
+#include "protocol/send_queue.hpp"
+
+struct ZSTD_CCtx_s;
+
+namespace partita::detail {
+
+/// Turns messages into the frames of one connection.
+class frame_writer {
+   public:
+    /// `compression`: zstd level of payloads, 0 for none. `body_bytes_max`: the peer's limit,
+    /// compressed or not.
+    frame_writer(int compression, std::size_t body_bytes_max)
+        : compression_(compression), body_bytes_max_(body_bytes_max) {}
+    ~frame_writer();
+    frame_writer(const frame_writer&) = delete;
+    frame_writer& operator=(const frame_writer&) = delete;
+
+    void control(send_queue&, frame_kind, std::span<const std::byte> body);
+    /// Queues a message, preceded by its type name on first use. An oversized message is returned
+    /// unsent, because the peer would close the connection.
+    [[nodiscard]] envelope_ptr message(send_queue&, envelope_ptr);
+
+   private:
+    void announce(send_queue&, const message_type&);
+    [[nodiscard]] bool compress(payload&);
+
+    int compression_;
+    std::size_t body_bytes_max_;
+    frame_sequence sequence_;
+    std::uint64_t last_type_ = 0;
+    std::vector<std::uint64_t> announced_;  // sorted hashes
+    payload extension_;
+    ZSTD_CCtx_s* compressor_ = nullptr;
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,185 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <partita/text/result.hpp>
+#include "protocol/frame.hpp"
+
+/// Mutual authentication at the start of a connection, before any message:
+///
+///     dialler                                   acceptor
+///       hello      who, which lane, nonce   ->
+///                                           <-  challenge  who, nonce, proof
+///       proof                               ->
+///                                           <-  welcome
+///
+/// Either side may send a refusal with a reason at any point. The proofs are
+///
+///     HMAC-SHA256(secret, "partita acceptor" | H(session) | H(hello) | H(challenge but its proof))
+///     HMAC-SHA256(secret, "partita dialler"  | H(session) | H(hello) | H(challenge))
+///
+/// where H is SHA-256 of a frame's body. This is the challenge-response of ISO/IEC 9798-4 (mutual,
+/// three passes), bound to the transcript as in TLS (RFC 8446, section 4.4). The distinct roles
+/// prevent reflection, and the two nonces prevent replay.
+///
+/// Both sides are pure state machines: no socket, clock or randomness. They accept two frames of at
+/// most handshake_body_bytes_max each and fail on anything else. The owner must enforce a timeout.
+namespace partita::detail {
+
+inline constexpr std::uint32_t handshake_version = 1;
+inline constexpr std::size_t name_bytes_max = 255;
+inline constexpr std::size_t tag_bytes_max = 1024;
+inline constexpr std::uint32_t lane_count_max = 1024;
+/// The lane of a guest: a client that is not a node.
+inline constexpr std::string_view guest_lane = "partita.guest";
+
+/// 32 unique, unpredictable bytes (RAND_bytes).
+using handshake_nonce = std::array<std::uint8_t, 32>;
+
+/// One incarnation of a node, as it announces itself.
+struct node_identity {
+    std::string node;        ///< its name, not empty
+    std::uint64_t life = 0;  ///< incarnation; higher is newer
+    std::string address;     ///< what others dial
+    std::string tag;         ///< its roles
+    bool operator==(const node_identity&) const = default;
+};
+
+/// Which of the connections between two nodes this is.
+struct lane_identity {
+    std::string channel;
+    std::uint32_t index = 0;
+    std::uint32_t count = 1;
+    bool operator==(const lane_identity&) const = default;
+};
+
+/// Validate a local or remote identity: lengths, control characters, lane index. The error is one
+/// line. Valid identities always fit in a frame.
+[[nodiscard]] result<void> check_name(std::string_view kind, std::string_view name);
+[[nodiscard]] result<void> check(const node_identity&);
+[[nodiscard]] result<void> check(const lane_identity&);
+
+/// The settings of one side. Requires: check(self), and check_name of the cluster.
+struct handshake_options {
+    node_identity self;
+    std::string cluster;
+    std::string secret;  ///< empty: proofs are made with the empty key
+    handshake_nonce nonce{};
+};
+
+enum class refusal_code : std::uint8_t {
+    malformed = 1,  ///< not what the handshake expects here
+    wrong_version,
+    wrong_cluster,
+    wrong_node,       ///< not the node that was dialled
+    self_connection,  ///< the node dialled itself
+    wrong_secret,
+    wrong_certificate,  ///< does not name the node
+    unknown_channel,
+    too_many_connections,
+    going_away,
+    outlived,   ///< a later incarnation of the node is known
+    name_taken  ///< another node of that name runs
+};
+
+struct refusal {
+    refusal_code code = refusal_code::malformed;
+    std::string text;        ///< one line that makes sense on both sides
+    std::uint64_t life = 0;  ///< for `outlived`: the later incarnation
+};
+
+/// A frame to send; the connection's owner numbers it.
+struct handshake_frame {
+    frame_kind kind = frame_kind::refusal;
+    std::vector<std::byte> body;
+};
+
+/// Encodes a refusal. An `outlived` refusal is encoded without a proof.
+[[nodiscard]] handshake_frame refusal_frame(const refusal&);
+
+/// What to do after a frame: send `send` if there is one, then go on waiting, or use the
+/// connection (done), or close it (failed).
+struct handshake_step {
+    std::optional<handshake_frame> send;
+    bool done = false;
+    std::optional<refusal> failed;
+    /// A later incarnation of this node, reported by the authenticated peer; 0 if none.
+    std::uint64_t outlived_by = 0;
+};
+
+/// Decides on an authenticated peer; nullopt admits it. Called once, after checking the peer's
+/// proof and before sending our proof or welcome, so a refusal is still possible. Unauthenticated
+/// peers thus learn nothing about channels or connected nodes. An empty function admits all peers.
+using admission = std::function<std::optional<refusal>(const node_identity&, const lane_identity&)>;
+
+/// The dialling side. Rejects an acceptor that lacks the secret, has this node's name, or is not
+/// `expected_node` (empty: any node).
+class dialling {
+   public:
+    dialling(handshake_options, lane_identity, std::string expected_node, admission);
+    /// Binds the proofs to a TLS session (tls_stream::binding()), so that they cannot be relayed
+    /// between sessions. Requires: called before the first frame, on both sides or neither.
+    void bind(std::string session) { session_ = std::move(session); }
+    /// Returns the hello, or a refusal if the hello would exceed the frame limit.
+    /// Requires: called once, before on_frame.
+    [[nodiscard]] handshake_frame start();
+    [[nodiscard]] handshake_step on_frame(frame_kind, std::span<const std::byte> body);
+    /// The acceptor. Requires: done.
+    [[nodiscard]] const node_identity& peer() const { return peer_; }
+
+   private:
+    enum class stage : std::uint8_t { challenged, welcomed, ended };
+    [[nodiscard]] handshake_step on_challenge(std::span<const std::byte> body);
+    [[nodiscard]] handshake_step on_welcome(std::span<const std::byte> body);
+    [[nodiscard]] handshake_step refuse(refusal_code, std::string text);
+
+    handshake_options options_;
+    std::string session_;
+    lane_identity lane_;
+    std::string expected_node_;
+    admission admit_;
+    std::vector<std::byte> hello_;
+    node_identity peer_;
+    stage awaited_ = stage::challenged;
+};
+
+/// The accepting side. Rejects a dialler that lacks the secret, is in another cluster, has this
+/// node's name, or dialled another node.
+class accepting {
+   public:
+    accepting(handshake_options, admission);
+    /// As dialling::bind.
+    void bind(std::string session) { session_ = std::move(session); }
+    [[nodiscard]] handshake_step on_frame(frame_kind, std::span<const std::byte> body);
+    /// The dialler and its lane. Requires: done.
+    [[nodiscard]] const node_identity& peer() const { return peer_; }
+    [[nodiscard]] const lane_identity& lane() const { return lane_; }
+
+   private:
+    enum class stage : std::uint8_t { greeted, proved, ended };
+    [[nodiscard]] handshake_step on_hello(std::span<const std::byte> body);
+    [[nodiscard]] handshake_step on_proof(std::span<const std::byte> body);
+    /// Verifies the dialler's proof.
+    [[nodiscard]] bool is_proof(const std::array<std::uint8_t, 32>&) const;
+    [[nodiscard]] handshake_step refuse(refusal_code, std::string text);
+
+    handshake_options options_;
+    std::string session_;
+    admission admit_;
+    std::vector<std::byte> hello_;
+    std::vector<std::byte> challenge_;
+    node_identity peer_;
+    lane_identity lane_;
+    stage awaited_ = stage::greeted;
+};
+
+}  // namespace partita::detail

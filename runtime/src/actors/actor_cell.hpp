@@ -1,0 +1,121 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <partita/runtime/fiber_context.hpp>
+#include <partita/runtime/ports.hpp>
+#include <partita/runtime/prefetch.hpp>
+
+#include "actors/fiber.hpp"
+
+namespace partita {
+namespace detail {
+class live_node;
+/// The sender of a message; for a tree broadcast, the originating actor.
+[[nodiscard]] actor_id origin_of(const envelope&);
+}  // namespace detail
+
+/// A node's record of an actor: address, name, random stream and message handling.
+class actor_cell {
+   public:
+    virtual ~actor_cell() = default;
+    virtual void start(detail::live_node&) = 0;
+    /// Delivers an envelope and runs the actor until it waits again.
+    virtual void take(detail::live_node&, envelope_ptr&&, event_kind) = 0;
+    /// Prefetches the memory that take() needs.
+    virtual void expect(unsigned depth) const = 0;
+    /// Backpressure after a send: fibers block while the connection is congested. Messages of
+    /// handlers are dropped when the queue is full.
+    virtual void hold_back(detail::live_node&, actor_id, const send_options&) {}
+    /// Blocks before a send until a reliable message can be buffered. Requires: a delivery layer.
+    virtual void wait_for_space(detail::live_node&, actor_id, const send_options&) {}
+    [[nodiscard]] virtual bool can_wait() const { return false; }
+    /// Whether the caller is running on this actor's fiber.
+    [[nodiscard]] virtual bool runs_here() const { return false; }
+    /// Requires: runs_here().
+    virtual void sleep(detail::live_node&, duration) {}
+
+    [[nodiscard]] random_source& random(random_port&);
+
+    actor_id id;
+    std::string name;
+    std::uint64_t name_digest = 0;  // of the address by name; 0 = none
+    bool alive = true;
+    bool is_answer = false;  // the current message is a reply
+    // Origin of the current message.
+    actor_id sender;
+    partita::caller caller;
+
+   protected:
+    void remember(const envelope& message) {
+        sender = message.delivery ? detail::origin_of(message) : message.source;
+        caller = partita::caller{sender, message.correlation};
+        is_answer = message.is_reply;
+    }
+
+   private:
+    std::optional<random_source> random_;
+};
+
+class handler_cell final : public actor_cell {
+   public:
+    explicit handler_cell(std::unique_ptr<behaviour> body) : body_(std::move(body)) {}
+    void start(detail::live_node&) override;
+    void take(detail::live_node&, envelope_ptr&&, event_kind) override;
+    [[nodiscard]] const behaviour& body() const { return *body_; }
+    void expect(unsigned depth) const override {
+        depth == 0 ? detail::prefetch(body_.get(), 1) : body_->expect(depth > 1);
+    }
+
+   private:
+    std::unique_ptr<behaviour> body_;
+};
+
+class fiber_cell final : public actor_cell {
+   public:
+    explicit fiber_cell(fiber_function body) : body_(std::move(body)) {}
+    ~fiber_cell() override;
+    void start(detail::live_node&) override;
+    void take(detail::live_node&, envelope_ptr&&, event_kind) override;
+    void expect(unsigned depth) const override {
+        if (depth == 0 && fiber_) fiber_->expect();
+    }
+
+    void hold_back(detail::live_node&, actor_id target, const send_options&) override;
+    void wait_for_space(detail::live_node&, actor_id target, const send_options&) override;
+    [[nodiscard]] bool can_wait() const override { return true; }
+    [[nodiscard]] bool runs_here() const override { return fiber_ && fiber_->runs_here(); }
+    void sleep(detail::live_node&, duration) override;
+
+    /// Called on the fiber. Returns the first matching envelope, or null at the deadline.
+    [[nodiscard]] envelope_ptr wait(detail::live_node&, const detail::awaited&,
+                                    std::optional<time_point>);
+    /// Keeps replies in this correlation range during other waits, and drops all other replies.
+    void expect_replies(std::uint64_t first, std::uint64_t count);
+
+   private:
+    [[nodiscard]] static bool fits(const detail::awaited&, const envelope&);
+    struct waiting_envelope {
+        envelope_ptr message;
+        event_kind how = event_kind::deliver;
+    };
+    [[nodiscard]] waiting_envelope from_mailbox(const detail::awaited&);
+    void rest(detail::live_node&);
+    [[gnu::always_inline]] void run(detail::live_node&);  // see fiber::resume
+
+    fiber_function body_;
+    std::optional<detail::fiber> fiber_;
+    std::vector<waiting_envelope> mailbox_;
+    std::uint64_t replies_from_ = 0;
+    std::uint64_t replies_expected_ = 0;
+    bool reply_waits_ = false;                 // in the mailbox
+    const detail::awaited* wanted_ = nullptr;  // while the fiber waits
+    envelope_ptr arrived_;                     // what ends the wait
+    timer_id deadline_;
+    bool timed_out_ = false;
+};
+
+}  // namespace partita

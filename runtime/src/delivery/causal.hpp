@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include <partita/runtime/delivery.hpp>
+
+#include <partita/runtime/detail/delivery_stamp.hpp>
+
+namespace partita::detail {
+
+/// One node's view of the causal messages in flight: the SENT matrix of Raynal, Schiper and Toueg,
+/// minus entries known to have arrived. A node modifies its own row; others adopt the newest
+/// version.
+///
+/// Entries that are never updated remain, at most one per pair of nodes.
+class causal_order {
+   public:
+    causal_order(node_id self, std::uint64_t incarnation) : self_(self) {
+        rows_[self].incarnation = incarnation;
+        rows_[self].version = 1;
+    }
+
+    /// What a message sent now must not overtake.
+    [[nodiscard]] std::vector<causal_row> past() const;
+    /// Records the last outstanding causal message to this incarnation of `peer`; 0 = none.
+    void outstanding(node_id peer, std::uint64_t incarnation, std::uint64_t sequence);
+    /// A message with that past was delivered here.
+    void learn(const std::vector<causal_row>& past);
+    /// A message with this past was delivered to `peer`, so its dependencies there were too.
+    void reached(node_id peer, std::uint64_t incarnation, const std::vector<causal_row>& past);
+    void node_started(node_id, std::uint64_t incarnation);
+    /// Moves this node, and the messages it has sent, to a new incarnation.
+    void live_on(std::uint64_t incarnation) { rows_[self_].incarnation = incarnation; }
+
+   private:
+    struct sent {
+        std::uint64_t incarnation = 0;
+        std::uint64_t sequence = 0;
+        bool operator==(const sent&) const = default;
+    };
+    struct row {
+        std::uint64_t incarnation = 0;
+        std::uint64_t version = 0;
+        bool announced = false;
+        std::map<node_id, sent> entries;
+    };
+    void take_over(const causal_row&);
+    [[nodiscard]] bool matters(const causal_entry&) const;
+
+    node_id self_;
+    std::map<node_id, row> rows_;
+    std::map<node_id, std::uint64_t> incarnations_;  // latest known incarnations
+};
+
+}  // namespace partita::detail

@@ -1,0 +1,368 @@
+#include "delivery/layer.hpp"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include <partita/runtime/detail/delivery_stamp.hpp>
+#include "actors/actor_cell.hpp"
+#include "delivery/incarnation.hpp"
+#include "node_peers.hpp"
+
+namespace partita::detail {
+namespace {
+
+/// The layer's own timer.
+struct delivery_due {};
+PARTITA_MESSAGE(delivery_due)
+
+/// A node itself, or one thread of it: an actor without an ordinal.
+actor_id address_of(const delivery_end& end) {
+    return {end.node, std::uint64_t{end.thread} << actor_id::thread_shift};
+}
+
+constexpr const char* too_many = "too many unacknowledged";
+
+std::string_view why_dropped(arrival result) {
+    switch (result) {
+        case arrival::repetition:
+            return "delivered before, or given up";
+        case arrival::held_already:
+            return "held back already";
+        case arrival::refused:
+            return "too late: what depends on it was delivered";
+        case arrival::full:
+            return "too many held back";
+        case arrival::source_restarted:
+            return "from an earlier life of its node";
+        case arrival::destination_restarted:
+            return "for another life of this node";
+        case arrival::incarnation_unknown:
+            return "for whichever life of this node: its sender is told which it is";
+        default:
+            return "its delivery stamp makes no sense";
+    }
+}
+
+std::string_view why_abandoned(reliable_receiver::reason reason) {
+    if (reason == reliable_receiver::reason::source_restarted) return "its node restarted";
+    return reason == reliable_receiver::reason::given_up ? "given up by its sender"
+                                                         : "waited too long";
+}
+
+std::string why_lost(const delivery_core::given_up& failure) {
+    if (failure.why == loss::destination_restarted) return "destination restarted";
+    if (failure.why == loss::refused) return "refused: what depends on it was delivered";
+    return "not acknowledged after " + std::to_string(failure.tries) +
+           (failure.tries == 1 ? " try" : " tries");
+}
+
+}  // namespace
+
+delivery_layer::delivery_layer(node_core& home, const peer_table& connected)
+    : home_(home), core_({home.id, home.options.thread}, home.life, home.options.delivery) {
+    (void)registered_type<acknowledgement>::done;
+    for (const auto& [peer, incarnation] : connected.lives())
+        core_.reconnected(peer, incarnation, {});
+}
+
+// ---- sending -----------------------------------------------------------------------------------
+
+void delivery_layer::send(envelope_ptr&& message, bool causal) {
+    const actor_id target = message->destination;
+    const delivery_lane lane{message->channel.hash, message->partition_key,
+                             target.is_named() ? 0 : target.thread()};
+    message->cause = home_.current_event;
+    const std::size_t size = message->payload.size();
+    if (size > home_.options.delivery.message_bytes_max) {
+        home_.drop(*message, too_long);
+        return report(*message, 0, std::string(too_long));
+    }
+    std::size_t& bytes = kept_bytes_[target.node];
+    const bool fits = bytes == 0 || bytes + size <= home_.options.delivery.outstanding_bytes_max;
+    const auto sequence =
+        fits ? core_.send(target.node, lane, causal, home_.outside.clock->now()) : std::nullopt;
+    if (!sequence) {
+        home_.drop(*message, too_many);
+        return report(*message, 0, too_many);
+    }
+    bytes += size;
+    const sent_id id{target.node, *sequence};
+    kept_[id] = std::move(message);
+    transmit(id);
+    plan_timer();
+}
+
+bool delivery_layer::is_half_full(node_id target) const {
+    const delivery_options& limits = home_.options.delivery;
+    const auto bytes = kept_bytes_.find(target);
+    return core_.outstanding(target) > limits.outstanding_max / 2 ||
+           (bytes != kept_bytes_.end() && bytes->second > limits.outstanding_bytes_max / 2);
+}
+
+envelope_ptr delivery_layer::forget(const sent_id& id) {
+    auto node = kept_.extract(id);
+    if (node.empty()) return nullptr;
+    kept_bytes_[id.to] -= node.mapped()->payload.size();
+    return std::move(node.mapped());
+}
+
+/// Sends a copy through the hooks, with a new ordinal.
+void delivery_layer::transmit(const sent_id& id) {
+    const auto it = kept_.find(id);
+    if (it == kept_.end()) return;
+    envelope& original = *it->second;
+    envelope_ptr copy = home_.outside.envelopes->copy(original);
+    copy->is_copy = false;
+    copy->delivery = core_.stamp_of(id);
+    const event_id before = std::exchange(home_.current_event, original.cause);
+    if (home_.choose_link(*copy)) {
+        original.ordinal = copy->ordinal;
+        original.link_from = copy->link_from;
+        original.link_to = copy->link_to;
+        original.cause = copy->cause;
+        home_.put_on_link(std::move(copy));
+    } else {
+        home_.seek_way(std::move(copy));
+    }
+    home_.current_event = before;
+}
+
+void delivery_layer::give_up(const delivery_core::given_up& failure) {
+    const envelope_ptr message = forget(failure.id);
+    if (!message) return;
+    const std::string reason = why_lost(failure);
+    home_.drop(*message, reason);
+    if (wants_to_know(message->source)) report(*message, failure.tries, reason);
+}
+
+bool delivery_layer::wants_to_know(actor_id sender) const {
+    const delivery_options& options = home_.options.delivery;
+    const actor_cell* const cell = home_.find(sender);
+    return options.report_undelivered ||
+           (options.report_to_handlers && cell != nullptr && !cell->can_wait());
+}
+
+void delivery_layer::report(const envelope& message, std::uint32_t tries,
+                            const std::string& reason) {
+    if (home_.find(message.source) == nullptr) return;
+    envelope_ptr notice = home_.encoded(
+        undelivered{message.destination, std::string(message.type->name), tries, reason});
+    const event_id before = std::exchange(home_.current_event, message.cause);
+    home_.send(address_of({home_.id, home_.options.thread}), message.source, std::move(notice), {});
+    home_.current_event = before;
+}
+
+void delivery_layer::do_effects() {
+    const delivery_core::effects due = core_.take_effects();
+    for (const sent_id& each : due.reached) (void)forget(each);
+    for (const delivery_core::given_up& each : due.lost) give_up(each);
+    for (const reliable_receiver::abandoned& each : due.abandoned) {
+        if (const envelope_ptr message = take_held(each.id))
+            home_.drop(*message, why_abandoned(each.why));
+    }
+    for (const sent_id& each : due.again) {
+        if (home_.stopping) return;
+        transmit(each);
+    }
+    plan_timer();
+}
+
+// ---- receiving ---------------------------------------------------------------------------------
+
+acknowledgement& delivery_layer::answer_to(const envelope& message, answers& replies) const {
+    const delivery_end source{message.source.node, message.delivery->thread};
+    answer& reply = replies[{source, message.channel.hash}];
+    reply.what.incarnation = core_.incarnation();
+    reply.what.sender_incarnation = message.delivery->incarnation;
+    reply.on = message.channel;
+    return reply.what;
+}
+
+/// Acknowledges on delivery, even if the actor does not exist: a retry would not help.
+void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
+    answer_to(*message, replies).reached.push_back(message->delivery->sequence);
+    home_.hand_over(std::move(message));
+}
+
+void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answers& replies) {
+    const std::uint64_t sequence = message->delivery->sequence;
+    switch (result) {
+        case arrival::deliver:
+            return hand_over(std::move(message), replies);
+        case arrival::hold: {
+            answer_to(*message, replies).held.push_back(sequence);
+            home_.record(event_kind::delay, message.get(), message->destination, message->cause,
+                         "waits for what was sent before it");
+            const stamped_id id{{message->source.node, message->delivery->thread},
+                                message->delivery->incarnation,
+                                sequence};
+            held_bytes_ += message->payload.size();
+            held_[id] = std::move(message);
+            return;
+        }
+        case arrival::repetition:
+            answer_to(*message, replies).reached.push_back(sequence);
+            break;
+        case arrival::held_already:
+            answer_to(*message, replies).held.push_back(sequence);
+            break;
+        case arrival::refused:
+            answer_to(*message, replies).refused.push_back(sequence);
+            break;
+        case arrival::source_restarted:
+            // If the sender is in fact current, this makes it adopt a greater incarnation.
+            if (home_.options.outlived_by) {
+                answer_to(*message, replies).sender_incarnation =
+                    core_.life_of(message->source.node);
+            }
+            break;
+        case arrival::destination_restarted:
+            outlived_by(message->delivery->destination_incarnation);
+            (void)answer_to(*message, replies);
+            break;
+        case arrival::incarnation_unknown:
+            (void)answer_to(*message, replies);
+            break;
+        default:
+            break;
+    }
+    home_.drop(*message, why_dropped(result));
+}
+
+/// Validates the incarnations in a stamp. They are remembered permanently, so a bogus one would
+/// block all messages of that node.
+bool delivery_layer::believes(const envelope& message) const {
+    const auto plausible = [&](node_id node, std::uint64_t incarnation) {
+        return node == home_.id ||
+               is_plausible_incarnation(incarnation, core_.incarnation(), core_.life_of(node));
+    };
+    const delivery_stamp& stamp = *message.delivery;
+    if (!plausible(message.source.node, stamp.incarnation)) return false;
+    return !stamp.causal || std::all_of(stamp.causal->rows.begin(), stamp.causal->rows.end(),
+                                        [&](const causal_row& row) {
+                                            return plausible(row.source, row.incarnation);
+                                        });
+}
+
+void delivery_layer::receive(envelope_ptr&& message) {
+    if (!believes(*message)) return home_.drop(*message, why_dropped(arrival::malformed));
+    const delivery_end source{message->source.node, message->delivery->thread};
+    const auto stamp = message->delivery;
+    const event_id cause = message->cause;
+    answers due;
+    core_.may_hold(held_bytes_ + message->payload.size() <=
+                   home_.options.delivery.outstanding_bytes_max);
+    take_arrival(core_.arrive(source, stamp, home_.outside.clock->now()), std::move(message), due);
+    follow_up(std::move(due), cause);
+}
+
+envelope_ptr delivery_layer::take_held(const stamped_id& id) {
+    auto node = held_.extract(id);
+    if (node.empty()) return nullptr;
+    held_bytes_ -= node.mapped()->payload.size();
+    return std::move(node.mapped());
+}
+
+/// Delivers unblocked messages, sends acknowledgements and executes the core's effects.
+void delivery_layer::follow_up(answers&& due, event_id cause) {
+    while (!home_.stopping) {
+        const auto ready = core_.next_ready();
+        if (!ready) break;
+        if (envelope_ptr message = take_held(*ready)) hand_over(std::move(message), due);
+    }
+    if (home_.stopping) return;  // crashed before it could answer
+    const event_id before = std::exchange(home_.current_event, cause);
+    try {
+        for (auto& [key, reply] : due) send_answer(key.first, std::move(reply));
+        if (!home_.stopping) do_effects();
+    } catch (const bound_reached& bound) {
+        // No actor is running, so the node records the bound.
+        home_.record(event_kind::bound, nullptr, {}, cause, bound.which);
+    }
+    home_.current_event = before;
+}
+
+void delivery_layer::send_answer(const delivery_end& target, answer&& reply) {
+    if (home_.stopping) return;
+    envelope_ptr fresh = home_.encoded(reply.what);
+    fresh->source = address_of({home_.id, home_.options.thread});
+    fresh->destination = address_of(target);
+    fresh->channel = reply.on;
+    if (home_.choose_link(*fresh)) return home_.put_on_link(std::move(fresh));
+    home_.seek_way(std::move(fresh));
+}
+
+bool delivery_layer::is_own(const envelope& message) {
+    const bool to_an_actor = message.destination.is_named() || message.destination.ordinal() != 0;
+    if (message.type == nullptr || to_an_actor) return false;
+    const std::uint64_t hash = message.type->hash;
+    return hash == message_type_of<acknowledgement>.hash ||
+           (message.is_timer && hash == message_type_of<delivery_due>.hash);
+}
+
+/// Requires: is_own().
+bool delivery_layer::take(const envelope& message) {
+    if (message.is_timer) {
+        timer_ = {};
+        core_.tick(home_.outside.clock->now());
+        follow_up({}, home_.current_event);
+        return true;
+    }
+    acknowledgement ack;
+    if (!decode(message.payload, ack)) {
+        home_.drop(message, "does not decode");
+        return true;
+    }
+    if (ack.sender_incarnation != core_.incarnation()) {
+        outlived_by(ack.sender_incarnation);
+        home_.drop(message, "for another life of this node");
+        return true;
+    }
+    const node_id source = message.source.node;
+    if (!is_plausible_incarnation(ack.incarnation, core_.incarnation(), core_.life_of(source))) {
+        home_.drop(message, "of a life that never was");
+        return true;
+    }
+    const event_id cause =
+        home_.record(event_kind::deliver, &message, message.destination, message.cause);
+    core_.acknowledged(message.source.node, ack, home_.outside.clock->now());
+    follow_up({}, cause);
+    return true;
+}
+
+void delivery_layer::reconnected(node_id peer, std::uint64_t incarnation) {
+    core_.reconnected(peer, incarnation, home_.outside.clock->now());
+    follow_up({}, home_.current_event);
+}
+
+void delivery_layer::live_on(std::uint64_t incarnation) {
+    core_.live_on(incarnation, home_.outside.clock->now());
+    follow_up({}, home_.current_event);
+}
+
+void delivery_layer::outlived_by(std::uint64_t incarnation) const {
+    if (incarnation > core_.incarnation() && home_.options.outlived_by)
+        home_.options.outlived_by(incarnation);
+}
+
+// ---- the timer ---------------------------------------------------------------------------------
+
+/// Keeps one timer for the earliest deadline. Firing early is harmless, but an unneeded timer would
+/// keep a simulation from becoming quiescent.
+void delivery_layer::plan_timer() {
+    const auto due = core_.next_due();
+    if (timer_ != timer_id{} && due && timer_due_ <= *due) return;
+    if (timer_ != timer_id{}) home_.outside.clock->cancel_timer(std::exchange(timer_, {}));
+    if (!due || home_.stopping) return;
+    envelope_ptr wake = home_.outside.envelopes->make();
+    wake->type = &message_type_of<delivery_due>;
+    wake->source = wake->destination = address_of({home_.id, home_.options.thread});
+    wake->is_timer = true;
+    timer_due_ = *due;
+    const duration left = std::max(*due - home_.outside.clock->now(), duration{0});
+    timer_ = home_.outside.clock->start_timer(left, std::move(wake));
+}
+
+}  // namespace partita::detail

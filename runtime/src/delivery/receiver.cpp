@@ -1,0 +1,282 @@
+#include "delivery/receiver.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <limits>
+
+namespace partita::detail {
+namespace {
+
+constexpr std::uint64_t sequence_max = std::numeric_limits<std::uint64_t>::max() - 1;
+/// Per sender. Each gap is an outstanding message, so only a sender with over ten times the default
+/// outstanding_max can reach this.
+constexpr std::size_t gaps_max = 1'000'000;
+
+}  // namespace
+
+// ---- sequence_window ---------------------------------------------------------------------------
+
+bool sequence_window::contains(std::uint64_t sequence) const {
+    if (sequence < floor_) return true;
+    const auto next = ranges_.upper_bound(sequence);
+    return next != ranges_.begin() && sequence < std::prev(next)->second;
+}
+
+void sequence_window::insert(std::uint64_t sequence) {
+    if (contains(sequence)) return;
+    std::uint64_t first = sequence;
+    std::uint64_t end = sequence + 1;
+    const auto next = ranges_.upper_bound(sequence);
+    if (next != ranges_.begin() && std::prev(next)->second == sequence) {
+        first = std::prev(next)->first;
+        ranges_.erase(std::prev(next));
+    }
+    if (next != ranges_.end() && next->first == end) {
+        end = next->second;
+        ranges_.erase(next);
+    }
+    ranges_[first] = end;
+    absorb();
+}
+
+void sequence_window::raise(std::uint64_t floor) {
+    floor_ = std::max(floor_, floor);
+    absorb();
+}
+
+void sequence_window::absorb() {
+    while (!ranges_.empty() && ranges_.begin()->first <= floor_) {
+        floor_ = std::max(floor_, ranges_.begin()->second);
+        ranges_.erase(ranges_.begin());
+    }
+}
+
+// ---- what may be delivered ---------------------------------------------------------------------
+
+bool reliable_receiver::well_formed(const delivery_stamp& stamp) {
+    return stamp.sequence != 0 && stamp.sequence <= sequence_max && stamp.incarnation != 0 &&
+           stamp.floor <= stamp.sequence && stamp.after < stamp.sequence;
+}
+
+bool reliable_receiver::met(const need& dependency, bool causally) const {
+    const auto it = sources_.find(dependency.source);
+    if (it == sources_.end()) return false;
+    const source_state& source = it->second;
+    if (source.incarnation != dependency.incarnation)
+        return source.incarnation > dependency.incarnation;
+    return source.window.contains(dependency.sequence) ||
+           (causally && dependency.sequence <= source.overtaken);
+}
+
+std::optional<reliable_receiver::unmet> reliable_receiver::first_unmet(
+    const stamped_id& id, const delivery_stamp& stamp) const {
+    const need before{id.source, stamp.incarnation, stamp.after};
+    if (stamp.after != 0 && !met(before, false)) return unmet{before, false};
+    if (!stamp.causal) return std::nullopt;
+    for (const causal_row& row : stamp.causal->rows) {
+        for (const causal_entry& entry : row.entries) {
+            if (entry.destination != self_ || row.source == self_) continue;
+            // Ignore messages addressed to another incarnation.
+            if (entry.incarnation != 0 && entry.incarnation != incarnation_) continue;
+            const need past{{row.source, 0}, row.incarnation, entry.sequence};
+            if (!met(past, true)) return unmet{past, true};
+        }
+    }
+    return std::nullopt;
+}
+
+void reliable_receiver::deliver(const stamped_id& id) {
+    source_state& source = sources_[id.source];
+    source.window.insert(id.sequence);
+    const need done{id.source, source.incarnation, id.sequence};
+    wake(done, done);
+}
+
+// ---- arrival -----------------------------------------------------------------------------------
+
+arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointer& stamp,
+                                  time_point now) {
+    if (!well_formed(*stamp)) return arrival::malformed;
+    const auto it = sources_.find(sender);
+    if (it != sources_.end() && stamp->incarnation < it->second.incarnation) {
+        return arrival::source_restarted;
+    }
+    node_started(sender.node, stamp->incarnation);
+    source_state& source = sources_[sender];
+    source.incarnation = stamp->incarnation;
+    if (stamp->causal) {
+        for (const causal_row& row : stamp->causal->rows) node_started(row.source, row.incarnation);
+    }
+    if (stamp->destination_incarnation == 0) return arrival::incarnation_unknown;
+    if (stamp->destination_incarnation != incarnation_) return arrival::destination_restarted;
+    if (stamp->floor > source.floor_reported) {
+        source.floor_reported = stamp->floor;
+        source.window.raise(stamp->floor);
+        // A message below the floor must not be delivered after its successors.
+        abandon_below({sender, source.incarnation, stamp->floor}, reason::given_up);
+        wake({sender, 0, 0}, {sender, source.incarnation, stamp->floor - 1});
+    }
+    return arrive_here({sender, stamp->incarnation, stamp->sequence}, stamp, now);
+}
+
+arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer& stamp,
+                                       time_point now) {
+    source_state& source = sources_[id.source];
+    if (source.window.contains(id.sequence)) {
+        const bool once = options_.deduplicate || stamp->causal.has_value();
+        // Its sender needs no answer for those below its floor.
+        return once || id.sequence < source.floor_reported ? arrival::repetition : arrival::deliver;
+    }
+    if (const auto held = held_.find(id); held != held_.end()) {
+        held->second.stamp = stamp;  // it may have fewer predecessors now
+        look_again(id);
+        return arrival::held_already;
+    }
+    if (stamp->causal && id.sequence <= source.overtaken) return arrival::refused;
+    if (source.window.gaps() >= gaps_max) return arrival::full;
+    const auto wait = first_unmet(id, *stamp);
+    if (!wait) {
+        deliver(id);
+        return arrival::deliver;
+    }
+    if (held_.size() >= options_.held_max || !has_room_) return arrival::full;
+    hold(id, stamp, *wait, now);
+    return arrival::hold;
+}
+
+void reliable_receiver::hold(const stamped_id& id, const stamp_pointer& stamp, const unmet& wait,
+                             time_point now) {
+    held_message& entry = held_[id];
+    entry.stamp = stamp;
+    entry.waits_for = wait.what;
+    entry.causally = wait.causally;
+    entry.deadline = later(now, options_.hold_max);
+    deadlines_.insert({entry.deadline, id});
+    waiting_.insert({wait.what, id});
+}
+
+/// Re-evaluates the dependencies of a held message.
+void reliable_receiver::look_again(const stamped_id& id) {
+    held_message& entry = held_.at(id);
+    if (entry.ready) return;
+    waiting_.erase({entry.waits_for, id});
+    if (const auto wait = first_unmet(id, *entry.stamp)) {
+        entry.waits_for = wait->what;
+        entry.causally = wait->causally;
+        waiting_.insert({wait->what, id});
+        return;
+    }
+    entry.ready = true;
+    deadlines_.erase({entry.deadline, id});
+    ready_.push_back(id);
+}
+
+/// Re-evaluates the messages that wait for a dependency in [first, last].
+void reliable_receiver::wake(const need& first, const need& last) {
+    std::vector<stamped_id> waiters;
+    for (auto it = waiting_.lower_bound({first, {}}); it != waiting_.end() && it->what <= last;
+         ++it) {
+        waiters.push_back(it->who);
+    }
+    for (const stamped_id& each : waiters) look_again(each);
+}
+
+std::optional<reliable_receiver::released> reliable_receiver::next_ready() {
+    while (!ready_.empty()) {
+        const stamped_id id = ready_.front();
+        ready_.pop_front();
+        const auto it = held_.find(id);
+        if (it == held_.end() || !it->second.ready) continue;  // already abandoned
+        const stamp_pointer stamp = it->second.stamp;
+        held_.erase(it);
+        deliver(id);
+        return released{id, stamp};
+    }
+    return std::nullopt;
+}
+
+// ---- incarnations and deadlines ----------------------------------------------------------------
+
+void reliable_receiver::abandon(const stamped_id& id, reason cause) {
+    const auto it = held_.find(id);
+    waiting_.erase({it->second.waits_for, id});
+    deadlines_.erase({it->second.deadline, id});
+    held_.erase(it);
+    abandoned_.push_back({id, cause});
+}
+
+/// Abandons the held messages of the same sender that precede `end`.
+void reliable_receiver::abandon_below(const stamped_id& end, reason cause) {
+    std::vector<stamped_id> ids;
+    for (auto held = held_.lower_bound({end.source, 0, 0});
+         held != held_.end() && held->first < end; ++held) {
+        ids.push_back(held->first);
+    }
+    for (const stamped_id& each : ids) abandon(each, cause);
+}
+
+void reliable_receiver::node_started(node_id node, std::uint64_t incarnation) {
+    if (node == self_ || incarnation == 0) return;
+    sources_.try_emplace({node, 0}, source_state{incarnation, 0, 0, {}});
+    for (auto it = sources_.lower_bound({node, 0}); it != sources_.end() && it->first.node == node;
+         ++it) {
+        if (it->second.incarnation >= incarnation) continue;
+        const delivery_end source = it->first;
+        it->second = source_state{incarnation, 0, 0, {}};
+        abandon_below({source, incarnation, 0}, reason::source_restarted);
+        wake({source, 0, 0}, {source, incarnation - 1, sequence_max});
+    }
+}
+
+std::optional<time_point> reliable_receiver::next_due() const {
+    if (deadlines_.empty()) return std::nullopt;
+    return deadlines_.begin()->first;
+}
+
+void reliable_receiver::set_deadline(const stamped_id& id, held_message& entry, time_point due) {
+    deadlines_.erase({entry.deadline, id});
+    entry.deadline = due;
+    deadlines_.insert({due, id});
+}
+
+void reliable_receiver::tick(time_point now) {
+    while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+        const stamped_id due = deadlines_.begin()->second;
+        end_waiting(due, now);
+    }
+}
+
+/// Handles a hold timeout. A message blocked in its lane is abandoned; a live sender retries it. A
+/// causal dependency's node may be down permanently, so it is skipped and refused later.
+void reliable_receiver::end_waiting(const stamped_id& id, time_point now) {
+    held_message& entry = held_.at(id);
+    const need dependency = entry.waits_for;
+    if (!entry.causally) {
+        return abandon(id, reason::waited_too_long);
+    }
+    if (holds_causal(dependency)) {  // the dependency is held too and has its own deadline
+        const duration pause = std::max(options_.retransmit_interval, duration(1));
+        return set_deadline(id, entry, later(now, pause));
+    }
+    node_started(dependency.source.node, dependency.incarnation);
+    source_state& source = sources_[dependency.source];
+    source.overtaken = std::max(source.overtaken, dependency.sequence);
+    wake({dependency.source, 0, 0}, dependency);
+}
+
+bool reliable_receiver::holds_causal(const need& limit) const {
+    const stamped_id last{limit.source, limit.incarnation, limit.sequence};
+    for (auto held = held_.lower_bound({limit.source, limit.incarnation, 0});
+         held != held_.end() && held->first <= last; ++held) {
+        if (held->second.stamp->causal) return true;
+    }
+    return false;
+}
+
+std::size_t reliable_receiver::gaps() const {
+    std::size_t sum = 0;
+    for (const auto& each : sources_) sum += each.second.window.gaps();
+    return sum;
+}
+
+}  // namespace partita::detail

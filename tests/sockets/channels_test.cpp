@@ -1,0 +1,28 @@
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <string>
+
+#include "protocol/type_table.hpp"
+
+namespace {
+
+using namespace partita::detail;
+
+/// Runs in a separate process, because names that peers introduce are kept permanently.
+[[noreturn]] void invent_too_many() {
+    keep_channel("declared");
+    int invented = 0;
+    while (lasting_channel("invented " + std::to_string(invented))) ++invented;
+    keep_channel("declared later");
+    const bool fine = invented == 4'096 && lasting_channel("declared") &&
+                      lasting_channel("declared later") && lasting_channel("invented 7") &&
+                      !lasting_channel("one more");
+    std::_Exit(fine ? 0 : 1);
+}
+
+TEST(net_channels, that_are_declared_have_a_place_whatever_peers_invent) {
+    EXPECT_EXIT(invent_too_many(), ::testing::ExitedWithCode(0), "");
+}
+
+}  // namespace
