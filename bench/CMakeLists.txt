@@ -22,6 +22,7 @@ foreach(source IN LISTS suites)
     partita_add_benchmark_program(${source} LINK partita::cli partita::workers
                                             benchmark::benchmark_main)
 endforeach()
+target_link_libraries(storage_bench PRIVATE SQLite::SQLite3)
 
 # What tools/bench sockets measures of Partita: a program of two nodes on real sockets.
 file(GLOB programs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sockets/*.cpp)
