@@ -1,9 +1,7 @@
 #include <partita/corpus/campaign_results.hpp>
 
 #include <algorithm>
-#include <array>
 #include <memory>
-#include <optional>
 #include <tuple>
 
 #include <partita/text/number.hpp>
@@ -53,57 +51,26 @@ constexpr const char* tables = R"(
 
 // ---- writing -----------------------------------------------------------------------------------
 
-std::int64_t signed_of(std::uint64_t number) { return static_cast<std::int64_t>(number); }
-
-/// Inserts one row; `values` are in column order.
-template <typename... Values>
-result<void> insert(const store::database& file, const std::string& table,
-                    const Values&... values) {
-    std::string placeholders;
-    for (std::size_t column = 0; column < sizeof...(values); ++column)
-        placeholders += column == 0 ? "?" : ", ?";
-    auto row = file.prepare("INSERT INTO " + table + " VALUES (" + placeholders + ")");
-    if (!row) return tl::unexpected(row.error());
-    int index = 0;
-    (row->bind(++index, values), ...);
-    return row->step().map([](bool) {});
-}
-
-result<void> insert_unit(const store::database& file, const campaign_unit& unit) {
-    const std::int64_t number = signed_of(unit.number);
-    const std::string digest = to_hex(unit.digest);
-    auto status =
-        insert(file, "campaign_units", number, std::string_view(unit.command),
-               signed_of(unit.trials), signed_of(unit.failing), signed_of(unit.inconclusive),
-               std::string_view(digest), to_text(unit.end), std::string_view(unit.note));
-    for (const std::string& id : unit.found) {
-        status = status.and_then(
-            [&] { return insert(file, "campaign_found", number, std::string_view(id)); });
-    }
-    return status;
-}
-
 result<void> insert_all(const store::database& file, const campaign_results& results) {
-    auto status = insert(file, "campaign", std::string_view(results.campaign),
-                         std::string_view(results.program));
-    std::int64_t number = 0;
-    for (const campaign_search& each : results.searches) {
-        status = status.and_then([&] {
-            return insert(file, "campaign_searches", ++number, std::string_view(each.line),
-                          signed_of(each.units));
-        });
+    auto status = file.execute(tables);
+    const auto insert = [&](const std::string& clause, store::query_parameters values) {
+        if (status) status = file.query("INSERT INTO " + clause, values);
+    };
+    insert("campaign VALUES (?, ?)", {results.campaign, results.program});
+    for (const campaign_search& search : results.searches)
+        insert("campaign_searches (line, units) VALUES (?, ?)", {search.line, search.units});
+    for (const campaign_shard& shard : results.shards)
+        insert("campaign_shards VALUES (?, ?)", {shard.number, shard.count});
+    for (const campaign_unit& unit : results.units) {
+        insert("campaign_units VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+               {unit.number, unit.command, unit.trials, unit.failing, unit.inconclusive,
+                to_hex(unit.digest), to_text(unit.end), unit.note});
+        for (const std::string& id : unit.found)
+            insert("campaign_found VALUES (?, ?)", {unit.number, id});
     }
-    for (const campaign_shard& each : results.shards) {
-        status = status.and_then([&] {
-            return insert(file, "campaign_shards", signed_of(each.number), signed_of(each.count));
-        });
-    }
-    for (const campaign_unit& each : results.units)
-        status = status.and_then([&] { return insert_unit(file, each); });
-    for (const counterexample& each : results.found) {
-        status = status.and_then([&] { return store::check_storable(each, file); }).and_then([&] {
-            return store::put_row(file, each);
-        });
+    for (const counterexample& finding : results.found) {
+        if (status) status = store::check_storable(finding, file);
+        if (status) status = store::put_row(file, finding);
     }
     return status;
 }
@@ -118,43 +85,13 @@ result<std::string> bytes_of(const store::database& file) {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-/// Reads rows until the first error.
-class row_reader {
-   public:
-    explicit row_reader(const store::database& file) : file_(file) {}
-
-    /// Maps `read` over the rows of a query.
-    template <typename Read>
-    auto rows(const std::string& query, const Read& read)
-        -> std::vector<std::invoke_result_t<Read, const store::statement&>> {
-        std::vector<std::invoke_result_t<Read, const store::statement&>> all;
-        auto cursor = file_.prepare(query);
-        auto more = cursor ? cursor->step() : tl::unexpected(cursor.error());
-        for (; !error_ && more && *more; more = cursor->step()) all.push_back(read(*cursor));
-        if (!more) refuse(more.error());
-        return all;
-    }
-    void refuse(const error& failure) {
-        if (!error_) error_ = failure;
-    }
-    [[nodiscard]] const std::optional<error>& wrong() const { return error_; }
-
-   private:
-    const store::database& file_;
-    std::optional<error> error_;
-};
-
-std::uint64_t count_in(const store::statement& row, int column) {
-    return static_cast<std::uint64_t>(row.integer(column));
-}
-
-campaign_unit unit_in(const store::statement& row) {
+campaign_unit unit_in(store::query_row row) {
     campaign_unit unit;
-    unit.number = count_in(row, 0);
+    unit.number = row.number(0);
     unit.command = row.text(1);
-    unit.trials = count_in(row, 2);
-    unit.failing = count_in(row, 3);
-    unit.inconclusive = count_in(row, 4);
+    unit.trials = row.number(2);
+    unit.failing = row.number(3);
+    unit.inconclusive = row.number(4);
     unit.digest = parse_hex(row.text(5)).value_or(0);
     unit.end = unit_end::cut_short;  // an unknown word must not count as complete
     for (const unit_end each : {unit_end::complete, unit_end::nondeterministic}) {
@@ -163,11 +100,6 @@ campaign_unit unit_in(const store::statement& row) {
     unit.note = row.text(7);
     return unit;
 }
-
-struct found_row {
-    std::uint64_t unit = 0;
-    std::string id;
-};
 
 bool has(const std::vector<counterexample>& found, const std::string& id) {
     const auto it = std::lower_bound(
@@ -200,20 +132,18 @@ result<void> check_units(const store::database& file, const campaign_results& re
                             " of work, expected " + std::to_string(expected.size()));
 }
 
-result<void> add_findings(const store::database& file, const std::vector<found_row>& rows,
+/// Records that unit `number` found the counterexample `id`. Fails if either is missing.
+result<void> link_finding(const store::database& file, std::uint64_t number, const std::string& id,
                           campaign_results& results) {
-    for (const found_row& each : rows) {
-        const auto unit = std::lower_bound(
-            results.units.begin(), results.units.end(), each.unit,
-            [](const campaign_unit& one, std::uint64_t key) { return one.number < key; });
-        if (unit == results.units.end() || unit->number != each.unit ||
-            !has(results.found, each.id)) {
-            return file.failure(error_code::bad_input,
-                                "lacks counterexample " + escaped(each.id) + ", which '" +
-                                    (unit == results.units.end() ? "" : unit->command) + "' found");
-        }
-        unit->found.push_back(each.id);
+    const auto unit = std::lower_bound(
+        results.units.begin(), results.units.end(), number,
+        [](const campaign_unit& each, std::uint64_t key) { return each.number < key; });
+    if (unit == results.units.end() || unit->number != number || !has(results.found, id)) {
+        return file.failure(error_code::bad_input,
+                            "lacks counterexample " + escaped(id) + ", which '" +
+                                (unit == results.units.end() ? "" : unit->command) + "' found");
     }
+    unit->found.push_back(id);
     return {};
 }
 
@@ -226,38 +156,36 @@ result<campaign_results> read_all(const store::database& file) {
                             "a corpus, but not of a campaign (corpus merge takes in any)");
     }
     campaign_results results;
-    row_reader reader(file);
-    const auto identity = reader.rows("SELECT id, program FROM campaign", [](const auto& row) {
-        return std::pair(row.text(0), row.text(1));
-    });
-    results.searches = reader.rows("SELECT line, units FROM campaign_searches ORDER BY number",
-                                   [](const auto& row) {
-                                       return campaign_search{row.text(0), count_in(row, 1)};
-                                   });
-    results.shards = reader.rows("SELECT number, count FROM campaign_shards ORDER BY number",
-                                 [](const auto& row) {
-                                     return campaign_shard{count_in(row, 0), count_in(row, 1)};
-                                 });
-    results.units = reader.rows(
+    result<void> status;
+    const auto select = [&](const std::string& sql, auto& values, const auto& read) {
+        if (status) status = file.select(sql, {}, values, read);
+    };
+    std::vector<std::pair<std::string, std::string>> identity;
+    select("SELECT id, program FROM campaign", identity,
+           [](auto row) { return std::pair(row.text(0), row.text(1)); });
+    select("SELECT line, units FROM campaign_searches ORDER BY number", results.searches,
+           [](auto row) {
+               return campaign_search{row.text(0), row.number(1)};
+           });
+    select("SELECT number, count FROM campaign_shards ORDER BY number", results.shards,
+           [](auto row) {
+               return campaign_shard{row.number(0), row.number(1)};
+           });
+    select(
         "SELECT number, command, trials, failing, inconclusive, digest, end, note "
         "FROM campaign_units ORDER BY number",
-        unit_in);
-    const auto findings =
-        reader.rows("SELECT unit, counterexample FROM campaign_found ORDER BY unit, counterexample",
-                    [](const auto& row) {
-                        return found_row{count_in(row, 0), row.text(1)};
-                    });
-    results.found = reader.rows(store::select_rows("ORDER BY id"), [&](const auto& row) {
-        auto entry = store::read_row(row, file);
-        if (!entry) reader.refuse(entry.error());
-        return std::move(entry).value_or(counterexample{});
-    });
-    if (reader.wrong()) return tl::unexpected(*reader.wrong());
+        results.units, unit_in);
+    select(store::select_rows("ORDER BY id"), results.found,
+           [&](auto row) { return store::read_row(row, file); });
+    if (!status) return tl::unexpected(status.error());
     if (identity.size() != 1) return file.failure(error_code::bad_input, "damaged: no campaign");
     std::tie(results.campaign, results.program) = identity.front();
-    return check_units(file, results)
-        .and_then([&] { return add_findings(file, findings, results); })
-        .map([&] { return std::move(results); });
+    status = check_units(file, results).and_then([&] {
+        return file.query(
+            "SELECT unit, counterexample FROM campaign_found ORDER BY 1, 2", {},
+            [&](auto row) { return link_finding(file, row.number(0), row.text(1), results); });
+    });
+    return status.map([&] { return std::move(results); });
 }
 
 }  // namespace
@@ -270,7 +198,6 @@ result<std::string> to_corpus_bytes(const campaign_results& results) {
     if (!file) return tl::unexpected(file.error());
     return store::migrate(*file, store::corpus_migrations())
         .and_then([&] { return file->execute("BEGIN"); })
-        .and_then([&] { return file->execute(tables); })
         .and_then([&] { return insert_all(*file, results); })
         .and_then([&] { return file->execute("COMMIT"); })
         .and_then([&] { return bytes_of(*file); });

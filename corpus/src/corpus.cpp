@@ -1,7 +1,5 @@
 #include <partita/corpus/corpus.hpp>
 
-#include <initializer_list>
-
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
@@ -14,39 +12,29 @@ namespace store = detail::store;
 
 struct corpus::connection {
     store::database file;
-    std::filesystem::path path;
-    access granted = access::read;
+    access mode = access::read;
     corpus_options options;
 
-    /// Begins a change; unavailable when the corpus was opened for reading.
-    [[nodiscard]] result<store::transaction> change() const {
-        if (granted == access::read) {
-            return file.failure(error_code::unavailable, "was opened for reading only");
-        }
-        return store::transaction::begin(file, store::transaction::kind::immediate);
+    [[nodiscard]] result<void> check_writable() const {
+        if (mode == access::write) return {};
+        return file.failure(error_code::unavailable, "was opened for reading only");
     }
 
-    /// Runs one statement in its own transaction. It must change the row whose id is the first
-    /// argument.
-    [[nodiscard]] result<void> change_row(std::string_view one_statement,
-                                          std::initializer_list<std::string_view> arguments) const {
-        auto update = change();
-        auto row = file.prepare(one_statement);
-        if (!update || !row) {
-            return tl::unexpected(update ? row.error() : update.error());
-        }
-        int index = 0;
-        for (const std::string_view argument : arguments) {
-            row->bind(++index, argument);
-        }
-        if (const auto status = row->step(); !status) {
-            return tl::unexpected(status.error());
-        }
-        if (sqlite3_changes(file.handle()) == 0) {
-            return file.failure(error_code::not_found,
-                                "no counterexample " + escaped(*arguments.begin()));
-        }
-        return update->commit();
+    /// Runs `body` in a write transaction.
+    [[nodiscard]] result<void> change(const std::function<result<void>()>& body) const {
+        return check_writable().and_then(
+            [&] { return store::transact(file, store::lock_mode::immediate, body); });
+    }
+
+    /// Runs one statement that must change the row whose id is the first parameter.
+    [[nodiscard]] result<void> change_row(std::string_view sql,
+                                          store::query_parameters parameters) const {
+        return change([&]() -> result<void> {
+            auto status = file.query(sql, parameters);
+            if (!status || sqlite3_changes(file.handle()) != 0) return status;
+            const auto id = std::get<std::string_view>(*parameters.begin());
+            return file.failure(error_code::not_found, "no counterexample " + escaped(id));
+        });
     }
 };
 
@@ -60,61 +48,52 @@ result<corpus> corpus::open(const std::filesystem::path& path, access mode,
     return store::open_corpus_file(
                {.path = path, .write = mode == access::write, .busy_timeout = options.busy_timeout})
         .map([&](store::database&& file) {
-            return corpus(
-                std::make_unique<connection>(connection{std::move(file), path, mode, options}));
+            return corpus(std::make_unique<connection>(connection{std::move(file), mode, options}));
         });
 }
 
 result<bool> corpus::add(const counterexample& finding) {
     const store::database& file = connection_->file;
-    if (auto storable = store::check_storable(finding, file); !storable) {
-        return tl::unexpected(storable.error());
-    }
-    auto change = connection_->change();
-    if (!change) {
-        return tl::unexpected(change.error());
-    }
-    counterexample entry;
-    const auto exists = store::find_row(file, finding.id, entry);
-    if (!exists || *exists) {
-        return exists.map([](bool) { return false; });
-    }
-    return store::put_row(file, finding).and_then([&change] { return change->commit(); }).map([] {
-        return true;
-    });
+    bool is_new = false;
+    const auto insert = [&] {
+        return store::find_row(file, finding.id).and_then([&](const auto& entry) {
+            is_new = !entry;
+            return is_new ? store::put_row(file, finding) : result<void>();
+        });
+    };
+    return store::check_storable(finding, file)
+        .and_then([&] { return connection_->change(insert); })
+        .map([&] { return is_new; });
 }
 
 result<std::vector<counterexample>> corpus::list(std::vector<error>* damaged) const {
-    auto rows = connection_->file.prepare(store::select_rows("ORDER BY id"));
-    if (!rows) {
-        return tl::unexpected(rows.error());
-    }
     std::vector<counterexample> entries;
-    auto more = rows->step();
-    for (; more && *more; more = rows->step()) {
-        auto row = store::read_row(*rows, connection_->file);
-        if (row) {
-            entries.push_back(std::move(*row));
+    const auto visit = [&](store::query_row row) -> result<void> {
+        auto entry = store::read_row(row, connection_->file);
+        if (entry) {
+            entries.push_back(std::move(*entry));
         } else if (damaged != nullptr) {
-            damaged->push_back(std::move(row.error()));
+            damaged->push_back(std::move(entry.error()));
         } else {
-            return tl::unexpected(row.error());
+            return tl::unexpected(entry.error());
         }
-    }
-    return more.map([&entries](bool) { return std::move(entries); });
+        return {};
+    };
+    return connection_->file.query(store::select_rows("ORDER BY id"), {}, visit).map([&] {
+        return std::move(entries);
+    });
 }
 
 result<counterexample> corpus::find(std::string_view prefix) const {
     const store::database& file = connection_->file;
+    counterexample entry;
+    const auto read = [&] {
+        return store::resolve_prefix(file, prefix)
+            .and_then([&](const std::string& id) { return store::find_row(file, id); })
+            .map([&](const auto& row) { entry = row.value_or(counterexample{}); });
+    };
     // One snapshot: between the two queries another process might remove the row.
-    const auto snapshot = store::transaction::begin(file, store::transaction::kind::deferred);
-    if (!snapshot) {
-        return tl::unexpected(snapshot.error());
-    }
-    return store::resolve_prefix(file, prefix).and_then([&](const std::string& id) {
-        counterexample entry;
-        return store::find_row(file, id, entry).map([&entry](bool) { return std::move(entry); });
-    });
+    return store::transact(file, store::lock_mode::deferred, read).map([&] { return entry; });
 }
 
 result<void> corpus::remove(std::string_view id) {
@@ -132,14 +111,18 @@ result<void> corpus::set_trace_hash(std::string_view id, std::uint64_t hash) {
 }
 
 result<std::size_t> corpus::merge(const std::filesystem::path& other) {
-    if (connection_->granted == access::read) {
-        return connection_->file.failure(error_code::unavailable, "was opened for reading only");
-    }
-    return store::open_corpus_file(
-               {.path = other, .busy_timeout = connection_->options.busy_timeout})
-        .and_then([this](const store::database& source) {
-            return store::merge_rows(connection_->file, source);
+    const auto source = connection_->check_writable().and_then([&] {
+        return store::open_corpus_file(
+            {.path = other, .busy_timeout = connection_->options.busy_timeout});
+    });
+    if (!source) return tl::unexpected(source.error());
+    std::size_t new_rows = 0;
+    const auto copy = [&] {
+        return store::merge_rows(connection_->file, *source).map([&](auto count) {
+            new_rows = count;
         });
+    };
+    return connection_->change(copy).map([&] { return new_rows; });
 }
 
 }  // namespace partita

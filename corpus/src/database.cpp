@@ -1,5 +1,6 @@
 #include "database.hpp"
 
+#include <array>
 #include <cerrno>
 #include <system_error>
 
@@ -72,62 +73,38 @@ error sqlite_failure(int code, sqlite3* connection, const std::string& name) {
     }
 }
 
-const char* begin_statement(transaction::kind kind) {
-    switch (kind) {
-        case transaction::kind::deferred:
-            return "BEGIN DEFERRED";
-        case transaction::kind::immediate:
-            return "BEGIN IMMEDIATE";
-        case transaction::kind::exclusive:
-            return "BEGIN EXCLUSIVE";
-    }
-    return "BEGIN EXCLUSIVE";
+void bind_value(sqlite3_stmt* statement, int index, std::string_view value) {
+    const char* bytes = value.empty() ? "" : value.data();  // a null pointer would bind NULL
+    sqlite3_bind_text64(statement, index, bytes, value.size(), SQLITE_STATIC, SQLITE_UTF8);
 }
 
-int run(const database& target, const char* one_statement) {
-    return sqlite3_exec(target.handle(), one_statement, nullptr, nullptr, nullptr);
+void bind_value(sqlite3_stmt* statement, int index, std::uint64_t value) {
+    sqlite3_bind_int64(statement, index, static_cast<std::int64_t>(value));
+}
+
+void roll_back_if_open(sqlite3* connection) {
+    if (sqlite3_get_autocommit(connection) == 0)
+        sqlite3_exec(connection, "ROLLBACK", nullptr, nullptr, nullptr);
 }
 
 }  // namespace
 
-void statement::bind(int index, std::string_view value) {
-    const char* bytes = value.empty() ? "" : value.data();  // a null pointer would bind NULL
-    sqlite3_bind_text64(handle_.get(), index, bytes, value.size(), SQLITE_STATIC, SQLITE_UTF8);
-}
-
-void statement::bind(int index, std::int64_t value) {
-    sqlite3_bind_int64(handle_.get(), index, value);
-}
-
-result<bool> statement::step() {
-    const int code = sqlite3_step(handle_.get());
-    if (code == SQLITE_ROW || code == SQLITE_DONE) {
-        return code == SQLITE_ROW;
-    }
-    return tl::unexpected(sqlite_failure(code, sqlite3_db_handle(handle_.get()), *name_));
-}
-
-void statement::reset() { sqlite3_reset(handle_.get()); }
-
-std::string statement::text(int column) const {
-    const void* bytes = sqlite3_column_blob(handle_.get(), column);
-    const int size = sqlite3_column_bytes(handle_.get(), column);
+std::string query_row::text(int column) const {
+    const void* bytes = sqlite3_column_blob(statement, column);
+    const int size = sqlite3_column_bytes(statement, column);
     return bytes == nullptr
                ? std::string{}
                : std::string(static_cast<const char*>(bytes), static_cast<std::size_t>(size));
 }
 
-std::int64_t statement::integer(int column) const {
-    return sqlite3_column_int64(handle_.get(), column);
+std::uint64_t query_row::number(int column) const {
+    return static_cast<std::uint64_t>(sqlite3_column_int64(statement, column));
 }
-
-database::database(std::unique_ptr<sqlite3, closer> handle, std::string name)
-    : handle_(std::move(handle)), name_(std::make_unique<const std::string>(std::move(name))) {}
 
 result<database> database::open(const std::string& file, int flags, std::string name) {
     sqlite3* handle = nullptr;
     const int code = sqlite3_open_v2(file.c_str(), &handle, flags, nullptr);
-    database db(std::unique_ptr<sqlite3, closer>(handle), std::move(name));
+    database db(handle, std::move(name));
     if (code != SQLITE_OK) {
         return db.failure(code);
     }
@@ -135,7 +112,7 @@ result<database> database::open(const std::string& file, int flags, std::string 
     return db;
 }
 
-result<void> database::execute(const std::string& statements) {
+result<void> database::execute(const std::string& statements) const {
     const int code = sqlite3_exec(handle_.get(), statements.c_str(), nullptr, nullptr, nullptr);
     if (code != SQLITE_OK) {
         return failure(code);
@@ -143,57 +120,54 @@ result<void> database::execute(const std::string& statements) {
     return {};
 }
 
-result<statement> database::prepare(std::string_view one_statement) const {
-    sqlite3_stmt* handle = nullptr;
-    const int code = sqlite3_prepare_v2(handle_.get(), one_statement.data(),
-                                        static_cast<int>(one_statement.size()), &handle, nullptr);
-    if (code != SQLITE_OK) {
-        return failure(code);
+result<void> database::query(std::string_view sql, query_parameters parameters,
+                             const row_visitor& visit) const {
+    sqlite3_stmt* statement = nullptr;
+    int code =
+        sqlite3_prepare_v2(handle(), sql.data(), static_cast<int>(sql.size()), &statement, nullptr);
+    if (code != SQLITE_OK) return failure(code);
+    const std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> owner(statement, sqlite3_finalize);
+    int index = 0;
+    for (const auto& parameter : parameters)
+        std::visit([&](auto value) { bind_value(statement, ++index, value); }, parameter);
+    for (code = sqlite3_step(statement); code == SQLITE_ROW; code = sqlite3_step(statement)) {
+        if (!visit) continue;
+        if (auto status = visit({statement}); !status) return status;
     }
-    return statement(handle, *name_);
+    if (code != SQLITE_DONE) return failure(code);
+    return {};
 }
 
-result<std::int64_t> database::integer(std::string_view query) const {
-    return prepare(query).and_then(
-        [](statement&& row) { return row.step().map([&row](bool) { return row.integer(0); }); });
+result<std::int64_t> database::integer(std::string_view sql) const {
+    std::vector<std::uint64_t> values;
+    return select(sql, {}, values, [](query_row row) { return row.number(0); }).map([&] {
+        return static_cast<std::int64_t>(values.empty() ? 0 : values.front());
+    });
 }
 
-result<std::string> database::text(std::string_view query) const {
-    return prepare(query).and_then(
-        [](statement&& row) { return row.step().map([&row](bool) { return row.text(0); }); });
+result<std::string> database::text(std::string_view sql) const {
+    std::vector<std::string> values;
+    return select(sql, {}, values, [](query_row row) { return row.text(0); }).map([&] {
+        return values.empty() ? "" : values.front();
+    });
 }
 
 tl::unexpected<error> database::failure(error_code code, std::string_view reason) const {
-    return fail(code, *name_ + ": " + std::string(reason));
+    return fail(code, name_ + ": " + std::string(reason));
 }
 
 tl::unexpected<error> database::failure(int code) const {
-    return tl::unexpected(sqlite_failure(code, handle_.get(), *name_));
+    return tl::unexpected(sqlite_failure(code, handle_.get(), name_));
 }
 
-void transaction::rollback::operator()(const database* target) const {
-    // A full disk or a failed write may have ended the transaction already.
-    if (sqlite3_get_autocommit(target->handle()) == 0) {
-        run(*target, "ROLLBACK");
-    }
-}
-
-result<transaction> transaction::begin(const database& target, kind mode) {
-    if (const int code = run(target, begin_statement(mode)); code != SQLITE_OK) {
-        return target.failure(code);
-    }
-    transaction guard(target);
-    if (mode != kind::deferred && has_moved(target)) {
-        return target.failure(error_code::unavailable, "moved or deleted while it was open");
-    }
-    return guard;
-}
-
-result<void> transaction::commit() {
-    if (const int code = run(*open_, "COMMIT"); code != SQLITE_OK) {
-        return open_->failure(code);
-    }
-    return {};
+result<void> transact(const database& file, lock_mode mode,
+                      const std::function<result<void>()>& body) {
+    constexpr std::array begin{"BEGIN DEFERRED", "BEGIN IMMEDIATE", "BEGIN EXCLUSIVE"};
+    if (auto status = file.execute(begin[static_cast<std::size_t>(mode)]); !status) return status;
+    const std::unique_ptr<sqlite3, void (*)(sqlite3*)> guard(file.handle(), roll_back_if_open);
+    if (mode != lock_mode::deferred && has_moved(file))
+        return file.failure(error_code::unavailable, "moved or deleted while it was open");
+    return body().and_then([&] { return file.execute("COMMIT"); });
 }
 
 bool has_moved(const database& target) {

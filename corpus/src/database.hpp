@@ -1,9 +1,13 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
 
 #include <sqlite3.h>
 
@@ -11,32 +15,17 @@
 
 namespace partita::detail::store {
 
-/// A prepared statement. Belongs to the database that prepared it and must not outlive it.
-class statement {
-   public:
-    /// Binds the parameter `?index`, from 1. Requires: `value` outlives the next step().
-    void bind(int index, std::string_view value);
-    void bind(int index, std::int64_t value);
+/// The current row of a query. Columns count from 0.
+struct query_row {
+    sqlite3_stmt* statement = nullptr;
 
-    /// Moves to the next row; false when there is none left.
-    [[nodiscard]] result<bool> step();
-    /// Makes the statement ready to be bound and stepped again.
-    void reset();
-
-    /// Returns the raw bytes of a column (from 0) of the current row.
     [[nodiscard]] std::string text(int column) const;
-    [[nodiscard]] std::int64_t integer(int column) const;
-
-   private:
-    friend class database;
-    struct finalizer {
-        void operator()(sqlite3_stmt* handle) const { sqlite3_finalize(handle); }
-    };
-    statement(sqlite3_stmt* handle, const std::string& name) : handle_(handle), name_(&name) {}
-
-    std::unique_ptr<sqlite3_stmt, finalizer> handle_;
-    const std::string* name_;
+    [[nodiscard]] std::uint64_t number(int column) const;
 };
+
+/// The values of `?1`, `?2` and so on.
+using query_parameters = std::initializer_list<std::variant<std::string_view, std::uint64_t>>;
+using row_visitor = std::function<result<void>(query_row)>;
 
 /// Owns a connection to one SQLite file. `name` identifies the file in errors.
 class database {
@@ -47,14 +36,23 @@ class database {
                                                std::string name);
 
     /// Runs statements and discards any rows.
-    [[nodiscard]] result<void> execute(const std::string& statements);
-    [[nodiscard]] result<statement> prepare(std::string_view one_statement) const;
-    /// The first column of a query's first row. Requires: there is one.
-    [[nodiscard]] result<std::int64_t> integer(std::string_view query) const;
-    [[nodiscard]] result<std::string> text(std::string_view query) const;
+    [[nodiscard]] result<void> execute(const std::string& statements) const;
+    /// Runs one statement and passes each row to `visit`, up to the first error.
+    [[nodiscard]] result<void> query(std::string_view sql, query_parameters,
+                                     const row_visitor& visit = {}) const;
+    /// Appends `read(row)`, a T or a result<T>, to `values` for each row.
+    template <typename T, typename Read>
+    [[nodiscard]] result<void> select(std::string_view sql, query_parameters parameters,
+                                      std::vector<T>& values, const Read& read) const {
+        return query(sql, parameters, [&](query_row row) {
+            return result<T>(read(row)).map([&](T&& value) { values.push_back(std::move(value)); });
+        });
+    }
+    /// The first column of a query's first row, or 0 or empty if there is none.
+    [[nodiscard]] result<std::int64_t> integer(std::string_view sql) const;
+    [[nodiscard]] result<std::string> text(std::string_view sql) const;
 
     [[nodiscard]] sqlite3* handle() const { return handle_.get(); }
-    [[nodiscard]] const std::string& name() const { return *name_; }
     /// Returns an error prefixed with the file name.
     [[nodiscard]] tl::unexpected<error> failure(error_code, std::string_view reason) const;
     /// Converts a SQLite result code to an error.
@@ -64,29 +62,20 @@ class database {
     struct closer {
         void operator()(sqlite3* handle) const { sqlite3_close_v2(handle); }
     };
-    database(std::unique_ptr<sqlite3, closer> handle, std::string name);
+    database(sqlite3* handle, std::string name) : handle_(handle), name_(std::move(name)) {}
 
     std::unique_ptr<sqlite3, closer> handle_;
-    std::unique_ptr<const std::string> name_;  // stable address for statements across moves
+    std::string name_;
 };
 
-/// A transaction that is rolled back unless commit() succeeds. Must not outlive its database.
-class transaction {
-   public:
-    /// `immediate` takes the write lock at once; `exclusive` also blocks readers (outside WAL).
-    /// Both wait up to the busy timeout, and fail if the file was moved or deleted since it was
-    /// opened, because writes would be lost. `deferred` reads one snapshot.
-    enum class kind { deferred, immediate, exclusive };
-    [[nodiscard]] static result<transaction> begin(const database&, kind);
-    [[nodiscard]] result<void> commit();
+/// `immediate` takes the write lock at once; `exclusive` also blocks readers (outside WAL). Both
+/// wait up to the busy timeout, and fail if the file was moved or deleted since it was opened,
+/// because writes would be lost. `deferred` reads one snapshot.
+enum class lock_mode { deferred, immediate, exclusive };
 
-   private:
-    struct rollback {
-        void operator()(const database* target) const;
-    };
-    explicit transaction(const database& target) : open_(&target) {}
-    std::unique_ptr<const database, rollback> open_;
-};
+/// Runs `body` in a transaction. Commits if it succeeds and rolls back otherwise.
+[[nodiscard]] result<void> transact(const database&, lock_mode,
+                                    const std::function<result<void>()>& body);
 
 /// Whether the path no longer names the file that is open.
 [[nodiscard]] bool has_moved(const database&);

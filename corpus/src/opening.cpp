@@ -176,23 +176,15 @@ bool has_rows(const database& file) {
     return !rows || *rows > 0;
 }
 
-bool is_busy(const database& file) {
-    return sqlite3_errcode(file.handle()) == SQLITE_BUSY ||
-           (sqlite3_extended_errcode(file.handle()) & 0xff) == SQLITE_BUSY;
-}
-
 /// Switches to WAL mode, in which readers and the writer do not block each other. Not needed for
 /// safety: without shared memory, or if the file stays busy, it keeps its journal mode until the
 /// next open.
 void use_write_ahead_log(database& file) {
     for (int number = 0; number < switches_max; ++number) {
-        if (file.execute("PRAGMA journal_mode = WAL") || !is_busy(file)) {
-            return;
-        }
+        if (file.execute("PRAGMA journal_mode = WAL")) return;
+        if ((sqlite3_errcode(file.handle()) & 0xff) != SQLITE_BUSY) return;
         // Wait up to the busy timeout for the lock holder to finish.
-        if (!transaction::begin(file, transaction::kind::immediate)) {
-            return;
-        }
+        if (!file.execute("BEGIN IMMEDIATE; ROLLBACK")) return;
     }
 }
 
@@ -200,19 +192,11 @@ void use_write_ahead_log(database& file) {
 /// added rows.
 void discard_unused(const place& location) {
     std::error_code ignored;
-    if (!std::filesystem::exists(location.file, ignored)) {
-        return;
-    }
-    auto file = database::open(location.file.string(), SQLITE_OPEN_READWRITE, location.name);
-    // The exclusive mode needs no shared memory, for which there may be no space.
-    if (!file || !file->execute("PRAGMA locking_mode = EXCLUSIVE")) {
-        return;
-    }
-    // A process waiting for this lock will then check whether the file has moved.
-    const auto lock = transaction::begin(*file, transaction::kind::exclusive);
-    if (!lock || has_rows(*file)) {
-        return;
-    }
+    const auto file = database::open(location.file.string(), SQLITE_OPEN_READWRITE, location.name);
+    // The exclusive mode needs no shared memory, for which there may be no space. The lock lasts
+    // until the file is closed; a process that waits for it then checks whether the file has moved.
+    if (!file || !file->execute("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")) return;
+    if (has_moved(*file) || has_rows(*file)) return;
     if (location.exists) {
         std::filesystem::resize_file(location.file, 0, ignored);
     } else {
@@ -301,42 +285,26 @@ result<void> check_intact(const database& file) {
     return *report == "ok" ? result<void>() : result<void>(file.failure(SQLITE_CORRUPT));
 }
 
-result<void> check_version(const database& file, const open_request& request) {
-    const auto version = schema_version(file);
-    if (!version) {
-        return tl::unexpected(version.error());
-    }
+/// Checks the schema version and the integrity. Migrates the file if it is opened for writing.
+result<void> check_and_migrate(database& file, const open_request& request) {
+    int version = 0;
+    auto status = transact(file, lock_mode::deferred, [&] {
+        return schema_version(file, request.schema).map([&](int value) { version = value; });
+    });
+    if (!status) return status;
     const int newest = request.schema.back().version;
-    if (request.write || *version >= newest) {
-        return check_not_newer(file, *version, request.schema);
-    }
-    if (*version == 0) {
+    if (!request.write && version == 0)
         return file.failure(error_code::not_found, "no corpus there");
+    if (!request.write && version < newest) {
+        return file.failure(error_code::unsupported,
+                            "has the older schema version " + std::to_string(version) +
+                                ", and this build reads version " + std::to_string(newest) +
+                                "; open it for writing once to migrate it");
     }
-    return file.failure(error_code::unsupported,
-                        "has the older schema version " + std::to_string(*version) +
-                            ", and this build reads version " + std::to_string(newest) +
-                            "; open it for writing once to migrate it");
-}
-
-result<void> migrate_for_writing(database& file, const open_request& request) {
-    if (!request.write) {
-        return {};
-    }
-    const auto version = schema_version(file);
-    if (version && *version == request.schema.back().version) {
-        use_write_ahead_log(file);
-        return {};
-    }
-    return migrate(file, request.schema).map([&file] { use_write_ahead_log(file); });
-}
-
-result<void> check_layout(const database& file) {
-    auto rows = file.prepare(select_rows("LIMIT 1"));
-    if (!rows) {
-        return tl::unexpected(rows.error());
-    }
-    return rows->step().map([](bool) {});
+    status = check_intact(file);
+    if (status && version < newest) status = migrate(file, request.schema);
+    if (status && request.write) use_write_ahead_log(file);
+    return status;
 }
 
 result<void> prepare(database& file, const place& location, const open_request& request) {
@@ -345,10 +313,8 @@ result<void> prepare(database& file, const place& location, const open_request& 
     auto status = check_file_header(file)
                       .and_then([&] { return check_writable(file, request); })
                       .and_then([&] { return configure(file, request); })
-                      .and_then([&] { return check_version(file, request); })
-                      .and_then([&] { return check_intact(file); })
-                      .and_then([&] { return migrate_for_writing(file, request); })
-                      .and_then([&] { return check_layout(file); });
+                      .and_then([&] { return check_and_migrate(file, request); })
+                      .and_then([&] { return file.query(select_rows("LIMIT 1"), {}); });
     if (status && request.write) {
         set_option(file, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, false);
     }

@@ -7,6 +7,7 @@
 
 #include <partita/schedules/codec.hpp>
 
+#include <partita/text/encoding.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -31,33 +32,15 @@ enum column {
     seed,
     build,
     found_at,
-    status_name,
-    columns
+    status_name
 };
 
 constexpr std::string_view column_names =
     "id, application, property, kind, explanation, verdict, schedule, trace_hash, signature, "
     "strategy, seed, build, found_at, status";
 
-std::array<std::string, columns> values_of(const counterexample& finding) {
-    return {finding.id,
-            finding.schedule.application.name,
-            finding.violation.property,
-            finding.violation.kind,
-            finding.violation.explanation,
-            std::string(to_text(finding.verdict)),
-            to_json(canonical(finding.schedule)),
-            to_hex(finding.trace_hash),
-            finding.signature,
-            finding.provenance.strategy,
-            finding.provenance.seed,
-            finding.provenance.build,
-            finding.provenance.found_at,
-            std::string(to_text(finding.status))};
-}
-
 // Reads all fields except the schedule. Returns false for an invalid name or number.
-bool read_fields(const statement& row, counterexample& finding) {
+bool read_fields(query_row row, counterexample& finding) {
     finding.id = row.text(id);
     finding.violation = {row.text(property), row.text(kind), row.text(explanation)};
     finding.signature = row.text(signature);
@@ -78,7 +61,7 @@ std::string select_rows(std::string_view clauses) {
     return "SELECT " + std::string(column_names) + " FROM counterexamples " + std::string(clauses);
 }
 
-result<counterexample> read_row(const statement& row, const database& file) {
+result<counterexample> read_row(query_row row, const database& file) {
     counterexample finding;
     const bool readable = read_fields(row, finding);
     const std::string prefix = row_name(finding.id) + " is damaged: ";
@@ -100,21 +83,12 @@ result<counterexample> read_row(const statement& row, const database& file) {
     return finding;
 }
 
-result<bool> find_row(const database& file, std::string_view key, counterexample& entry) {
-    auto query = file.prepare(select_rows("WHERE id = ?1"));
-    if (!query) {
-        return tl::unexpected(query.error());
-    }
-    query->bind(1, key);
-    return query->step().and_then([&](bool exists) -> result<bool> {
-        if (!exists) {
-            return false;
-        }
-        return read_row(*query, file).map([&entry](counterexample&& row) {
-            entry = std::move(row);
-            return true;
-        });
-    });
+result<std::optional<counterexample>> find_row(const database& file, std::string_view key) {
+    std::optional<counterexample> entry;
+    const auto read = [&](query_row row) {
+        return read_row(row, file).map([&](counterexample&& value) { entry = std::move(value); });
+    };
+    return file.query(select_rows("WHERE id = ?1"), {key}, read).map([&] { return entry; });
 }
 
 result<void> check_storable(const counterexample& finding, const database& file) {
@@ -133,17 +107,14 @@ result<void> check_storable(const counterexample& finding, const database& file)
 }
 
 result<void> put_row(const database& file, const counterexample& finding) {
-    auto change =
-        file.prepare("INSERT OR REPLACE INTO counterexamples (" + std::string(column_names) +
-                     ") VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14)");
-    if (!change) {
-        return tl::unexpected(change.error());
-    }
-    const auto values = values_of(finding);
-    for (std::size_t index = 0; index < values.size(); ++index) {
-        change->bind(static_cast<int>(index) + 1, values[index]);
-    }
-    return change->step().map([](bool) {});
+    const auto& [strategy_name, seed_text, build_name, date] = finding.provenance;
+    return file.query(
+        "INSERT OR REPLACE INTO counterexamples (" + std::string(column_names) +
+            ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        {finding.id, finding.schedule.application.name, finding.violation.property,
+         finding.violation.kind, finding.violation.explanation, to_text(finding.verdict),
+         to_json(canonical(finding.schedule)), to_hex(finding.trace_hash), finding.signature,
+         strategy_name, seed_text, build_name, date, to_text(finding.status)});
 }
 
 // ---- lookup by id prefix -----------------------------------------------------------------------
@@ -154,33 +125,9 @@ constexpr std::size_t prefix_length_min = 4;
 constexpr std::size_t abbreviation_length_min = 8;
 constexpr std::size_t candidates_shown_max = 8;
 
-std::string lower_case(std::string_view text) {
-    std::string lower(text);
-    for (char& c : lower) {
-        c = c >= 'A' && c <= 'F' ? static_cast<char>(c - 'A' + 'a') : c;
-    }
-    return lower;
-}
-
 bool is_prefix(std::string_view text) {
     return text.size() >= prefix_length_min && text.size() <= id_length &&
            is_hex(text, text.size());
-}
-
-// All ids that begin with the prefix, in order. `g` comes after every digit.
-result<std::vector<std::string>> ids_below(const database& file, std::string_view prefix) {
-    auto query = file.prepare(
-        "SELECT id FROM counterexamples WHERE id >= ?1 AND id < ?1 || 'g' ORDER BY id");
-    if (!query) {
-        return tl::unexpected(query.error());
-    }
-    query->bind(1, prefix);
-    std::vector<std::string> ids;
-    auto more = query->step();
-    for (; more && *more; more = query->step()) {
-        ids.push_back(query->text(0));
-    }
-    return more.map([&ids](bool) { return std::move(ids); });
 }
 
 // Returns the prefix length that distinguishes all `ids`. Requires: sorted and unique.
@@ -212,18 +159,20 @@ result<std::string> resolve_prefix(const database& file, std::string_view prefix
             error_code::bad_input,
             "expected 4 to 64 hexadecimal digits of an id, found '" + escaped(prefix) + "'");
     }
-    auto ids = ids_below(file, key);
-    if (!ids) {
-        return tl::unexpected(ids.error());
-    }
-    if (ids->empty()) {
+    std::vector<std::string> ids;
+    // `g` sorts after every hexadecimal digit.
+    const auto status =
+        file.select("SELECT id FROM counterexamples WHERE id >= ?1 AND id < ?1 || 'g' ORDER BY id",
+                    {key}, ids, [](query_row row) { return row.text(0); });
+    if (!status) return tl::unexpected(status.error());
+    if (ids.empty()) {
         return file.failure(error_code::not_found, "no counterexample " + key);
     }
-    if (ids->size() > 1) {
-        return file.failure(error_code::conflict, key + " fits " + std::to_string(ids->size()) +
-                                                      " counterexamples: " + candidates(*ids));
+    if (ids.size() > 1) {
+        return file.failure(error_code::conflict, key + " fits " + std::to_string(ids.size()) +
+                                                      " counterexamples: " + candidates(ids));
     }
-    return std::move(ids->front());
+    return std::move(ids.front());
 }
 
 // ---- merging -----------------------------------------------------------------------------------
@@ -242,18 +191,10 @@ auto account_of(const counterexample& finding) {
 }
 
 // The lowest rank wins, so a merge never hides an observed failure.
-int rank(counterexample_status status) {
-    switch (status) {
-        case counterexample_status::reproduces:
-            return 0;
-        case counterexample_status::stale:
-            return 1;
-        case counterexample_status::fixed:
-            return 2;
-        case counterexample_status::open:
-            return 3;
-    }
-    return 3;
+auto rank(counterexample_status status) {
+    using enum counterexample_status;
+    constexpr std::array order{reproduces, stale, fixed, open};
+    return std::find(order.begin(), order.end(), status) - order.begin();
 }
 
 }  // namespace
@@ -264,41 +205,18 @@ counterexample merged(const counterexample& left, const counterexample& right) {
     return winner;
 }
 
-namespace {
-
-// Merges one row; true when it was new.
-result<bool> merge_row(const database& target, const counterexample& row) {
-    counterexample current;
-    const auto exists = find_row(target, row.id, current);
-    if (!exists) {
-        return exists;
-    }
-    const counterexample entry = *exists ? merged(current, row) : row;
-    if (*exists && entry == current) {
-        return false;
-    }
-    return put_row(target, entry).map([&exists] { return !*exists; });
-}
-
-}  // namespace
-
 result<std::size_t> merge_rows(const database& target, const database& source) {
-    auto change = transaction::begin(target, transaction::kind::immediate);
-    auto rows = source.prepare(select_rows("ORDER BY id"));
-    if (!change || !rows) {
-        return tl::unexpected(change ? rows.error() : change.error());
-    }
     std::size_t new_rows = 0;
-    for (auto more = rows->step(); !more || *more; more = rows->step()) {
-        const auto is_new =
-            more.and_then([&](bool) { return read_row(*rows, source); })
-                .and_then([&](const counterexample& row) { return merge_row(target, row); });
-        if (!is_new) {
-            return tl::unexpected(is_new.error());
-        }
-        new_rows += *is_new ? 1 : 0;
-    }
-    return change->commit().map([new_rows] { return new_rows; });
+    const auto merge_entry = [&](const counterexample& entry) -> result<void> {
+        const auto lookup = find_row(target, entry.id);
+        if (!lookup) return tl::unexpected(lookup.error());
+        const std::optional<counterexample>& current = *lookup;
+        if (!current) ++new_rows;
+        const counterexample winner = current ? merged(*current, entry) : entry;
+        return winner == current ? result<void>() : put_row(target, winner);
+    };
+    const auto visit = [&](query_row row) { return read_row(row, source).and_then(merge_entry); };
+    return source.query(select_rows("ORDER BY id"), {}, visit).map([&] { return new_rows; });
 }
 
 }  // namespace partita::detail::store

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -14,9 +15,9 @@ namespace partita::detail::store {
 [[nodiscard]] std::string select_rows(std::string_view clauses);
 /// Reads the current row of a select_rows statement. Validates all fields, including the id against
 /// the content; bad_input names the file and the row.
-[[nodiscard]] result<counterexample> read_row(const statement&, const database&);
+[[nodiscard]] result<counterexample> read_row(query_row, const database&);
 /// The row with this id, if there is one.
-[[nodiscard]] result<bool> find_row(const database&, std::string_view id, counterexample&);
+[[nodiscard]] result<std::optional<counterexample>> find_row(const database&, std::string_view id);
 
 /// Returns bad_input if the row could not be read back: a wrong id, a verdict of `holds`, or a
 /// schedule that exceeds the bounds.
@@ -31,7 +32,7 @@ namespace partita::detail::store {
 /// Merges two entries with equal ids. Commutative, associative and idempotent: the metadata and the
 /// status are each the minimum under a total order.
 [[nodiscard]] counterexample merged(const counterexample&, const counterexample&);
-/// Merges `source` into `target` in one transaction. Returns the number of new rows.
+/// Merges `source` into `target` and returns the number of new rows. Requires: a transaction.
 [[nodiscard]] result<std::size_t> merge_rows(const database& target, const database& source);
 
 }  // namespace partita::detail::store

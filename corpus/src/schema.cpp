@@ -34,11 +34,14 @@ static_assert(migrations.back().version == corpus_schema_version);
 
 std::string set_identity(int version) {
     return "PRAGMA application_id = " + std::to_string(corpus_application_id) +
-           "; PRAGMA user_version = " + std::to_string(version);
+           "; PRAGMA user_version = " + std::to_string(version) + ";";
 }
 
-// Requires: a transaction, so that the three queries see one snapshot.
-result<int> version_at_this_moment(const database& file) {
+}  // namespace
+
+std::span<const migration> corpus_migrations() { return migrations; }
+
+result<int> schema_version(const database& file, std::span<const migration> chain) {
     const auto application = file.integer("PRAGMA application_id");
     const auto version = file.integer("PRAGMA user_version");
     const auto tables = file.integer("SELECT count(*) FROM sqlite_schema");
@@ -56,55 +59,29 @@ result<int> version_at_this_moment(const database& file) {
     if (*version < 1 || *tables == 0) {
         return file.failure(error_code::bad_input, "damaged: a corpus without a schema");
     }
+    if (*version > chain.back().version) {
+        return file.failure(error_code::unsupported, "has schema version " +
+                                                         std::to_string(*version) +
+                                                         ", and this build reads versions up to " +
+                                                         std::to_string(chain.back().version));
+    }
     return static_cast<int>(*version);
 }
 
-}  // namespace
-
-std::span<const migration> corpus_migrations() { return migrations; }
-
-result<int> schema_version(const database& file) {
-    const auto snapshot = transaction::begin(file, transaction::kind::deferred);
-    if (!snapshot) {
-        return tl::unexpected(snapshot.error());
-    }
-    return version_at_this_moment(file);
-}
-
-result<void> check_not_newer(const database& file, int version, std::span<const migration> chain) {
-    const int newest = chain.back().version;
-    if (version <= newest) {
-        return {};
-    }
-    return file.failure(error_code::unsupported, "has schema version " + std::to_string(version) +
-                                                     ", and this build reads versions up to " +
-                                                     std::to_string(newest));
-}
-
-result<void> migrate(database& file, std::span<const migration> chain) {
-    auto change = transaction::begin(file, transaction::kind::exclusive);
-    if (!change) {
-        return tl::unexpected(change.error());
-    }
-    // Check again: the previous lock holder may have migrated the file.
-    const auto version = version_at_this_moment(file);
-    if (!version) {
-        return tl::unexpected(version.error());
-    }
-    if (auto status = check_not_newer(file, *version, chain); !status) {
-        return status;
-    }
-    for (const migration& step : chain) {
-        if (step.version > *version) {
-            const auto status = file.execute(step.statements).and_then([&] {
-                return file.execute(set_identity(step.version));
-            });
-            if (!status) {
-                return status;
+result<void> migrate(const database& file, std::span<const migration> chain) {
+    return transact(file, lock_mode::exclusive, [&] {
+        // Check again: the previous lock holder may have migrated the file.
+        return schema_version(file, chain).and_then([&](int version) {
+            std::string statements;
+            for (const migration& step : chain) {
+                if (step.version > version)
+                    statements.append(step.statements)
+                        .append("\n;")
+                        .append(set_identity(step.version));
             }
-        }
-    }
-    return change->commit();
+            return file.execute(statements);
+        });
+    });
 }
 
 }  // namespace partita::detail::store

@@ -21,15 +21,12 @@ struct migration {
 /// files depend on released migrations.
 [[nodiscard]] std::span<const migration> corpus_migrations();
 
-/// Returns the schema version, 0 for a file without tables, or bad_input for a database that is not
-/// a corpus.
-[[nodiscard]] result<int> schema_version(const database&);
-
-/// Returns unsupported, naming both versions, if `version` is newer than the last of `chain`.
-[[nodiscard]] result<void> check_not_newer(const database&, int version,
-                                           std::span<const migration> chain);
+/// Returns the schema version, or 0 for a file without tables. Errors: bad_input for a database
+/// that is not a corpus, unsupported for a version newer than the last of `chain`. Requires: a
+/// transaction, so that all queries see one snapshot.
+[[nodiscard]] result<int> schema_version(const database&, std::span<const migration> chain);
 
 /// Applies the missing migrations in one transaction. On error, the file is unchanged.
-[[nodiscard]] result<void> migrate(database&, std::span<const migration> chain);
+[[nodiscard]] result<void> migrate(const database&, std::span<const migration> chain);
 
 }  // namespace partita::detail::store
