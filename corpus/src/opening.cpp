@@ -4,9 +4,7 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <climits>
-#include <string_view>
 #include <system_error>
 
 #include <partita/text/number.hpp>
@@ -99,69 +97,6 @@ result<place> locate(const fs::path& path) {
     return location;
 }
 
-// ---- the first bytes ---------------------------------------------------------------------------
-
-// SQLite's file format, section 1.3: the database header, then the head of the first page's b-tree,
-// which holds the schema. (https://www.sqlite.org/fileformat2.html)
-constexpr std::string_view magic{"SQLite format 3\0", 16};
-constexpr std::size_t application_id_at = 68;
-constexpr std::size_t page_type_at = 100;
-constexpr std::size_t cell_count_at = 103;
-constexpr std::size_t header_size = 108;
-constexpr std::uint32_t leaf_page = 13;
-
-using header = std::array<unsigned char, header_size>;
-
-std::uint32_t big_endian(const header& bytes, std::size_t offset, std::size_t size) {
-    std::uint32_t value = 0;
-    for (std::size_t index = offset; index < offset + size; ++index) {
-        value = (value << 8U) | bytes[index];
-    }
-    return value;
-}
-
-bool has_no_tables(const header& bytes) {
-    return big_endian(bytes, page_type_at, 1) == leaf_page &&
-           big_endian(bytes, cell_count_at, 2) == 0;
-}
-
-// Uses SQLite's own handle: closing a second one would drop SQLite's locks.
-int read_header(sqlite3* handle, header& bytes, sqlite3_int64& size) {
-    sqlite3_file* file = nullptr;
-    sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file);
-    const int code = file->pMethods->xFileSize(file, &size);
-    return code != SQLITE_OK || size == 0
-               ? code
-               : file->pMethods->xRead(file, bytes.data(), static_cast<int>(bytes.size()), 0);
-}
-
-/// Checks the header before SQLite can apply a journal or log, so that other files are rejected
-/// unmodified. Accepts a corpus, an empty file, or a SQLite file with neither tables nor an
-/// application_id.
-result<void> check_file_header(const database& file) {
-    header bytes{};
-    sqlite3_int64 size = 0;
-    const int code = read_header(file.handle(), bytes, size);
-    if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ) {
-        return file.failure(code);
-    }
-    if (size == 0) {
-        return {};
-    }
-    // A short read is zero-filled, so a file shorter than the magic fails here too.
-    if (std::string_view(reinterpret_cast<const char*>(bytes.data()), magic.size()) != magic) {
-        return file.failure(error_code::bad_input, "not a database");
-    }
-    if (code == SQLITE_IOERR_SHORT_READ) {
-        return file.failure(SQLITE_CORRUPT);
-    }
-    const std::uint32_t application = big_endian(bytes, application_id_at, 4);
-    if (application == corpus_application_id || (application == 0 && has_no_tables(bytes))) {
-        return {};
-    }
-    return file.failure(error_code::bad_input, "a SQLite database, but not a corpus");
-}
-
 // ---- files that are new ------------------------------------------------------------------------
 
 // Concurrent switches to WAL can both fail, each blocked by the other's read lock.
@@ -208,43 +143,45 @@ void discard_unused(const place& location) {
 
 // Open skips the integrity check above this size; damage is then detected on read.
 constexpr std::int64_t checked_bytes_max = 64 << 20;
-// The magic that a SQLite file begins with.
-constexpr std::uintmax_t smallest_header = 16;
 // A retry means that another process removed the file after failing to initialize it.
 constexpr int attempts_max = 10;
 
-// Returns a URI (RFC 3986) that declares the file immutable to SQLite.
-std::string immutable_uri(const std::string& file) {
+/// Opens the file so that SQLite takes no locks, ignores its journal and log, and writes nothing.
+result<database> open_immutable(const place& location) {
     std::string uri = "file:";
-    for (const char c : file) {
-        const auto byte = static_cast<unsigned char>(c);
-        const bool plain = (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-                           (byte >= '0' && byte <= '9') || c == '/' || c == '.';
-        if (plain) {
-            uri += c;
-        } else {
-            uri += '%';
-            uri += hex_digits[byte >> 4];
-            uri += hex_digits[byte & 15];
-        }
-    }
-    return uri + "?immutable=1";
+    for (const unsigned char byte : location.file.native())
+        uri += {'%', hex_digits[byte >> 4], hex_digits[byte & 15]};
+    return database::open(uri + "?immutable=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI,
+                          location.name);
 }
 
 // Readers also open read-write if permitted, so that they can recover a log after a crash and leave
 // none on close. With no write permission and no log, the file is opened as immutable.
 result<database> connect(const place& location, bool write) {
-    const std::string file = location.file.string();
-    if (!write && !location.writable && !location.log) {
-        return database::open(immutable_uri(file), SQLITE_OPEN_READONLY | SQLITE_OPEN_URI,
-                              location.name);
-    }
+    if (!write && !location.writable && !location.log) return open_immutable(location);
     const int flags = SQLITE_OPEN_READWRITE | (write && !location.exists ? SQLITE_OPEN_CREATE : 0);
-    return database::open(file, flags, location.name);
+    return database::open(location.file.string(), flags, location.name);
 }
 
 void set_option(const database& file, int option, bool enable) {
     sqlite3_db_config(file.handle(), option, enable ? 1 : 0, nullptr);
+}
+
+/// Rejects another application's file before SQLite can apply a journal or log to it. Accepts a
+/// corpus, an empty file, or a database with neither tables nor an application_id.
+result<void> check_not_foreign(const place& location) {
+    if (location.size == 0) return {};
+    const auto file = open_immutable(location);
+    if (!file) return tl::unexpected(file.error());
+    // Makes SQLite accept a file that is shorter than its page count, as it is during a checkpoint.
+    set_option(*file, SQLITE_DBCONFIG_WRITABLE_SCHEMA, true);
+    const auto application = file->integer("PRAGMA application_id");
+    if (!application) return tl::unexpected(application.error());
+    if (*application == corpus_application_id) return {};
+    const auto tables = file->integer("SELECT count(*) FROM sqlite_schema");
+    if (!tables) return tl::unexpected(tables.error());
+    if (*application == 0 && *tables == 0) return {};
+    return file->failure(error_code::bad_input, "a SQLite database, but not a corpus");
 }
 
 // EXTRA equals FULL in WAL mode and is equally durable before the switch to WAL. The other settings
@@ -310,7 +247,7 @@ result<void> check_and_migrate(database& file, const open_request& request) {
 result<void> prepare(database& file, const place& location, const open_request& request) {
     // Do not checkpoint a crashed writer's log into a file that may yet be rejected.
     set_option(file, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, location.log);
-    auto status = check_file_header(file)
+    auto status = check_not_foreign(location)
                       .and_then([&] { return check_writable(file, request); })
                       .and_then([&] { return configure(file, request); })
                       .and_then([&] { return check_and_migrate(file, request); })
@@ -326,8 +263,8 @@ result<void> check_place(const place& location, const open_request& request) {
     if (location.size == 0 && !request.write) {
         return fail(error_code::not_found, location.name + ": no corpus there");
     }
-    // SQLite takes a file of one byte for an empty one and would write over it.
-    if (location.size > 0 && location.size < smallest_header) {
+    // SQLite treats a file of one byte as empty and would overwrite it.
+    if (location.size == 1) {
         return fail(error_code::bad_input, location.name + ": not a database");
     }
     if (request.write && !location.directory_writable) {

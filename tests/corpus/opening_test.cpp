@@ -170,6 +170,33 @@ TEST(opening, leaves_the_log_of_another_application_alone) {
     }
 }
 
+TEST(opening, does_not_roll_back_the_journal_of_another_application) {
+    const scratch_directory live;
+    const scratch_directory crashed;
+    stranger user(live / "a");
+    user.execute(
+        "CREATE TABLE t (x); PRAGMA cache_size = 1;"
+        "BEGIN; INSERT INTO t VALUES (zeroblob(500000))");
+    for (const std::string name : {"a", "a-journal"}) fs::copy_file(live / name, crashed / name);
+    expect_refused(crashed, crashed / "a", error_code::bad_input,
+                   "a SQLite database, but not a corpus");
+    stranger(crashed / "a").execute("SELECT * FROM t");
+    EXPECT_FALSE(fs::exists(crashed / "a-journal")) << "an ordinary connection rolls it back";
+}
+
+TEST(opening, recovers_from_a_crash_during_a_checkpoint) {
+    const scratch_directory scratch;
+    {
+        auto store = opened(scratch / "a");
+        for (std::uint64_t ordinal = 1; ordinal <= 30; ++ordinal)
+            ASSERT_EQ(store.add(finding(ordinal)), true);
+        fs::copy_file(scratch / "a-wal", scratch / "b-wal");
+    }
+    const std::string bytes = test::bytes_of(scratch / "a");
+    test::write_bytes(scratch / "b", bytes.substr(0, bytes.size() - 8'192));
+    EXPECT_EQ(opened(scratch / "b").list()->size(), 30U);
+}
+
 TEST(opening, refuses_a_newer_schema_untouched) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding()), true);
