@@ -14,9 +14,9 @@ inline constexpr std::size_t id_length = 64;
 /// if OpenSSL lacks SHA-256.
 [[nodiscard]] std::string sha256_hex(std::string_view bytes);
 
-/// Returns why a counterexample is invalid: a mismatched id (both ids are named), a verdict of
-/// `holds`, or a malformed signature. Empty if it is valid.
-[[nodiscard]] std::string fault_in(const counterexample&);
+/// Returns bad_input for a mismatched id (both ids are named), a verdict of `holds`, or a malformed
+/// signature.
+[[nodiscard]] result<void> check_content(const counterexample&);
 
 /// Inverses of to_text. Return false for an unknown name.
 [[nodiscard]] bool parse_status(std::string_view text, counterexample_status&);

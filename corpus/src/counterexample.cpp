@@ -224,18 +224,18 @@ std::string sha256_hex(std::string_view bytes) {
     return to_hex(std::span(digest).first(size));
 }
 
-std::string fault_in(const counterexample& finding) {
-    if (finding.verdict == verdict::holds) {
-        return "expected the verdict violated or inconclusive, found holds";
-    }
+result<void> check_content(const counterexample& finding) {
+    using enum error_code;
+    if (finding.verdict == verdict::holds)
+        return fail(bad_input, "expected the verdict violated or inconclusive, found holds");
     if (!is_hex(finding.signature, 16)) {
-        return "expected a signature of 16 hexadecimal digits, found " +
-               in_apostrophes(finding.signature);
+        return fail(bad_input, "expected a signature of 16 hexadecimal digits, found " +
+                                   in_apostrophes(finding.signature));
     }
     const std::string expected = id_of(finding);
-    return finding.id == expected ? ""
-                                  : "the id is " + in_apostrophes(finding.id) +
-                                        ", but the content has the id " + in_apostrophes(expected);
+    if (finding.id == expected) return {};
+    return fail(bad_input, "the id is " + in_apostrophes(finding.id) +
+                               ", but the content has the id " + in_apostrophes(expected));
 }
 
 bool parse_status(std::string_view text, counterexample_status& value) {
@@ -298,8 +298,8 @@ result<counterexample> parse_counterexample(std::string_view text, std::string_v
         return tl::unexpected(std::move(plan.error()));
     }
     finding->schedule = canonical(std::move(*plan));
-    if (const std::string fault = detail::store::fault_in(*finding); !fault.empty()) {
-        return parser.fail_at_id(fault);
+    if (const auto status = detail::store::check_content(*finding); !status) {
+        return parser.fail_at_id(status.error().message);
     }
     return finding;
 }

@@ -77,8 +77,8 @@ result<counterexample> read_row(query_row row, const database& file) {
         return file.failure(error_code::bad_input,
                             prefix + "its schedule is for another application");
     }
-    if (const std::string fault = fault_in(finding); !fault.empty()) {
-        return file.failure(error_code::bad_input, prefix + fault);
+    if (const auto status = check_content(finding); !status) {
+        return file.failure(error_code::bad_input, prefix + status.error().message);
     }
     return finding;
 }
@@ -93,8 +93,8 @@ result<std::optional<counterexample>> find_row(const database& file, std::string
 
 result<void> check_storable(const counterexample& finding, const database& file) {
     const std::string prefix = "cannot store " + row_name(finding.id) + ": ";
-    if (const std::string fault = fault_in(finding); !fault.empty()) {
-        return file.failure(error_code::bad_input, prefix + fault);
+    if (const auto status = check_content(finding); !status) {
+        return file.failure(error_code::bad_input, prefix + status.error().message);
     }
     const schedule content = canonical(finding.schedule);
     const auto copy = parse_schedule_json(to_json(content), "its schedule");

@@ -22,30 +22,27 @@ using addresses = std::vector<std::string>;
 
 constexpr duration shortest = std::chrono::milliseconds(1);
 
-addresses listed_in(const static_discovery& source) {
-    addresses list = source.addresses;
-    std::sort(list.begin(), list.end());
-    list.erase(std::unique(list.begin(), list.end()), list.end());
-    return list;
-}
-
-tl::expected<addresses, std::string> discover_until(const discovery_options& options,
-                                                    const detail::stop_signal* stop) {
-    if (const auto problem = detail::objection_to(options.source)) {
-        return tl::unexpected("discovery " + to_text(options) + ": " + *problem);
-    }
+result<addresses> discover_until(const discovery_options& options,
+                                 const detail::stop_signal* stop) {
+    if (const auto status = detail::check_source(options.source); !status)
+        return fail(error_code::bad_input,
+                    "discovery " + to_text(options) + ": " + status.error().message);
     const duration timeout = std::max(options.lookup_timeout, shortest);
-    const auto look_up = [&](const auto& source) -> tl::expected<addresses, std::string> {
+    const auto look_up = [&](const auto& source) -> result<addresses> {
         using kind = std::decay_t<decltype(source)>;
         if constexpr (std::is_same_v<kind, static_discovery>) {
-            return listed_in(source);
+            return source.addresses;
         } else if constexpr (std::is_same_v<kind, dns_discovery>) {
             return detail::discover_by_dns(source, timeout, stop);
         } else {
             return detail::discover_by_http(source, timeout, stop);
         }
     };
-    return std::visit(look_up, options.source);
+    return std::visit(look_up, options.source).map([](addresses list) {
+        std::sort(list.begin(), list.end());
+        list.erase(std::unique(list.begin(), list.end()), list.end());
+        return list;
+    });
 }
 
 }  // namespace
@@ -68,7 +65,7 @@ bool detail::stop_signal::wait_for(duration time) const {
 }
 
 tl::expected<std::vector<std::string>, std::string> discover(const discovery_options& options) {
-    return discover_until(options, nullptr);
+    return discover_until(options, nullptr).map_error([](const error& it) { return it.message; });
 }
 
 class discovery_agent::poller {
@@ -99,7 +96,7 @@ class discovery_agent::poller {
         auto current = discover_until(options_, &stop_);
         if (stop_.wait_for(duration::zero())) return;
         if (!current) {
-            if (callbacks_.failed) callbacks_.failed(current.error());
+            if (callbacks_.failed) callbacks_.failed(current.error().message);
         } else if (*current != last_) {
             last_ = std::move(*current);
             if (callbacks_.found) callbacks_.found(last_);

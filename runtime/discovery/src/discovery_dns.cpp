@@ -1,7 +1,6 @@
 #include "discovery_dns.hpp"
 
 #include <map>
-#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -23,7 +22,7 @@ constexpr std::size_t addresses_max = 65'536;
 /// One look-up: the query and, for SRV, the queries for its targets.
 class lookup {
    public:
-    using addresses = tl::expected<std::vector<std::string>, std::string>;
+    using addresses = result<std::vector<std::string>>;
 
     lookup(const dns_discovery& source, duration timeout, const stop_signal* stop)
         : source_(source), timeout_(timeout), resolver_(source, timeout, stop) {}
@@ -34,9 +33,9 @@ class lookup {
     using hosts_by_name = std::map<std::string, std::vector<std::string>, std::less<>>;
 
     [[nodiscard]] addresses run_services(const dns_message&);
-    [[nodiscard]] std::optional<std::string> find_hosts_of_targets(hosts_by_name&);
+    [[nodiscard]] result<void> find_hosts_of_targets(hosts_by_name&);
     [[nodiscard]] std::string explained(int status) const;
-    [[nodiscard]] tl::unexpected<std::string> failure(const std::string& reason) const;
+    [[nodiscard]] tl::unexpected<error> failure(const std::string& reason) const;
 
     const dns_discovery& source_;
     duration timeout_;
@@ -93,10 +92,10 @@ std::string lookup::explained(int status) const {
     }
 }
 
-tl::unexpected<std::string> lookup::failure(const std::string& reason) const {
+tl::unexpected<error> lookup::failure(const std::string& reason) const {
     const std::string server = source_.server.empty() ? "the system's server" : source_.server;
-    return tl::unexpected("no " + upper(name_of(source_.record)) + " records of " + source_.name +
-                          " from " + server + ": " + reason);
+    return fail(error_code::unavailable, "no " + upper(name_of(source_.record)) + " records of " +
+                                             source_.name + " from " + server + ": " + reason);
 }
 
 lookup::addresses lookup::run() {
@@ -131,7 +130,8 @@ lookup::addresses lookup::run_services(const dns_message& answer) {
             target->second.push_back(extra.host);
         }
     }
-    if (const auto problem = find_hosts_of_targets(hosts)) return failure(*problem);
+    if (const auto status = find_hosts_of_targets(hosts); !status)
+        return tl::unexpected(status.error());
 
     std::set<std::string> endpoints;
     for (const auto& service : services) {
@@ -146,7 +146,7 @@ lookup::addresses lookup::run_services(const dns_message& answer) {
 
 /// Resolves targets that came without an address. A target with no records is skipped: its node has
 /// just left. An unanswered query fails the look-up, because the node may exist.
-std::optional<std::string> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
+result<void> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
     std::vector<question> questions;
     for (const auto& [target, target_hosts] : hosts) {
         if (!target_hosts.empty()) continue;
@@ -155,7 +155,7 @@ std::optional<std::string> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
         }
     }
     if (questions.size() > 2 * targets_max) {
-        return "more than " + std::to_string(targets_max) + " targets without addresses";
+        return failure("more than " + std::to_string(targets_max) + " targets without addresses");
     }
     resolver_.ask(questions);
     for (const question& query : questions) {
@@ -163,17 +163,16 @@ std::optional<std::string> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
     }
     for (const question& query : questions) {
         if (hosts[query.name].empty() && !query.denied()) {
-            return "address of " + query.name + ": " + explained(query.status);
+            return failure("address of " + query.name + ": " + explained(query.status));
         }
     }
-    return std::nullopt;
+    return {};
 }
 
 }  // namespace
 
-tl::expected<std::vector<std::string>, std::string> discover_by_dns(const dns_discovery& source,
-                                                                    duration timeout,
-                                                                    const stop_signal* stop) {
+result<std::vector<std::string>> discover_by_dns(const dns_discovery& source, duration timeout,
+                                                 const stop_signal* stop) {
     return lookup(source, timeout, stop).run();
 }
 

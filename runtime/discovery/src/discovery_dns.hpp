@@ -3,9 +3,8 @@
 #include <string>
 #include <vector>
 
-#include <tl/expected.hpp>
-
 #include <partita/discovery/discovery.hpp>
+#include <partita/text/result.hpp>
 
 #include "discovery_wait.hpp"
 
@@ -13,7 +12,8 @@ namespace partita::detail {
 
 /// discover() for DNS. Fails early if the signal, which may be null, is set. Requires: a valid
 /// source and a timeout of at least 1 ms.
-[[nodiscard]] tl::expected<std::vector<std::string>, std::string> discover_by_dns(
-    const dns_discovery&, duration timeout, const stop_signal*);
+[[nodiscard]] result<std::vector<std::string>> discover_by_dns(const dns_discovery&,
+                                                               duration timeout,
+                                                               const stop_signal*);
 
 }  // namespace partita::detail

@@ -1,6 +1,5 @@
 #include "discovery_http.hpp"
 
-#include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
@@ -39,27 +38,20 @@ std::string api_of_the_cluster() {
 
 template <typename Read>
 found_nodes read_answer(std::string_view json, std::string_view source, const Read& read) {
-    std::vector<std::string> nodes;
-    const auto status =
-        read_json(json, source, {.noun = "an answer"}, [&](const json_reader& root) {
-            read(root, nodes);
-            return true;
-        });
-    if (!status) return tl::unexpected(status.error().message);
-    return nodes;
+    return read_json(json, source, {.noun = "an answer"}, [&](const json_reader& root) {
+        std::vector<std::string> nodes;
+        read(root, nodes);
+        return nodes;
+    });
 }
 
-/// Sorts and deduplicates `nodes`. Prefixes errors with the source.
+/// Rejects an empty list, and prefixes errors with the source.
 found_nodes finished(const discovery_source& source, found_nodes nodes) {
     const std::string name = "discovery " + to_text(discovery_options{.source = source}) + ": ";
-    if (!nodes) return tl::unexpected(name + nodes.error());
-    if (nodes->empty()) return tl::unexpected(name + "nothing runs there");
-    std::sort(nodes->begin(), nodes->end());
-    nodes->erase(std::unique(nodes->begin(), nodes->end()), nodes->end());
+    if (!nodes) return fail(nodes.error().code, name + nodes.error().message);
+    if (nodes->empty()) return fail(error_code::not_found, name + "nothing runs there");
     return nodes;
 }
-
-}  // namespace
 
 found_nodes running_pods(std::string_view json, std::uint16_t port) {
     return read_answer(json, "the list of pods", [&](const json_reader& root, auto& nodes) {
@@ -95,13 +87,15 @@ found_nodes running_tasks(std::string_view json, std::size_t port_index) {
     });
 }
 
+}  // namespace
+
 found_nodes discover_by_http(const kubernetes_discovery& pods, duration timeout,
                              const stop_signal* stop) {
     const std::string api = pods.api.empty() ? api_of_the_cluster() : pods.api;
     if (api.empty())
-        return finished(pods, tl::unexpected(std::string(
-                                  "this is no pod (KUBERNETES_SERVICE_HOST is not set): expected "
-                                  "the address of an API after @")));
+        return finished(pods, fail(error_code::unavailable,
+                                   "not running in a pod (KUBERNETES_SERVICE_HOST is not set): "
+                                   "expected the address of an API after @"));
     std::string name_space = pods.name_space;
     if (name_space.empty()) name_space = content_of(pods.account + "/namespace");
     if (name_space.empty()) name_space = "default";

@@ -33,16 +33,15 @@ constexpr std::array<std::pair<std::string_view, dns_record>, 3> records{{
     {"srv", dns_record::srv},
 }};
 
-using objection = std::optional<std::string>;
-
 /// Quotes user input for one terminal line.
 std::string quoted(std::string_view text) {
     constexpr std::size_t bytes_max = 100;
     return '"' + without_controls(text, bytes_max) + (text.size() > bytes_max ? "...\"" : "\"");
 }
 
-std::string expected_found(std::string_view expected, std::string_view found) {
-    return "expected " + std::string(expected) + ", found " + quoted(found);
+tl::unexpected<error> expected_found(std::string_view expected, std::string_view found) {
+    return fail(error_code::bad_input,
+                "expected " + std::string(expected) + ", found " + quoted(found));
 }
 
 /// Consumes `rest` through the first `mark` and returns the text before it, or else all of it.
@@ -90,35 +89,37 @@ bool is_name(std::string_view text) {
     return std::all_of(labels.begin(), labels.end(), is_label);
 }
 
-objection objection_to_address(std::string_view text) {
+result<void> check_address(std::string_view text) {
     const auto address = parse_address(text);
     const bool has_host = address && (is_name(address->host) ||
                                       numeric<in6_addr>(AF_INET6, address->host).has_value());
-    if (has_host && port_of(address->port)) return std::nullopt;
+    if (has_host && port_of(address->port)) return {};
     return expected_found(
         "HOST:PORT with a port from 1 to 65535, or an IPv6 address in brackets ([::1]:9000)", text);
 }
 
-objection objection_of(const static_discovery& list) {
-    if (list.addresses.empty()) return "the list of addresses is empty";
+result<void> check_fields(const static_discovery& list) {
+    if (list.addresses.empty())
+        return fail(error_code::bad_input, "the list of addresses is empty");
     for (const std::string& address : list.addresses) {
-        if (auto problem = objection_to_address(address)) return problem;
+        if (auto status = check_address(address); !status) return status;
     }
-    return std::nullopt;
+    return {};
 }
 
-objection objection_of(const dns_discovery& dns) {
+result<void> check_fields(const dns_discovery& dns) {
     if (!is_name(dns.name)) return expected_found("a DNS name", dns.name);
     if (dns.record == dns_record::srv && dns.port != 0) {
-        return "a port (" + std::to_string(dns.port) + ") beside srv, whose records tell the ports";
+        return fail(error_code::bad_input, "a port (" + std::to_string(dns.port) +
+                                               ") beside srv, whose records tell the ports");
     }
     if (dns.record != dns_record::srv && dns.port == 0) {
-        return "no port for the addresses of " + dns.name;
+        return fail(error_code::bad_input, "no port for the addresses of " + dns.name);
     }
     if (!dns.server.empty() && !detail::server_address_of(dns.server)) {
         return expected_found("a name server's address (127.0.0.1:53)", dns.server);
     }
-    return std::nullopt;
+    return {};
 }
 
 bool is_url(std::string_view text) {
@@ -130,34 +131,35 @@ bool is_url(std::string_view text) {
     return false;
 }
 
-objection objection_of(const kubernetes_discovery& pods) {
+result<void> check_fields(const kubernetes_discovery& pods) {
     if (pods.selector.find_first_not_of(' ') == std::string::npos)
         return expected_found("labels such as app=kv", pods.selector);
-    if (pods.port == 0) return "no port for the pods with " + pods.selector;
+    if (pods.port == 0)
+        return fail(error_code::bad_input, "no port for the pods with " + pods.selector);
     if (!pods.name_space.empty() && !is_label(pods.name_space))
         return expected_found("the name of a namespace", pods.name_space);
     if (!pods.api.empty() && !is_url(pods.api))
         return expected_found("the address of an API (http://127.0.0.1:8001)", pods.api);
-    return std::nullopt;
+    return {};
 }
 
-objection objection_of(const marathon_discovery& tasks) {
+result<void> check_fields(const marathon_discovery& tasks) {
     if (tasks.app.size() < 2 || tasks.app.front() != '/' || !is_url("http://" + tasks.app))
         return expected_found("the id of an app (/shop/kv)", tasks.app);
     if (!is_url(tasks.api))
         return expected_found("the address of Marathon (http://marathon.mesos:8080)", tasks.api);
-    return std::nullopt;
+    return {};
 }
 
 constexpr std::string_view name_space = "namespace";
 
-objection set_option(discovery_options& options, std::string_view text) {
+result<void> set_option(discovery_options& options, std::string_view text) {
     std::string_view value = text;
     const std::string_view name = taken_until('=', value);
     auto* const pods = std::get_if<kubernetes_discovery>(&options.source);
     if (pods != nullptr && name == name_space) {
         pods->name_space = value;
-        return objection_of(*pods);
+        return check_fields(*pods);
     }
     for (const auto& [word, member] : times) {
         if (word != name) continue;
@@ -167,7 +169,7 @@ objection set_option(discovery_options& options, std::string_view text) {
             return expected_found("a duration above 0", value);
         }
         options.*member = *time;
-        return std::nullopt;
+        return {};
     }
     return expected_found("delay=, interval= or timeout= after /", text);
 }
@@ -178,7 +180,7 @@ discovery_source list_of(std::string_view text) {
     return list;
 }
 
-tl::expected<discovery_source, std::string> dns_of(std::string_view text) {
+result<discovery_source> dns_of(std::string_view text) {
     dns_discovery dns;
     const bool has_server = text.find('@') != std::string_view::npos;
     std::string_view rest = text;
@@ -188,20 +190,20 @@ tl::expected<discovery_source, std::string> dns_of(std::string_view text) {
     const auto* const entry = std::find_if(records.begin(), records.end(),
                                            [&](const auto& one) { return one.first == record; });
     if (entry == records.end()) {
-        return tl::unexpected(expected_found("the record a, aaaa or srv", record));
+        return expected_found("the record a, aaaa or srv", record);
     }
     if (has_server && rest.empty()) {
-        return tl::unexpected(expected_found("a name server's address after @", text));
+        return expected_found("a name server's address after @", text);
     }
     dns.record = entry->second;
     dns.name = taken_until(':', question);
     if (dns.record == dns_record::srv) {
         if (question.empty()) return dns;
-        return tl::unexpected(expected_found("dns:srv:NAME without a port", text));
+        return expected_found("dns:srv:NAME without a port", text);
     }
     const auto port = port_of(question);
     if (!port) {
-        return tl::unexpected(expected_found("a port from 1 to 65535 after the name", question));
+        return expected_found("a port from 1 to 65535 after the name", question);
     }
     dns.port = *port;
     return dns;
@@ -214,20 +216,19 @@ std::pair<std::string_view, std::string_view> halves_at_last(char mark, std::str
     return {text.substr(0, position), text.substr(position + 1)};
 }
 
-tl::expected<discovery_source, std::string> pods_of(std::string_view text) {
+result<discovery_source> pods_of(std::string_view text) {
     kubernetes_discovery pods;
     std::string_view api = text;
     const auto [selector, port_text] = halves_at_last(':', taken_until('@', api));
     const auto port = port_of(port_text);
-    if (!port)
-        return tl::unexpected(expected_found("a port from 1 to 65535 after the labels", port_text));
+    if (!port) return expected_found("a port from 1 to 65535 after the labels", port_text);
     pods.selector = selector;
     pods.port = *port;
     pods.api = api;
     return pods;
 }
 
-tl::expected<discovery_source, std::string> tasks_of(std::string_view text) {
+result<discovery_source> tasks_of(std::string_view text) {
     marathon_discovery tasks;
     std::string_view api = text;
     std::string_view index = taken_until('@', api);
@@ -235,21 +236,20 @@ tl::expected<discovery_source, std::string> tasks_of(std::string_view text) {
     tasks.api = api;
     if (!index.empty()) {
         const auto number = parse_number<std::uint16_t>(index);
-        if (!number)
-            return tl::unexpected(expected_found("which of a task's ports, from 0", index));
+        if (!number) return expected_found("which of a task's ports, from 0", index);
         tasks.port_index = *number;
     }
     return tasks;
 }
 
-tl::expected<discovery_source, std::string> source_of(std::string_view text) {
+result<discovery_source> source_of(std::string_view text) {
     std::string_view rest = text;
     const std::string_view kind = taken_until(':', rest);
     if (kind == "list") return list_of(rest);
     if (kind == "dns") return dns_of(rest);
     if (kind == "kubernetes") return pods_of(rest);
     if (kind == "marathon") return tasks_of(rest);
-    return tl::unexpected(expected_found(forms, text));
+    return expected_found(forms, text);
 }
 
 /// Returns the offset of the first option's slash. A source may also contain slashes.
@@ -262,18 +262,17 @@ std::size_t end_of_source(std::string_view text) {
     return end;
 }
 
-tl::expected<discovery_options, std::string> parsed(std::string_view text) {
+result<discovery_options> parsed(std::string_view text) {
     const std::size_t end = end_of_source(text);
     const auto parts = split(text.substr(end), '/');  // the first is empty
     discovery_options options;
     auto source = source_of(text.substr(0, end));
     if (!source) return tl::unexpected(source.error());
     options.source = std::move(*source);
-    if (auto problem = detail::objection_to(options.source)) return tl::unexpected(*problem);
-    for (std::size_t index = 1; index < parts.size(); ++index) {
-        if (auto problem = set_option(options, parts[index])) return tl::unexpected(*problem);
-    }
-    return options;
+    auto status = detail::check_source(options.source);
+    for (std::size_t index = 1; status && index < parts.size(); ++index)
+        status = set_option(options, parts[index]);
+    return status.map([&] { return options; });
 }
 
 std::string text_of(const static_discovery& list) { return "list:" + joined(list.addresses, ","); }
@@ -323,14 +322,13 @@ std::string_view detail::name_of(dns_record record) {
     return records[static_cast<std::size_t>(record)].first;
 }
 
-std::optional<std::string> detail::objection_to(const discovery_source& source) {
-    return std::visit([](const auto& each) { return objection_of(each); }, source);
+result<void> detail::check_source(const discovery_source& source) {
+    return std::visit([](const auto& each) { return check_fields(each); }, source);
 }
 
 tl::expected<discovery_options, std::string> parse_discovery(std::string_view text) {
-    auto options = parsed(text);
-    if (!options) return tl::unexpected("discovery " + quoted(text) + ": " + options.error());
-    return options;
+    return parsed(text).map_error(
+        [&](const error& it) { return "discovery " + quoted(text) + ": " + it.message; });
 }
 
 std::string to_text(const discovery_options& options) {

@@ -9,6 +9,7 @@
 #include <variant>
 
 #include <partita/discovery/discovery.hpp>
+#include <partita/text/result.hpp>
 
 namespace partita::detail {
 
@@ -21,7 +22,7 @@ struct server_address {
 /// Parses a numeric address with an optional port; nullopt if invalid.
 [[nodiscard]] std::optional<server_address> server_address_of(std::string_view);
 [[nodiscard]] std::string_view name_of(dns_record);
-/// Returns a one-line error, or nullopt if the source is valid.
-[[nodiscard]] std::optional<std::string> objection_to(const discovery_source&);
+/// Returns bad_input if the source is invalid.
+[[nodiscard]] result<void> check_source(const discovery_source&);
 
 }  // namespace partita::detail

@@ -53,12 +53,12 @@ std::optional<CURLcode> result_of(CURLM* multi) {
 
 }  // namespace
 
-tl::expected<std::string, std::string> http_get(const http_question& request, duration timeout,
-                                                const stop_signal* stop) {
+result<std::string> http_get(const http_question& request, duration timeout,
+                             const stop_signal* stop) {
     static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
     const transfers multi(curl_multi_init());
     const transfer easy(curl_easy_init());
-    if (ready != CURLE_OK || !multi || !easy) return tl::unexpected(std::string("out of memory"));
+    if (ready != CURLE_OK || !multi || !easy) return fail(error_code::unavailable, "out of memory");
     std::string body;
     header_list headers;
     for (const std::string& each : request.headers)
@@ -76,13 +76,13 @@ tl::expected<std::string, std::string> http_get(const http_question& request, du
     }
     curl_multi_add_handle(multi.get(), easy.get());
     const deadline end(timeout);
-    std::optional<CURLcode> result;
+    std::optional<CURLcode> code;
     std::string problem;
-    while (!result && problem.empty()) {
+    while (!code && problem.empty()) {
         int running = 0;
         curl_multi_perform(multi.get(), &running);
-        result = result_of(multi.get());
-        if (result) break;
+        code = result_of(multi.get());
+        if (code) break;
         curl_waitfd stop_fd{stop != nullptr ? stop->descriptor() : -1, CURL_WAIT_POLLIN, 0};
         curl_multi_poll(multi.get(), &stop_fd, stop != nullptr ? 1 : 0, end.milliseconds_left(),
                         nullptr);
@@ -92,13 +92,13 @@ tl::expected<std::string, std::string> http_get(const http_question& request, du
     long status = 0;
     curl_easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
     curl_multi_remove_handle(multi.get(), easy.get());
-    if (result && *result == CURLE_WRITE_ERROR) problem = "an answer of more than 64 MiB";
-    if (result && *result != CURLE_OK && problem.empty()) problem = curl_easy_strerror(*result);
+    if (code && *code == CURLE_WRITE_ERROR) problem = "an answer of more than 64 MiB";
+    if (code && *code != CURLE_OK && problem.empty()) problem = curl_easy_strerror(*code);
     if (problem.empty() && status != 200) {
         constexpr std::size_t excerpt_bytes = 200;
         problem = "status " + std::to_string(status) + ": " + without_controls(body, excerpt_bytes);
     }
-    if (!problem.empty()) return tl::unexpected(problem);
+    if (!problem.empty()) return fail(error_code::unavailable, problem);
     return body;
 }
 

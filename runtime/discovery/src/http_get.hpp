@@ -3,9 +3,8 @@
 #include <string>
 #include <vector>
 
-#include <tl/expected.hpp>
-
 #include <partita/runtime/ids.hpp>
+#include <partita/text/result.hpp>
 
 #include "discovery_wait.hpp"
 
@@ -19,8 +18,8 @@ struct http_question {
 
 /// Returns the body of a 200 response. Does not follow redirects. Fails early if the signal, which
 /// may be null, is set. The error is one line, without the URL: `no answer within 5s`.
-[[nodiscard]] tl::expected<std::string, std::string> http_get(const http_question&,
-                                                              duration timeout, const stop_signal*);
+[[nodiscard]] result<std::string> http_get(const http_question&, duration timeout,
+                                           const stop_signal*);
 
 /// Percent-encodes text for a URL query.
 [[nodiscard]] std::string url_escaped(const std::string&);
