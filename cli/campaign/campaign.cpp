@@ -37,7 +37,7 @@ struct seed_range {
     std::uint64_t last = 1;
 };
 
-seed_range seeds_in(const std::string& text) {
+seed_range parse_seeds(const std::string& text) {
     const std::size_t dots = std::min(text.find(".."), text.size());
     const auto first = parse_number(text.substr(0, dots));
     const auto last = dots == text.size() ? first : parse_number(text.substr(dots + 2));
@@ -56,7 +56,7 @@ random_search read_explore(const session& invocation, const line_arguments& args
     const fault_plan plan =
         with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.of, args.plan),
                      target.of, target.base.application, args.plan);
-    const auto [first, last] = seeds_in(args.seeds);
+    const auto [first, last] = parse_seeds(args.seeds);
     return {std::move(target), plan, first, last, args.trials, args.commands};
 }
 
@@ -73,14 +73,14 @@ regression_search read_regress(const line_arguments& args, const fs::path& direc
     regression_search search;
     if (fs::is_directory(path)) {
         for (const fs::path& file : schedule_files_in(path)) {
-            search.all.push_back(read_schedule(file));
+            search.schedules.push_back(read_schedule(file));
             search.commands.push_back({"replay", (fs::path(args.from) / file.filename()).string()});
         }
         return search;
     }
     const corpus store = value_or_throw(corpus::open(path, corpus::access::read));
     for (counterexample& each : value_or_throw(store.list())) {
-        stored_schedule& stored = search.all.emplace_back();
+        stored_schedule& stored = search.schedules.emplace_back();
         stored.schedule = each.schedule;
         stored.name = each.id;
         stored.in_corpus = true;
@@ -138,21 +138,21 @@ campaign_line read_line(const session& invocation, const word_line& line,
         entry.search = read_exhaust(invocation, args);
     } else {
         regression_search search = read_regress(args, directory);
-        entry.units = search.all.size();
+        entry.units = search.schedules.size();
         entry.search = std::move(search);
     }
     return entry;
 }
 
 /// Returns the external input that the line depends on.
-std::string read_by(const campaign_line& line) {
+std::string external_input(const campaign_line& line) {
     if (const auto* const search = std::get_if<exhaustive_search>(&line.search))
-        return to_json(search->what.base);
+        return to_json(search->target.base);
     if (const auto* const search = std::get_if<random_search>(&line.search))
-        return search->what.has_schedule ? to_json(search->what.base) : "";
+        return search->target.has_schedule ? to_json(search->target.base) : "";
     std::string all;
     if (const auto* const search = std::get_if<regression_search>(&line.search)) {
-        for (const stored_schedule& each : search->all)
+        for (const stored_schedule& each : search->schedules)
             all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
     }
     return all;
@@ -182,8 +182,8 @@ campaign parse_campaign(const session& invocation, std::string_view text, const 
             throw failure(source + ":" + std::to_string(each.number) + ": " +
                           one_line(error.what()));
         }
-        all +=
-            content_digest(shell_line(each.words)) + content_digest(read_by(result.lines.back()));
+        all += content_digest(shell_line(each.words)) +
+               content_digest(external_input(result.lines.back()));
     }
     if (result.lines.empty()) {
         throw failure(source +
@@ -197,7 +197,7 @@ campaign read_campaign(const session& invocation, const fs::path& file) {
     return parse_campaign(invocation, read_text_file(file).text, file.string(), file.parent_path());
 }
 
-unit_place unit_at(const campaign& work, std::uint64_t number) {
+unit_position unit_at(const campaign& work, std::uint64_t number) {
     for (const campaign_line& each : work.lines) {
         if (number < each.units) return {&each, number};
         number -= each.units;

@@ -25,7 +25,7 @@ namespace partita::cli {
 
 /// `explore`: one unit per seed.
 struct random_search {
-    subject what;
+    subject target;
     fault_plan plan;
     std::uint64_t first_seed = 1;
     std::uint64_t last_seed = 1;
@@ -35,14 +35,14 @@ struct random_search {
 
 /// `exhaust`: one unit per part; see search_part.
 struct exhaustive_search {
-    subject what;
+    subject target;
     fault_plan plan;
     std::uint64_t parts = 1;
 };
 
 /// `regress`: one unit per counterexample.
 struct regression_search {
-    std::vector<stored_schedule> all;
+    std::vector<stored_schedule> schedules;
     std::vector<std::vector<std::string>> commands;  ///< to replay each; relative to the campaign
 };
 
@@ -69,12 +69,12 @@ struct campaign {
                                       const std::filesystem::path& directory);
 
 /// A unit of work: a line and an index within it.
-struct unit_place {
+struct unit_position {
     const campaign_line* line = nullptr;
     std::uint64_t index = 0;
 };
 /// Returns unit `number`, counted from 0. Requires: the unit exists.
-[[nodiscard]] unit_place unit_at(const campaign&, std::uint64_t number);
+[[nodiscard]] unit_position unit_at(const campaign&, std::uint64_t number);
 
 /// Returns the lines in the form stored in results.
 [[nodiscard]] std::vector<campaign_search> searches_of(const campaign&);

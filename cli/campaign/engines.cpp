@@ -9,7 +9,7 @@ namespace partita::cli {
 namespace {
 
 constexpr std::uint64_t shards_max = 1'000'000;
-constexpr const char* count_of_ours = "PARTITA_SHARDS";
+constexpr const char* shards_variable = "PARTITA_SHARDS";
 
 struct engine {
     const char* name;
@@ -33,20 +33,21 @@ constexpr std::array engines{
     engine{"Kubernetes Indexed Job", "JOB_COMPLETION_INDEX", nullptr},
 };
 
-std::uint64_t number_in(const char* variable, const std::string& value, std::uint64_t least,
-                        std::uint64_t most) {
-    const auto number = parse_number(value, least, most);
+std::uint64_t number_in(const char* variable, const std::string& value, std::uint64_t minimum,
+                        std::uint64_t maximum) {
+    const auto number = parse_number(value, minimum, maximum);
     if (!number) {
         throw failure(std::string(variable) + "=" + value + ": expected a number from " +
-                      std::to_string(least) + " to " + std::to_string(most));
+                      std::to_string(minimum) + " to " + std::to_string(maximum));
     }
     return *number;
 }
 
 std::optional<std::uint64_t> number_variable(const environment_function& variable, const char* name,
-                                             std::uint64_t least, std::uint64_t most = shards_max) {
+                                             std::uint64_t minimum,
+                                             std::uint64_t maximum = shards_max) {
     const auto value = name == nullptr ? std::nullopt : variable(name);
-    return value ? std::optional(number_in(name, *value, least, most)) : std::nullopt;
+    return value ? std::optional(number_in(name, *value, minimum, maximum)) : std::nullopt;
 }
 
 struct task_numbering {
@@ -72,18 +73,18 @@ task_numbering slurm_numbering(const environment_function& variable, std::uint64
 campaign_shard shard_in(const engine& launcher, const environment_function& variable) {
     const auto tasks = number_variable(variable, launcher.count, 1);
     const std::uint64_t count =
-        number_variable(variable, count_of_ours, 1).value_or(tasks.value_or(0));
+        number_variable(variable, shards_variable, 1).value_or(tasks.value_or(0));
     if (count == 0) {
         throw failure(std::string(launcher.name) + " tells the number of a process (" +
-                      launcher.number + "), not how many there are: set " + count_of_ours);
+                      launcher.number + "), not how many there are: set " + shards_variable);
     }
     task_numbering numbering{launcher.first};
     if (std::string_view(launcher.name) == slurm.name) {
         numbering = slurm_numbering(variable, tasks.value_or(count), count);
     } else if (tasks && *tasks < count) {
         throw failure(std::string(launcher.name) + " starts " + counted(*tasks, "task") + ", but " +
-                      count_of_ours + " is " + std::to_string(count) + ": no task would do shard " +
-                      std::to_string(*tasks + 1));
+                      shards_variable + " is " + std::to_string(count) +
+                      ": no task would do shard " + std::to_string(*tasks + 1));
     }
     const auto [first, step] = numbering;
     const std::uint64_t last = first + (count - 1) * step;
@@ -92,7 +93,7 @@ campaign_shard shard_in(const engine& launcher, const environment_function& vari
     if (!number || (*number - first) % step != 0) {
         throw failure(std::string(launcher.number) + "=" + text + ": expected a number from " +
                       std::to_string(first) + " to " + std::to_string(last) + ", for there are " +
-                      std::to_string(count) + " shards; " + count_of_ours + " says otherwise");
+                      std::to_string(count) + " shards; " + shards_variable + " says otherwise");
     }
     return {(*number - first) / step + 1, count};
 }
@@ -111,7 +112,7 @@ std::optional<engine_shard> shard_of_engine(const environment_function& variable
     return engine_shard{shard_in(*innermost, variable), innermost->name};
 }
 
-std::vector<std::string> known_engines() {
+std::vector<std::string> engine_names() {
     std::vector<std::string> names;
     for (const engine& each : engines)
         names.push_back(std::string(each.name) + " (" + each.number + ")");

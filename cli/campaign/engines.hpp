@@ -24,7 +24,7 @@ struct engine_shard {
 [[nodiscard]] std::optional<engine_shard> shard_of_engine(const environment_function&);
 
 /// `Kubernetes Indexed Job (JOB_COMPLETION_INDEX)` and so on.
-[[nodiscard]] std::vector<std::string> known_engines();
+[[nodiscard]] std::vector<std::string> engine_names();
 
 /// Parses a flag value such as `3/8`. Throws failure.
 [[nodiscard]] campaign_shard parse_shard(const std::string& flag, const std::string& value);

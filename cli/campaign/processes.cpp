@@ -17,7 +17,7 @@
 namespace partita::cli {
 namespace {
 
-[[noreturn]] void become(const std::function<void(std::uint64_t)>& body, std::uint64_t number) {
+[[noreturn]] void run_child(const std::function<void(std::uint64_t)>& body, std::uint64_t number) {
     try {
         body(number);
         ::_exit(exit_code::holds);
@@ -45,7 +45,7 @@ class process_group {
     void start(const std::function<void(std::uint64_t)>& body, std::uint64_t number) {
         const pid_t process = ::fork();
         if (process < 0) throw std::system_error(errno, std::generic_category(), "fork");
-        if (process == 0) become(body, number);
+        if (process == 0) run_child(body, number);
         running_.insert(process);
     }
 

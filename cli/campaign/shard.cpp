@@ -20,7 +20,7 @@ namespace partita::cli {
 namespace {
 
 /// Limits the counterexamples stored per part of an exhaustive search. All are counted.
-constexpr std::size_t kept_max = 100;
+constexpr std::size_t findings_max = 100;
 
 struct unit_outcome {
     campaign_unit unit;
@@ -34,7 +34,7 @@ provenance undated(std::string strategy, std::string seed = {}) {
     return origin;
 }
 
-void take_leak(const std::optional<nondeterminism>& leak, unit_outcome& result) {
+void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outcome& result) {
     if (!leak) return;
     result.unit.end = unit_end::nondeterministic;
     result.unit.note = in_words(*leak);
@@ -59,21 +59,21 @@ std::vector<std::string> words_without(const campaign_line& line,
 
 // ---- the three kinds of searches ---------------------------------------------------------------
 
-unit_outcome run_unit(const session&, const random_search& search, const unit_place& place,
+unit_outcome run_unit(const session&, const random_search& search, const unit_position& position,
                       const isolation_options& isolation) {
-    const std::uint64_t seed = search.first_seed + place.index;
-    const application& app = search.what.of;
+    const std::uint64_t seed = search.first_seed + position.index;
+    const application& app = search.target.of;
     explore_options options;
     options.seed = seed;
     options.trials_max = search.trials;
     options.commands_max = search.commands;
-    if (search.what.has_schedule) options.base = search.what.base;
+    if (search.target.has_schedule) options.base = search.target.base;
     const exploration summary =
-        explore_isolated({app, search.what.base.application, search.plan, options, true,
-                          progress_no_form, place.index == 0},
+        explore_isolated({app, search.target.base.application, search.plan, options, true,
+                          progress_no_form, position.index == 0},
                          isolation);
     unit_outcome result;
-    std::vector<std::string> words = words_without(*place.line, {"--seeds", "--seed"});
+    std::vector<std::string> words = words_without(*position.line, {"--seeds", "--seed"});
     words.insert(words.end(), {"--seed", std::to_string(seed)});
     result.unit.command = shell_line(words);
     result.unit.trials = summary.outcome.trials;
@@ -87,42 +87,42 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_pl
                                 report.violation.value_or(violation{"bounds", "inconclusive", ""}),
                                 report.trace_hash, undated("random", std::to_string(seed))));
     }
-    take_leak(leak_in(app, summary, isolation), result);
+    record_nondeterminism(leak_in(app, summary, isolation), result);
     return result;
 }
 
 /// Stores the findings of one part. Minimality is known only when it ends.
-void keep(const certificate& found, findings& store, const process_runner& trials,
-          const schedule& base) {
+void store_findings(const certificate& found, findings& store, const process_runner& trials,
+                    const schedule& base) {
     for (const failing_trial& each : found.minimal_failing) {
         store.add(each, [&](const decision_set& set) { return trials.describe({&base, set}); });
     }
 }
 
-unit_outcome run_unit(const session&, const exhaustive_search& search, const unit_place& place,
-                      const isolation_options& isolation) {
-    const schedule& base = search.what.base;
-    const search_part part{static_cast<std::uint32_t>(place.index),
+unit_outcome run_unit(const session&, const exhaustive_search& search,
+                      const unit_position& position, const isolation_options& isolation) {
+    const schedule& base = search.target.base;
+    const search_part part{static_cast<std::uint32_t>(position.index),
                            static_cast<std::uint32_t>(search.parts)};
-    process_runner trials(search.what.of, plan_for_search(search.plan), isolation);
-    findings store(search.what.of, isolation, {"", false, kept_max, "dynamic", {}});
+    process_runner trials(search.target.of, plan_for_search(search.plan), isolation);
+    findings store(search.target.of, isolation, {"", false, findings_max, "dynamic", {}});
     unit_outcome result;
     result.unit.command =
-        shell_line(words_without(*place.line, {"--parts"})) +
+        shell_line(words_without(*position.line, {"--parts"})) +
         (part.count == 1 ? ""
-                         : " --part " + to_text(campaign_shard{place.index + 1, search.parts}));
+                         : " --part " + to_text(campaign_shard{position.index + 1, search.parts}));
     std::optional<nondeterminism> leak;
     certificate found;
     try {
         found = exhaust_dynamic(trials, base,
                                 {.decisions_max = decisions_most(search.plan), .part = part});
-        keep(found, store, trials, base);
+        store_findings(found, store, trials, base);
         result.unit.trials = found.trials;
         result.unit.failing = found.failing;
         result.unit.inconclusive = found.inconclusive;
         result.unit.digest = found.digest;
         result.unit.note = "bound: " + in_words(search.plan);
-        if (place.index == 0) trials.compare_with_twin();
+        if (position.index == 0) trials.compare_with_twin();
     } catch (const trial_diverged& problem) {
         leak = nondeterminism{base, {0, problem.what(), "a trial of it"}};
     }
@@ -133,17 +133,18 @@ unit_outcome run_unit(const session&, const exhaustive_search& search, const uni
     }
     result.found = store.all();
     for (counterexample& each : result.found) each.provenance.found_at.clear();
-    for (const auto& each : {leak, store.leak(), trials.leak()}) take_leak(each, result);
+    for (const auto& each : {leak, store.leak(), trials.leak()})
+        record_nondeterminism(each, result);
     return result;
 }
 
 unit_outcome run_unit(const session& invocation, const regression_search& search,
-                      const unit_place& place, const isolation_options& isolation) {
-    const stored_schedule& input = search.all[place.index];
+                      const unit_position& position, const isolation_options& isolation) {
+    const stored_schedule& input = search.schedules[position.index];
     const replayed trial = replay_stored(invocation, input, isolation);
     const trial_report& report = trial.outcome.report;
     unit_outcome result;
-    result.unit.command = shell_line(search.commands[place.index]);
+    result.unit.command = shell_line(search.commands[position.index]);
     result.unit.trials = 1;
     result.unit.failing = trial.reproduces() ? 1 : 0;
     result.unit.digest = report.trace_hash;
@@ -169,10 +170,10 @@ campaign_results run_shard(const session& invocation, const campaign& campaign,
     campaign_results all{campaign.digest, program_identity(), searches_of(campaign), {}, {}, {}};
     if (shard.count > 1) all.shards = {shard};
     for (const std::uint64_t number : units_of(shard, campaign.units)) {
-        const unit_place place = unit_at(campaign, number);
+        const unit_position position = unit_at(campaign, number);
         unit_outcome result = std::visit(
-            [&](const auto& search) { return run_unit(invocation, search, place, isolation); },
-            place.line->search);
+            [&](const auto& search) { return run_unit(invocation, search, position, isolation); },
+            position.line->search);
         if (interruptions::came() != 0) throw interrupted{};
         result.unit.number = number;
         add_unit(all, std::move(result.unit), result.found);

@@ -42,7 +42,7 @@ struct campaign_arguments {
 // ---- one shard ---------------------------------------------------------------------------------
 
 /// `nightly-3-of-8.db`; a whole campaign is `nightly.db`.
-std::string usual_name(const fs::path& campaign, const campaign_shard& shard) {
+std::string default_name(const fs::path& campaign, const campaign_shard& shard) {
     const std::string suffix = shard.count == 1 ? ""
                                                 : "-" + std::to_string(shard.number) + "-of-" +
                                                       std::to_string(shard.count);
@@ -50,8 +50,8 @@ std::string usual_name(const fs::path& campaign, const campaign_shard& shard) {
 }
 
 /// Returns the result file: `out`, or the default name in it if it is a directory.
-fs::path place_of(const campaign_arguments& args, const campaign_shard& shard) {
-    const fs::path name = usual_name(args.file, shard);
+fs::path result_path(const campaign_arguments& args, const campaign_shard& shard) {
+    const fs::path name = default_name(args.file, shard);
     if (!args.out) return name;
     return fs::is_directory(*args.out) ? *args.out / name : fs::path(*args.out);
 }
@@ -80,7 +80,7 @@ void write_results(const fs::path& file, const campaign_results& results) {
     write_file(file, value_or_throw(to_corpus_bytes(results)));
 }
 
-engine_shard shard_asked_for(const campaign_arguments& args) {
+engine_shard select_shard(const campaign_arguments& args) {
     if (args.shard) return {parse_shard("--shard", *args.shard), ""};
     const auto found = shard_of_engine([](const char* name) {
         const char* const value = std::getenv(name);
@@ -90,13 +90,13 @@ engine_shard shard_asked_for(const campaign_arguments& args) {
     const char* const status_file = std::getenv("TEST_SHARD_STATUS_FILE");
     if (found && found->engine == "Bazel" && status_file != nullptr) write_file(status_file, "");
     if (found) return *found;
-    throw failure("expected --shard 3/8, or the environment of one of " + joined(known_engines()));
+    throw failure("expected --shard 3/8, or the environment of one of " + joined(engine_names()));
 }
 
 int run_one_shard(const session& invocation, const campaign_arguments& args) {
     const campaign work = read_campaign(invocation, args.file);
-    const auto [shard, engine] = shard_asked_for(args);
-    const fs::path file = place_of(args, shard);
+    const auto [shard, engine] = select_shard(args);
+    const fs::path file = result_path(args, shard);
     const std::string name =
         file.string() + ": shard " + to_text(shard) + (engine.empty() ? "" : " (" + engine + ")");
     if (is_done(file, work, shard)) {
@@ -119,7 +119,7 @@ std::vector<std::string> run_all_shards(const session& invocation, const campaig
                                         const fs::path& directory) {
     std::vector<std::string> files;
     for (std::uint64_t number = 1; number <= count; ++number)
-        files.push_back((directory / usual_name(args.file, {number, count})).string());
+        files.push_back((directory / default_name(args.file, {number, count})).string());
     worker_options one = args.workers;
     one.jobs = 1;
     const interruptions signal_guard;
@@ -139,27 +139,28 @@ std::vector<std::string> run_all_shards(const session& invocation, const campaig
 }
 
 /// An exclusive lock on a directory, released even if the process is killed.
-class workshop {
+class directory_lock {
    public:
-    explicit workshop(const fs::path& directory) {
+    explicit directory_lock(const fs::path& directory) {
         fs::create_directories(directory);
-        opened_ = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (opened_ >= 0 && ::flock(opened_, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
-            ::close(opened_);
+        descriptor_ = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+        if (descriptor_ >= 0 && ::flock(descriptor_, LOCK_EX | LOCK_NB) != 0 &&
+            errno == EWOULDBLOCK) {
+            ::close(descriptor_);
             throw failure(directory.string() + ": another run of this campaign is at work there");
         }
     }
-    ~workshop() {
-        if (opened_ >= 0) ::close(opened_);
+    ~directory_lock() {
+        if (descriptor_ >= 0) ::close(descriptor_);
     }
-    workshop(const workshop&) = delete;
-    workshop& operator=(const workshop&) = delete;
+    directory_lock(const directory_lock&) = delete;
+    directory_lock& operator=(const directory_lock&) = delete;
 
    private:
-    int opened_ = -1;
+    int descriptor_ = -1;
 };
 
-int tell_results(const session& invocation, const campaign_report& report, bool json) {
+int print_results(const session& invocation, const campaign_report& report, bool json) {
     print(json ? json_of(report)
                : progress_in_words(report.all) + news_in_words(invocation, report));
     return exit_code_of(report);
@@ -167,19 +168,19 @@ int tell_results(const session& invocation, const campaign_report& report, bool 
 
 int run_campaign(const session& invocation, const campaign_arguments& args) {
     const campaign work = read_campaign(invocation, args.file);
-    const fs::path file = place_of(args, {1, 1});
+    const fs::path file = result_path(args, {1, 1});
     if (!is_done(file, work, {1, 1})) {
         const std::uint64_t count = std::clamp<std::uint64_t>(
             args.shards.value_or(args.workers.jobs), 1, std::max<std::uint64_t>(1, work.units));
         const fs::path directory = file.string() + ".shards";
-        const workshop lock(directory);
+        const directory_lock lock(directory);
         const auto shards = run_all_shards(invocation, work, args, count, directory);
         write_results(file, read_report(shards).all);
         fs::remove_all(directory);
     } else if (!args.json) {
         print(file.string() + " was there already\n");
     }
-    return tell_results(invocation, read_report({file.string()}), args.json);
+    return print_results(invocation, read_report({file.string()}), args.json);
 }
 
 // ---- shard results -----------------------------------------------------------------------------
@@ -193,31 +194,31 @@ int merge_shards(const session& invocation, const campaign_arguments& args) {
                       " (--partial merges without)");
     }
     write_results(*args.out, read.all);
-    (void)tell_results(invocation, read_report({*args.out}), args.json);
+    (void)print_results(invocation, read_report({*args.out}), args.json);
     return exit_code::holds;
 }
 
 int show_campaign(const session& invocation, const campaign_arguments& args) {
-    (void)tell_results(invocation, read_report(args.results), args.json);
+    (void)print_results(invocation, read_report(args.results), args.json);
     return exit_code::holds;
 }
 
 int gate(const session& invocation, const campaign_arguments& args) {
     campaign_report read = read_report(args.results);
     for (const std::string& each : args.baselines) read.known.merge(known_signatures(each));
-    return tell_results(invocation, read, args.json);
+    return print_results(invocation, read, args.json);
 }
 
 // ---- command line ------------------------------------------------------------------------------
 
-declaration action_of_campaign(declaration& parser, session& invocation,
-                               const std::shared_ptr<campaign_arguments>& args,
-                               const std::string& name, const std::string& help,
-                               const std::string& example,
-                               int (*does)(const session&, const campaign_arguments&)) {
+declaration add_campaign_action(declaration& parser, session& invocation,
+                                const std::shared_ptr<campaign_arguments>& args,
+                                const std::string& name, const std::string& help,
+                                const std::string& example,
+                                int (*action)(const session&, const campaign_arguments&)) {
     declaration command = parser.sub(name, help, invocation.program + " campaign " + example);
-    command.chosen([&invocation, args, does] {
-        invocation.chosen = [&invocation, args, does] { return does(invocation, *args); };
+    command.chosen([&invocation, args, action] {
+        invocation.chosen = [&invocation, args, action] { return action(invocation, *args); };
     });
     return command;
 }
@@ -225,8 +226,8 @@ declaration action_of_campaign(declaration& parser, session& invocation,
 void add_campaign_runners(declaration& parser, session& invocation) {
     auto args = std::make_shared<campaign_arguments>();
     declaration command =
-        action_of_campaign(parser, invocation, args, "run", "Run a whole campaign on this machine",
-                           "run nightly.campaign", run_campaign);
+        add_campaign_action(parser, invocation, args, "run", "Run a whole campaign on this machine",
+                            "run nightly.campaign", run_campaign);
     command.word({"FILE", "", "The campaign", true}, args->file);
     command.number({"--shards", "N", "Number of shards, one process each (same as --jobs)"},
                    {1, 100'000}, args->shards);
@@ -235,9 +236,9 @@ void add_campaign_runners(declaration& parser, session& invocation) {
     command.toggle("--json", "Print JSON", args->json);
 
     args = std::make_shared<campaign_arguments>();
-    command = action_of_campaign(parser, invocation, args, "shard",
-                                 "Run one shard of a campaign, for use with a job launcher",
-                                 "shard nightly.campaign --shard 3/8", run_one_shard);
+    command = add_campaign_action(parser, invocation, args, "shard",
+                                  "Run one shard of a campaign, for use with a job launcher",
+                                  "shard nightly.campaign --shard 3/8", run_one_shard);
     command.word({"FILE", "", "The campaign", true}, args->file);
     command.word({"--shard", "I/N", "Shard to run (from the job launcher's environment)"},
                  args->shard);
@@ -251,7 +252,7 @@ void add_campaign_readers(declaration& parser, session& invocation) {
                             const std::string& example, auto handler) {
         const auto args = std::make_shared<campaign_arguments>();
         declaration command =
-            action_of_campaign(parser, invocation, args, name, help, example, handler);
+            add_campaign_action(parser, invocation, args, name, help, example, handler);
         command.words({"FILE", "", "Result files of shard, merge or run", true}, args->results);
         command.toggle("--json", "Print JSON", args->json);
         return std::pair(command, args);

@@ -75,7 +75,7 @@ result<void> insert_all(const store::database& file, const campaign_results& res
     return status;
 }
 
-result<std::string> bytes_of(const store::database& file) {
+result<std::string> serialize(const store::database& file) {
     sqlite3_int64 size = 0;
     const std::unique_ptr<unsigned char, void (*)(void*)> bytes(
         sqlite3_serialize(file.handle(), "main", &size, 0), &sqlite3_free);
@@ -85,7 +85,7 @@ result<std::string> bytes_of(const store::database& file) {
 
 // ---- reading -----------------------------------------------------------------------------------
 
-campaign_unit unit_in(store::query_row row) {
+campaign_unit read_unit(store::query_row row) {
     campaign_unit unit;
     unit.number = row.number(0);
     unit.command = row.text(1);
@@ -101,7 +101,7 @@ campaign_unit unit_in(store::query_row row) {
     return unit;
 }
 
-bool has(const std::vector<counterexample>& found, const std::string& id) {
+bool contains_id(const std::vector<counterexample>& found, const std::string& id) {
     const auto it = std::lower_bound(
         found.begin(), found.end(), id,
         [](const counterexample& each, const std::string& key) { return each.id < key; });
@@ -138,7 +138,7 @@ result<void> link_finding(const store::database& file, std::uint64_t number, con
     const auto unit = std::lower_bound(
         results.units.begin(), results.units.end(), number,
         [](const campaign_unit& each, std::uint64_t key) { return each.number < key; });
-    if (unit == results.units.end() || unit->number != number || !has(results.found, id)) {
+    if (unit == results.units.end() || unit->number != number || !contains_id(results.found, id)) {
         return file.failure(error_code::bad_input,
                             "lacks counterexample " + escaped(id) + ", which '" +
                                 (unit == results.units.end() ? "" : unit->command) + "' found");
@@ -174,7 +174,7 @@ result<campaign_results> read_all(const store::database& file) {
     select(
         "SELECT number, command, trials, failing, inconclusive, digest, end, note "
         "FROM campaign_units ORDER BY number",
-        results.units, unit_in);
+        results.units, read_unit);
     select(store::select_rows("ORDER BY id"), results.found,
            [&](auto row) { return store::read_row(row, file); });
     if (!status) return tl::unexpected(status.error());
@@ -200,7 +200,7 @@ result<std::string> to_corpus_bytes(const campaign_results& results) {
         .and_then([&] { return file->execute("BEGIN"); })
         .and_then([&] { return insert_all(*file, results); })
         .and_then([&] { return file->execute("COMMIT"); })
-        .and_then([&] { return bytes_of(*file); });
+        .and_then([&] { return serialize(*file); });
 }
 
 result<campaign_results> read_campaign_results(const std::filesystem::path& path) {

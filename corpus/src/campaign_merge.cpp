@@ -15,7 +15,7 @@ tl::unexpected<error> refuse(const named_results& input, const std::string& reas
     return fail(error_code::conflict, input.name + ": " + reason);
 }
 
-result<void> check_alike(const named_results& first, const named_results& other) {
+result<void> check_compatible(const named_results& first, const named_results& other) {
     if (other.results.campaign != first.results.campaign) {
         return refuse(other, "of another campaign (" + short_digest(other.results.campaign) +
                                  ") than " + first.name + " (" +
@@ -47,9 +47,10 @@ result<void> add_units(const named_results& input, std::map<std::uint64_t, campa
     return {};
 }
 
-void add_found(const std::vector<counterexample>& from, std::map<std::string, counterexample>& to) {
-    for (const counterexample& each : from) {
-        const auto [entry, is_new] = to.emplace(each.id, each);
+void add_findings(const std::vector<counterexample>& findings,
+                  std::map<std::string, counterexample>& by_id) {
+    for (const counterexample& each : findings) {
+        const auto [entry, is_new] = by_id.emplace(each.id, each);
         if (!is_new) entry->second = detail::store::merged(entry->second, each);
     }
 }
@@ -137,11 +138,11 @@ result<campaign_results> merged(std::vector<named_results> inputs) {
     std::map<std::uint64_t, campaign_unit> units;
     std::map<std::string, counterexample> found;
     for (const named_results& each : inputs) {
-        if (const auto status = check_alike(first, each); !status)
+        if (const auto status = check_compatible(first, each); !status)
             return tl::unexpected(status.error());
         if (const auto status = add_units(each, units); !status)
             return tl::unexpected(status.error());
-        add_found(each.results.found, found);
+        add_findings(each.results.found, found);
     }
     campaign_results total;
     total.shards = joined_shards(inputs);

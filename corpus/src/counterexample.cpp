@@ -33,7 +33,7 @@ bool parse_enum(std::string_view text, const std::array<Enum, Size>& values, Enu
     return false;
 }
 
-std::string in_apostrophes(std::string_view text) { return "'" + escaped(text) + "'"; }
+std::string single_quoted(std::string_view text) { return "'" + escaped(text) + "'"; }
 
 /// Computes the id from the content: the digest of a JSON object with sorted keys and no
 /// whitespace.
@@ -72,7 +72,7 @@ constexpr std::array<header_field, 12> header_fields{
 
 /// Returns the string member for `key`. Requires: `key` is not verdict, status or trace_hash.
 template <typename Finding>
-auto& text_under(std::string_view key, Finding& finding) {
+auto& text_field(std::string_view key, Finding& finding) {
     return key == "id"            ? finding.id
            : key == "property"    ? finding.violation.property
            : key == "kind"        ? finding.violation.kind
@@ -84,15 +84,15 @@ auto& text_under(std::string_view key, Finding& finding) {
                                   : finding.provenance.found_at;
 }
 
-std::string value_under(std::string_view key, const counterexample& finding) {
+std::string field_value(std::string_view key, const counterexample& finding) {
     if (key == "verdict") return std::string(to_text(finding.verdict));
     if (key == "status") return std::string(to_text(finding.status));
     if (key == "trace_hash") return to_hex(finding.trace_hash);
-    return text_under(key, finding);
+    return text_field(key, finding);
 }
 
 /// Stores a header value in `finding`. Returns false if it is invalid.
-bool take_value(std::string_view key, const std::string& text, counterexample& finding) {
+bool set_field(std::string_view key, const std::string& text, counterexample& finding) {
     // `holds` is not a valid verdict for a counterexample.
     if (key == "verdict") {
         return parse_verdict(text, finding.verdict) && finding.verdict != verdict::holds;
@@ -104,7 +104,7 @@ bool take_value(std::string_view key, const std::string& text, counterexample& f
     if (key == "trace_hash") {
         finding.trace_hash = *parse_hex(text);
     } else {
-        text_under(key, finding) = text;
+        text_field(key, finding) = text;
     }
     return true;
 }
@@ -160,7 +160,7 @@ class header_parser {
             }
         }
         return fail_at(line_, 3,
-                       "unknown header key " + in_apostrophes(key) + ", expected one of " +
+                       "unknown header key " + single_quoted(key) + ", expected one of " +
                            joined_names(header_fields, &header_field::key));
     }
 
@@ -180,10 +180,10 @@ class header_parser {
             return fail_at(line_, begin + text.error() + 1,
                            "expected one of the escapes \\\\ \\n \\t \\xHH");
         }
-        if (!take_value(field.key, *text, finding_)) {
+        if (!set_field(field.key, *text, finding_)) {
             return fail_at(
                 line_, begin + 1,
-                "expected " + std::string(field.expected) + ", found " + in_apostrophes(*text));
+                "expected " + std::string(field.expected) + ", found " + single_quoted(*text));
         }
         return {};
     }
@@ -230,12 +230,12 @@ result<void> check_content(const counterexample& finding) {
         return fail(bad_input, "expected the verdict violated or inconclusive, found holds");
     if (!is_hex(finding.signature, 16)) {
         return fail(bad_input, "expected a signature of 16 hexadecimal digits, found " +
-                                   in_apostrophes(finding.signature));
+                                   single_quoted(finding.signature));
     }
     const std::string expected = id_of(finding);
     if (finding.id == expected) return {};
-    return fail(bad_input, "the id is " + in_apostrophes(finding.id) +
-                               ", but the content has the id " + in_apostrophes(expected));
+    return fail(bad_input, "the id is " + single_quoted(finding.id) +
+                               ", but the content has the id " + single_quoted(expected));
 }
 
 bool parse_status(std::string_view text, counterexample_status& value) {
@@ -280,7 +280,7 @@ counterexample make_counterexample(schedule plan, verdict judgement, violation f
 std::string to_text(const counterexample& finding) {
     std::string text;
     for (const auto& field : detail::store::header_fields) {
-        const std::string value = escaped(detail::store::value_under(field.key, finding));
+        const std::string value = escaped(detail::store::field_value(field.key, finding));
         text.append("# ").append(field.key).append(value.empty() ? ":" : ": ");
         text.append(value).append("\n");
     }

@@ -19,7 +19,7 @@ namespace {
 
 /// The location of a corpus, determined without opening it. Opening and closing a file that SQLite
 /// has open in this process would drop SQLite's locks.
-struct place {
+struct file_location {
     /// absolute, symbolic links resolved, as SQLite names its files
     std::filesystem::path file;
     std::string name;  ///< for errors: the caller's path, on one line
@@ -36,13 +36,13 @@ bool may_write(const fs::path& path) {
     return ::faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) == 0;
 }
 
-fs::path beside(const fs::path& file, const char* suffix) { return fs::path(file) += suffix; }
+fs::path with_suffix(const fs::path& file, const char* suffix) { return fs::path(file) += suffix; }
 
 // Ignores the empty journal that some journal modes leave after a clean close.
 bool has_log(const fs::path& file) {
     std::error_code ignored;
-    const auto journal_size = fs::file_size(beside(file, "-journal"), ignored);
-    return fs::exists(beside(file, "-wal"), ignored) ||
+    const auto journal_size = fs::file_size(with_suffix(file, "-journal"), ignored);
+    return fs::exists(with_suffix(file, "-wal"), ignored) ||
            (journal_size != static_cast<std::uintmax_t>(-1) && journal_size > 0);
 }
 
@@ -51,7 +51,7 @@ std::string directory_of(const fs::path& path) {
 }
 
 // Returns why the path cannot hold a corpus; empty if it can.
-std::string obstacle(const fs::path& path) {
+std::string path_problem(const fs::path& path) {
     std::error_code failure;
     const fs::file_status status = fs::status(path, failure);
     if (status.type() == fs::file_type::none) {
@@ -73,13 +73,13 @@ std::string obstacle(const fs::path& path) {
 }
 
 /// Returns unavailable for a missing directory, a non-regular file, or denied permission.
-result<place> locate(const fs::path& path) {
-    place location;
+result<file_location> locate(const fs::path& path) {
+    file_location location;
     location.name = escaped(path.string());
     if (path.empty() || !path.has_filename()) {
         return fail(error_code::bad_input, location.name + ": expected the path of a corpus file");
     }
-    if (const std::string reason = obstacle(path); !reason.empty()) {
+    if (const std::string reason = path_problem(path); !reason.empty()) {
         return fail(error_code::unavailable, location.name + ": " + reason);
     }
     std::error_code failure;
@@ -125,7 +125,7 @@ void use_write_ahead_log(database& file) {
 
 /// Undoes a failed attempt to create a corpus, unless another process is using the file or has
 /// added rows.
-void discard_unused(const place& location) {
+void discard_unused(const file_location& location) {
     std::error_code ignored;
     const auto file = database::open(location.file.string(), SQLITE_OPEN_READWRITE, location.name);
     // The exclusive mode needs no shared memory, for which there may be no space. The lock lasts
@@ -147,7 +147,7 @@ constexpr std::int64_t checked_bytes_max = 64 << 20;
 constexpr int attempts_max = 10;
 
 /// Opens the file so that SQLite takes no locks, ignores its journal and log, and writes nothing.
-result<database> open_immutable(const place& location) {
+result<database> open_immutable(const file_location& location) {
     std::string uri = "file:";
     for (const unsigned char byte : location.file.native())
         uri += {'%', hex_digits[byte >> 4], hex_digits[byte & 15]};
@@ -157,7 +157,7 @@ result<database> open_immutable(const place& location) {
 
 // Readers also open read-write if permitted, so that they can recover a log after a crash and leave
 // none on close. With no write permission and no log, the file is opened as immutable.
-result<database> connect(const place& location, bool write) {
+result<database> connect(const file_location& location, bool write) {
     if (!write && !location.writable && !location.log) return open_immutable(location);
     const int flags = SQLITE_OPEN_READWRITE | (write && !location.exists ? SQLITE_OPEN_CREATE : 0);
     return database::open(location.file.string(), flags, location.name);
@@ -169,7 +169,7 @@ void set_option(const database& file, int option, bool enable) {
 
 /// Rejects another application's file before SQLite can apply a journal or log to it. Accepts a
 /// corpus, an empty file, or a database with neither tables nor an application_id.
-result<void> check_not_foreign(const place& location) {
+result<void> check_not_foreign(const file_location& location) {
     if (location.size == 0) return {};
     const auto file = open_immutable(location);
     if (!file) return tl::unexpected(file.error());
@@ -244,7 +244,7 @@ result<void> check_and_migrate(database& file, const open_request& request) {
     return status;
 }
 
-result<void> prepare(database& file, const place& location, const open_request& request) {
+result<void> prepare(database& file, const file_location& location, const open_request& request) {
     // Do not checkpoint a crashed writer's log into a file that may yet be rejected.
     set_option(file, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, location.log);
     auto status = check_not_foreign(location)
@@ -259,7 +259,7 @@ result<void> prepare(database& file, const place& location, const open_request& 
 }
 
 // Checks that do not need to open the file.
-result<void> check_place(const place& location, const open_request& request) {
+result<void> check_location(const file_location& location, const open_request& request) {
     if (location.size == 0 && !request.write) {
         return fail(error_code::not_found, location.name + ": no corpus there");
     }
@@ -275,7 +275,7 @@ result<void> check_place(const place& location, const open_request& request) {
 }
 
 // Tries to open once. Sets `moved` if the file was removed during the attempt.
-result<database> attempt(const place& location, const open_request& request, bool& moved) {
+result<database> attempt(const file_location& location, const open_request& request, bool& moved) {
     auto file = connect(location, request.write);
     if (!file) {
         return file;
@@ -293,8 +293,8 @@ result<database> attempt(const place& location, const open_request& request, boo
 result<database> open_corpus_file(const open_request& request) {
     for (int number = 1;; ++number) {
         const auto location = locate(request.path);
-        const auto status =
-            location.and_then([&](const place& target) { return check_place(target, request); });
+        const auto status = location.and_then(
+            [&](const file_location& target) { return check_location(target, request); });
         if (!status) {
             return tl::unexpected(status.error());
         }

@@ -181,7 +181,7 @@ namespace {
 
 // Sort key of a finding's metadata, which is chosen as a whole: earliest date first, then field by
 // field. A missing date sorts last.
-auto account_of(const counterexample& finding) {
+auto metadata_key(const counterexample& finding) {
     const provenance& origin = finding.provenance;
     return std::tuple<bool, const std::string&, const std::string&, const std::string&,
                       const std::string&, verdict, const std::string&, std::uint64_t,
@@ -200,7 +200,7 @@ auto rank(counterexample_status status) {
 }  // namespace
 
 counterexample merged(const counterexample& left, const counterexample& right) {
-    counterexample winner = account_of(right) < account_of(left) ? right : left;
+    counterexample winner = metadata_key(right) < metadata_key(left) ? right : left;
     winner.status = rank(right.status) < rank(left.status) ? right.status : left.status;
     return winner;
 }

@@ -15,7 +15,7 @@ namespace {
 using test::any_below;
 using test::any_chance;
 using test::finding;
-using test::said;
+using test::message_of;
 using test::scratch_directory;
 
 constexpr std::uint64_t ordinals = 4;
@@ -58,7 +58,7 @@ campaign_results shard_of(const campaign_shard& shard, const std::vector<std::ui
 
 std::string bytes(const campaign_results& results) {
     const auto made = to_corpus_bytes(results);
-    EXPECT_EQ(said(made), "ok");
+    EXPECT_EQ(message_of(made), "ok");
     return made.value_or("");
 }
 
@@ -81,7 +81,7 @@ TEST(campaign_results, of_shards_are_byte_for_byte_those_of_one_run) {
         files.erase(middle, files.end());
         rest.push_back({"some", merged(files).value()});
         const auto all = merged(rest);
-        RC_ASSERT(said(all) == "ok");
+        RC_ASSERT(message_of(all) == "ok");
         const campaign_results whole = shard_of({1, 1}, found);
         RC_ASSERT(*all == whole);
         RC_ASSERT(bytes(*all) == bytes(whole));
@@ -93,7 +93,7 @@ TEST(campaign_results, survive_their_file_which_is_a_corpus) {
     const campaign_results shard = shard_of({2, 3}, {0, 1, 0, 0, 2, 0, 0, 1});
     test::write_bytes(scratch / "a.db", bytes(shard));
     const auto read = read_campaign_results(scratch / "a.db");
-    ASSERT_EQ(said(read), "ok");
+    ASSERT_EQ(message_of(read), "ok");
     EXPECT_TRUE(*read == shard);
     EXPECT_EQ(test::opened(scratch / "a.db", corpus::access::read).list(), shard.found);
     EXPECT_EQ(missing_shards(*read), (std::vector<campaign_shard>{{1, 3}, {3, 3}}));
@@ -102,7 +102,7 @@ TEST(campaign_results, survive_their_file_which_is_a_corpus) {
 TEST(campaign_results, that_do_not_belong_together_are_named) {
     const std::vector<std::uint64_t> found{0, 1, 0, 2, 0, 0};
     const auto refused = [&](campaign_results other) {
-        return said(merged({{"a.db", shard_of({1, 4}, found)}, {"b.db", std::move(other)}}));
+        return message_of(merged({{"a.db", shard_of({1, 4}, found)}, {"b.db", std::move(other)}}));
     };
     EXPECT_EQ(refused(shard_of({2, 4}, found)), "ok");
     EXPECT_EQ(refused(shard_of({1, 1}, found)), "ok") << "a whole campaign has all of its shards";
@@ -126,7 +126,7 @@ TEST(campaign_results, of_no_byte_less_than_the_whole_file_are_read) {
     const std::string whole = bytes(shard_of({2, 3}, {0, 1, 0, 0, 2, 0, 0, 1}));
     for (std::size_t size = 0; size < whole.size(); size += size < 200 ? 7 : 1'000) {
         test::write_bytes(scratch / "cut.db", whole.substr(0, size));
-        const std::string told = said(read_campaign_results(scratch / "cut.db"));
+        const std::string told = message_of(read_campaign_results(scratch / "cut.db"));
         EXPECT_TRUE(told.find("cut.db: ") != std::string::npos) << size << ": " << told;
     }
 }
@@ -136,10 +136,10 @@ TEST(campaign_results, that_lack_a_unit_or_are_none_are_named) {
     campaign_results shard = shard_of({1, 2}, {1, 1, 1, 1});
     shard.units.pop_back();
     test::write_bytes(scratch / "a.db", bytes(shard));
-    EXPECT_TRUE(said(read_campaign_results(scratch / "a.db"))
+    EXPECT_TRUE(message_of(read_campaign_results(scratch / "a.db"))
                     .ends_with("a.db: damaged: has 1 unit of work, expected 2"));
     ASSERT_EQ(test::opened(scratch / "plain.db").add(finding()), true);
-    EXPECT_TRUE(said(read_campaign_results(scratch / "plain.db"))
+    EXPECT_TRUE(message_of(read_campaign_results(scratch / "plain.db"))
                     .ends_with("plain.db: a corpus, but not of a campaign (corpus merge takes in "
                                "any)"));
 }

@@ -9,8 +9,8 @@ namespace partita {
 namespace {
 
 using test::finding;
+using test::message_of;
 using test::opened;
-using test::said;
 using test::scratch_directory;
 
 TEST(corpus, gives_back_what_was_added_in_order_of_id) {
@@ -70,8 +70,10 @@ TEST(corpus, refuses_what_could_not_be_read_back) {
         ASSERT_FALSE(added);
         EXPECT_EQ(added.error().code, error_code::bad_input);
     }
-    EXPECT_NE(said(store.add(renamed)).find(finding(1).id), std::string::npos) << "names both ids";
-    EXPECT_NE(said(store.add(renamed)).find(finding(2).id), std::string::npos) << "names both ids";
+    EXPECT_NE(message_of(store.add(renamed)).find(finding(1).id), std::string::npos)
+        << "names both ids";
+    EXPECT_NE(message_of(store.add(renamed)).find(finding(2).id), std::string::npos)
+        << "names both ids";
     EXPECT_EQ(store.list(), std::vector<counterexample>{});
 }
 
@@ -106,7 +108,7 @@ TEST(corpus, says_why_a_prefix_finds_nothing) {
     auto store = opened(path);
     ASSERT_EQ(store.add(finding()), true);
     EXPECT_EQ(store.find("0000").error().code, error_code::not_found);
-    EXPECT_EQ(said(store.find("0000")), path.string() + ": no counterexample 0000");
+    EXPECT_EQ(message_of(store.find("0000")), path.string() + ": no counterexample 0000");
     const std::string id = finding().id;
     for (const std::string& bad :
          {std::string(), std::string("8b5"), std::string("8b50%"), std::string("8b5_"),
@@ -180,10 +182,11 @@ TEST(corpus, opened_for_reading_changes_nothing) {
     {
         auto store = opened(path, corpus::access::read);
         const std::string message = path.string() + ": was opened for reading only";
-        EXPECT_EQ(said(store.add(finding(2))), message);
-        EXPECT_EQ(said(store.remove(finding(1).id)), message);
-        EXPECT_EQ(said(store.set_status(finding(1).id, counterexample_status::fixed)), message);
-        EXPECT_EQ(said(store.merge(path)), message);
+        EXPECT_EQ(message_of(store.add(finding(2))), message);
+        EXPECT_EQ(message_of(store.remove(finding(1).id)), message);
+        EXPECT_EQ(message_of(store.set_status(finding(1).id, counterexample_status::fixed)),
+                  message);
+        EXPECT_EQ(message_of(store.merge(path)), message);
         EXPECT_EQ(store.list(), std::vector{finding(1)});
     }
     EXPECT_EQ(scratch.contents(), before);

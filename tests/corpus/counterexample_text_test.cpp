@@ -7,7 +7,7 @@ namespace partita {
 namespace {
 
 using test::finding;
-using test::said;
+using test::message_of;
 
 const std::string golden = R"(# id: 8b5010454482844a9e5405f9f0f6c0e1cb5046d1226146ab69de69c789f95bc8
 # property: reliable-broadcast
@@ -96,7 +96,7 @@ TEST(counterexample_text, refuses_a_schedule_without_header) {
     for (const std::string text :
          {"partita schedule 1\napp kv\n", "app kv\n", "", "\n# id: 1\napp kv\n"}) {
         EXPECT_EQ(
-            said(parse_counterexample(text, "a.schedule")),
+            message_of(parse_counterexample(text, "a.schedule")),
             "a.schedule:1:1: not a counterexample: expected its header, beginning with '# id: ' "
             "(a schedule has none until a search or an import makes it one)");
     }
@@ -142,7 +142,7 @@ TEST(counterexample_text, says_where_a_header_line_is_wrong) {
     };
     for (const auto& [text, message] : table) {
         const auto parsed = parse_counterexample(text, "x");
-        EXPECT_EQ(said(parsed), message);
+        EXPECT_EQ(message_of(parsed), message);
         EXPECT_TRUE(!parsed && parsed.error().code == error_code::bad_input);
     }
 }
@@ -157,7 +157,7 @@ TEST(counterexample_text, tells_errors_of_the_schedule_with_their_line_in_the_fi
 }
 
 TEST(counterexample_text, checks_the_id_against_the_content) {
-    EXPECT_EQ(said(parse_counterexample(edited("commit #1", "commit #2"), "x")),
+    EXPECT_EQ(message_of(parse_counterexample(edited("commit #1", "commit #2"), "x")),
               "x:1:1: the id is '" + finding(1).id + "', but the content has the id '" +
                   finding(2).id + "'");
     EXPECT_FALSE(parse_counterexample(edited("reliable-", "unreliable-"), "x"));
@@ -170,7 +170,7 @@ TEST(counterexample_text, checks_the_id_against_the_content) {
 RC_GTEST_PROP(counterexample_text, round_trips, (const counterexample& any)) {
     const std::string text = to_text(any);
     const auto back = parse_counterexample(text, "any");
-    RC_ASSERT(said(back) == "ok");
+    RC_ASSERT(message_of(back) == "ok");
     RC_ASSERT(*back == any);
     RC_ASSERT(to_text(*back) == text);
     RC_ASSERT(parse_schedule(text) == any.schedule);

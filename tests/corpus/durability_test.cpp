@@ -19,8 +19,8 @@ namespace {
 namespace fs = std::filesystem;
 using test::finding;
 using test::in_child;
+using test::message_of;
 using test::opened;
-using test::said;
 using test::scratch_directory;
 using access = corpus::access;
 
@@ -182,7 +182,7 @@ TEST(durability, whoever_waits_for_a_file_that_goes_away_makes_it_anew) {
         while (!fs::exists(scratch / "a")) {
             ::usleep(100);
         }
-        ::_exit(said(corpus::open(scratch / "a", access::write).and_then([](corpus&& store) {
+        ::_exit(message_of(corpus::open(scratch / "a", access::write).and_then([](corpus&& store) {
                     return store.add(finding());
                 })) == "ok"
                     ? 0
@@ -284,7 +284,7 @@ TEST(durability, a_full_disk_keeps_what_was_added) {
     std::vector<std::string> added;
     std::string refusal = "ok";
     for (std::uint64_t ordinal = 1; refusal == "ok" && ordinal < 100; ++ordinal) {
-        refusal = said(detail::store::put_row(*file, finding(ordinal)));
+        refusal = message_of(detail::store::put_row(*file, finding(ordinal)));
         if (refusal == "ok") {
             added.push_back(finding(ordinal).id);
         }
@@ -303,12 +303,12 @@ std::string fill_up(const fs::path& file) {
     if (!store) {
         const bool same =
             existed ? fs::exists(file) && fs::file_size(file) == 0 : !fs::exists(file);
-        return said(store) + (same ? "" : " BUT CHANGED");
+        return message_of(store) + (same ? "" : " BUT CHANGED");
     }
     std::vector<std::string> added;
     std::string refusal = "ok";
     for (std::uint64_t ordinal = 1; refusal == "ok" && ordinal < 2'000; ++ordinal) {
-        refusal = said(store->add(finding(ordinal)));
+        refusal = message_of(store->add(finding(ordinal)));
         if (refusal == "ok") {
             added.push_back(finding(ordinal).id);
         }
@@ -356,7 +356,7 @@ TEST(durability, a_disk_of_any_size_fills_up_with_nothing_lost_or_half_made) {
 
 TEST(durability, a_read_only_disk_can_be_read) {
     const std::string answer = on_a_disk_of(1 << 20, [](const fs::path& file) {
-        std::string list = said(opened(file).add(finding()));
+        std::string list = message_of(opened(file).add(finding()));
         if (::mount("none", file.parent_path().c_str(), nullptr, MS_REMOUNT | MS_RDONLY, nullptr) !=
             0) {
             return std::string("no mount");
@@ -364,9 +364,9 @@ TEST(durability, a_read_only_disk_can_be_read) {
         for (const access wanted : {access::read, access::write}) {
             const auto store = corpus::open(file, wanted);
             list += store ? " " + store->list()->front().id.substr(0, 4)
-                          : said(store).substr(file.string().size());
+                          : message_of(store).substr(file.string().size());
         }
-        return list + said(corpus::open(file.parent_path() / "b", access::write))
+        return list + message_of(corpus::open(file.parent_path() / "b", access::write))
                           .substr(file.string().size());
     });
     if (answer == "no mount") {

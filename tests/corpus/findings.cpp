@@ -72,10 +72,10 @@ Gen<partita::counterexample> Arbitrary<partita::counterexample>::arbitrary() {
                    gen::element(counterexample_status::open, counterexample_status::reproduces,
                                 counterexample_status::fixed, counterexample_status::stale)),
         [](const auto& parts) {
-            const auto& [content, said, broken, hash, origin, status] = parts;
+            const auto& [content, message_of, broken, hash, origin, status] = parts;
             const auto& [property, kind, explanation] = broken;
-            auto made = partita::make_counterexample(content, said, {property, kind, explanation},
-                                                     hash, origin);
+            auto made = partita::make_counterexample(content, message_of,
+                                                     {property, kind, explanation}, hash, origin);
             made.status = status;
             return made;
         });

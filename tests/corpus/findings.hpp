@@ -55,26 +55,26 @@ inline std::string in_child(const std::function<std::string()>& work) {
     const pid_t child = ::fork();
     if (child == 0) {
         ::close(ends[0]);
-        const std::string said = work();
-        const bool written =
-            ::write(ends[1], said.data(), said.size()) == static_cast<ssize_t>(said.size());
+        const std::string message_of = work();
+        const bool written = ::write(ends[1], message_of.data(), message_of.size()) ==
+                             static_cast<ssize_t>(message_of.size());
         ::_exit(written ? 0 : 1);
     }
     ::close(ends[1]);
-    std::string said;
+    std::string message_of;
     char piece[4096];
     for (ssize_t size = 0; (size = ::read(ends[0], piece, sizeof piece)) > 0;) {
-        said.append(piece, static_cast<std::size_t>(size));
+        message_of.append(piece, static_cast<std::size_t>(size));
     }
     ::close(ends[0]);
     int status = 0;
     ::waitpid(child, &status, 0);
-    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? said : "died";
+    return WIFEXITED(status) && WEXITSTATUS(status) == 0 ? message_of : "died";
 }
 
 /// The error's message, or "ok".
 template <typename T>
-std::string said(const result<T>& outcome) {
+std::string message_of(const result<T>& outcome) {
     return outcome ? "ok" : outcome.error().message;
 }
 

@@ -10,8 +10,8 @@ namespace partita {
 namespace {
 
 using test::finding;
+using test::message_of;
 using test::opened;
-using test::said;
 using test::scratch_directory;
 
 // What a corpus holds, as text: equal for equal corpora.
@@ -95,7 +95,7 @@ TEST(merge, refuses_what_open_refuses_and_leaves_both_as_they_were) {
     ASSERT_EQ(store.add(finding()), true);
     EXPECT_EQ(store.merge(scratch / "absent").error().code, error_code::not_found);
     test::write_bytes(scratch / "text", "hello, world, this is no database at all");
-    EXPECT_EQ(said(store.merge(scratch / "text")),
+    EXPECT_EQ(message_of(store.merge(scratch / "text")),
               (scratch / "text").string() + ": not a database");
     EXPECT_EQ(test::bytes_of(scratch / "text"), "hello, world, this is no database at all");
     EXPECT_FALSE(std::filesystem::exists(scratch / "absent"));
@@ -111,13 +111,13 @@ rc::Gen<counterexample> overlapping_finding() {
                                        rc::gen::element(open, reproduces, fixed, stale),
                                        rc::gen::element(verdict::violated, verdict::inconclusive)),
                         [](const auto& parts) {
-                            const auto& [ordinal, date, text, status, said] = parts;
+                            const auto& [ordinal, date, text, status, message_of] = parts;
                             auto made = finding(ordinal);
                             made.provenance.found_at = date;
                             made.provenance.seed = text;
                             made.violation.explanation = date + text;
                             made.trace_hash = date.size() + text[0];
-                            made.verdict = said;
+                            made.verdict = message_of;
                             made.status = status;
                             return made;
                         });

@@ -11,8 +11,8 @@ namespace {
 using detail::store::migration;
 using detail::store::open_corpus_file;
 using test::finding;
+using test::message_of;
 using test::opened;
-using test::said;
 using test::scratch_directory;
 
 // The chain of a build two versions ahead of this one.
@@ -47,7 +47,7 @@ TEST(migration, takes_an_older_file_through_the_links_it_lacks) {
     EXPECT_EQ(file->integer("PRAGMA user_version"), 3);
     EXPECT_EQ(file->text("SELECT severity FROM counterexamples WHERE id = '" + finding().id + "'"),
               "high");
-    EXPECT_EQ(said(corpus::open(path, corpus::access::write)),
+    EXPECT_EQ(message_of(corpus::open(path, corpus::access::write)),
               path.string() + ": has schema version 3, and this build reads versions up to 1");
 }
 

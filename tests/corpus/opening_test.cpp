@@ -15,20 +15,20 @@ namespace {
 namespace fs = std::filesystem;
 using test::finding;
 using test::in_child;
+using test::message_of;
 using test::opened;
-using test::said;
 using test::scratch_directory;
 using access = corpus::access;
 
 // A SQLite connection that is not ours: what another program does to a file.
-class stranger {
+class foreign_connection {
    public:
-    explicit stranger(const fs::path& file) {
+    explicit foreign_connection(const fs::path& file) {
         EXPECT_EQ(sqlite3_open(file.c_str(), &handle_), SQLITE_OK);
     }
-    ~stranger() { sqlite3_close(handle_); }
-    stranger(const stranger&) = delete;
-    stranger& operator=(const stranger&) = delete;
+    ~foreign_connection() { sqlite3_close(handle_); }
+    foreign_connection(const foreign_connection&) = delete;
+    foreign_connection& operator=(const foreign_connection&) = delete;
     void execute(const std::string& statements) {
         EXPECT_EQ(sqlite3_exec(handle_, statements.c_str(), nullptr, nullptr, nullptr), SQLITE_OK)
             << sqlite3_errmsg(handle_);
@@ -73,7 +73,7 @@ TEST(opening, takes_an_empty_file_for_absent) {
 
 TEST(opening, takes_a_database_without_tables_for_absent) {
     const scratch_directory scratch;
-    stranger(scratch / "a").execute("CREATE TABLE t (x); DROP TABLE t; VACUUM");
+    foreign_connection(scratch / "a").execute("CREATE TABLE t (x); DROP TABLE t; VACUUM");
     const auto before = scratch.contents();
     EXPECT_EQ(corpus::open(scratch / "a", access::read).error().code, error_code::not_found);
     EXPECT_EQ(scratch.contents(), before);
@@ -145,9 +145,9 @@ TEST(opening, refuses_what_is_no_database) {
 
 TEST(opening, refuses_the_database_of_another_application) {
     const scratch_directory scratch;
-    stranger(scratch / "plain").execute("CREATE TABLE t (x)");
-    stranger(scratch / "marked").execute("PRAGMA application_id = 7");
-    stranger(scratch / "logged").execute("PRAGMA journal_mode = WAL; CREATE TABLE t (x)");
+    foreign_connection(scratch / "plain").execute("CREATE TABLE t (x)");
+    foreign_connection(scratch / "marked").execute("PRAGMA application_id = 7");
+    foreign_connection(scratch / "logged").execute("PRAGMA journal_mode = WAL; CREATE TABLE t (x)");
     for (const std::string name : {"plain", "marked", "logged"}) {
         expect_refused(scratch, scratch / name, error_code::bad_input,
                        "a SQLite database, but not a corpus");
@@ -156,7 +156,7 @@ TEST(opening, refuses_the_database_of_another_application) {
 
 TEST(opening, leaves_the_log_of_another_application_alone) {
     const scratch_directory scratch;
-    stranger user(scratch / "a");
+    foreign_connection user(scratch / "a");
     user.execute("PRAGMA journal_mode = WAL; CREATE TABLE t (x); INSERT INTO t VALUES (1)");
     fs::copy_file(scratch / "a", scratch / "b");
     fs::copy_file(scratch / "a-wal", scratch / "b-wal");
@@ -173,14 +173,14 @@ TEST(opening, leaves_the_log_of_another_application_alone) {
 TEST(opening, does_not_roll_back_the_journal_of_another_application) {
     const scratch_directory live;
     const scratch_directory crashed;
-    stranger user(live / "a");
+    foreign_connection user(live / "a");
     user.execute(
         "CREATE TABLE t (x); PRAGMA cache_size = 1;"
         "BEGIN; INSERT INTO t VALUES (zeroblob(500000))");
     for (const std::string name : {"a", "a-journal"}) fs::copy_file(live / name, crashed / name);
     expect_refused(crashed, crashed / "a", error_code::bad_input,
                    "a SQLite database, but not a corpus");
-    stranger(crashed / "a").execute("SELECT * FROM t");
+    foreign_connection(crashed / "a").execute("SELECT * FROM t");
     EXPECT_FALSE(fs::exists(crashed / "a-journal")) << "an ordinary connection rolls it back";
 }
 
@@ -200,7 +200,7 @@ TEST(opening, recovers_from_a_crash_during_a_checkpoint) {
 TEST(opening, refuses_a_newer_schema_untouched) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding()), true);
-    stranger(scratch / "a").execute("PRAGMA user_version = 7");
+    foreign_connection(scratch / "a").execute("PRAGMA user_version = 7");
     expect_refused(scratch, scratch / "a", error_code::unsupported,
                    "has schema version 7, and this build reads versions up to 1");
 }
@@ -208,10 +208,11 @@ TEST(opening, refuses_a_newer_schema_untouched) {
 TEST(opening, refuses_a_corpus_that_lacks_what_its_schema_has) {
     const scratch_directory scratch;
     opened(scratch / "a");
-    stranger(scratch / "a").execute("ALTER TABLE counterexamples RENAME COLUMN kind TO sort");
+    foreign_connection(scratch / "a")
+        .execute("ALTER TABLE counterexamples RENAME COLUMN kind TO sort");
     expect_refused(scratch, scratch / "a", error_code::bad_input,
                    "not laid out as a corpus (no such column: kind)");
-    stranger(scratch / "b")
+    foreign_connection(scratch / "b")
         .execute("PRAGMA application_id = " + std::to_string(0x50727474) + "; CREATE TABLE t (x)");
     expect_refused(scratch, scratch / "b", error_code::bad_input,
                    "damaged: a corpus without a schema");
@@ -220,7 +221,7 @@ TEST(opening, refuses_a_corpus_that_lacks_what_its_schema_has) {
 TEST(opening, runs_nothing_that_a_stranger_put_into_the_file) {
     const scratch_directory scratch;
     opened(scratch / "a");
-    stranger(scratch / "a")
+    foreign_connection(scratch / "a")
         .execute(
             "CREATE TRIGGER t AFTER INSERT ON counterexamples BEGIN DELETE FROM counterexamples; "
             "END");
@@ -246,10 +247,11 @@ TEST(opening, tells_which_row_is_damaged) {
     for (const auto& [assignment, message] : table) {
         fs::remove(scratch / "a");
         ASSERT_EQ(opened(scratch / "a").add(finding()), true);
-        stranger(scratch / "a").execute("UPDATE counterexamples SET " + assignment);
+        foreign_connection(scratch / "a").execute("UPDATE counterexamples SET " + assignment);
         const auto store = opened(scratch / "a", access::read);
-        EXPECT_EQ(said(store.list()).substr(0, place.size() + message.size()), place + message);
-        EXPECT_EQ(said(store.find(finding().id.substr(0, 8))), said(store.list()));
+        EXPECT_EQ(message_of(store.list()).substr(0, place.size() + message.size()),
+                  place + message);
+        EXPECT_EQ(message_of(store.find(finding().id.substr(0, 8))), message_of(store.list()));
     }
 }
 
@@ -257,7 +259,7 @@ TEST(opening, a_damaged_row_costs_one_row) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding()), true);
     ASSERT_EQ(opened(scratch / "a").add(finding(2)), true);
-    stranger(scratch / "a")
+    foreign_connection(scratch / "a")
         .execute("UPDATE counterexamples SET schedule = '{}' WHERE id = '" + finding().id + "'");
     auto store = opened(scratch / "a");
     std::vector<error> damaged;
@@ -271,7 +273,7 @@ TEST(opening, a_damaged_row_costs_one_row) {
 TEST(opening, waits_for_a_lock_no_longer_than_told) {
     const scratch_directory scratch;
     opened(scratch / "a");
-    stranger other(scratch / "a");
+    foreign_connection other(scratch / "a");
     other.execute("BEGIN IMMEDIATE");
     auto store =
         corpus::open(scratch / "a", access::write, {.busy_timeout = std::chrono::milliseconds(20)});
@@ -288,11 +290,11 @@ TEST(opening, waits_for_a_lock_no_longer_than_told) {
 TEST(opening, fails_when_another_process_holds_the_whole_file) {
     const scratch_directory scratch;
     opened(scratch / "a");
-    stranger other(scratch / "a");
+    foreign_connection other(scratch / "a");
     other.execute("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE");
     for (const access wanted : {access::read, access::write}) {
-        EXPECT_EQ(said(corpus::open(scratch / "a", wanted,
-                                    {.busy_timeout = std::chrono::milliseconds(20)})),
+        EXPECT_EQ(message_of(corpus::open(scratch / "a", wanted,
+                                          {.busy_timeout = std::chrono::milliseconds(20)})),
                   (scratch / "a").string() + ": locked by another process");
     }
 }
@@ -322,7 +324,7 @@ TEST(opening, says_when_there_is_no_permission) {
     ::chmod(file.c_str(), 0);
     ::chmod(scratch.path().c_str(), 0777);
     const auto open_to = [&file](access wanted) {
-        return unprivileged([&file, wanted] { return said(corpus::open(file, wanted)); });
+        return unprivileged([&file, wanted] { return message_of(corpus::open(file, wanted)); });
     };
     EXPECT_EQ(open_to(access::read), file.string() + ": cannot be opened: Permission denied");
     EXPECT_EQ(open_to(access::write), file.string() + ": cannot be opened: Permission denied");
@@ -335,7 +337,7 @@ TEST(opening, reads_a_corpus_that_may_not_be_written) {
     ::chmod(file.c_str(), 0444);
     ::chmod(scratch.path().c_str(), 0555);
     const auto before = scratch.contents();
-    const auto write = [&file] { return said(corpus::open(file, access::write)); };
+    const auto write = [&file] { return message_of(corpus::open(file, access::write)); };
     EXPECT_EQ(unprivileged(write), file.string() + ": read-only, its directory may not be written");
     EXPECT_EQ(
         unprivileged([&file] { return test::ids_of(*opened(file, access::read).list()).front(); }),
@@ -354,7 +356,7 @@ TEST(opening, says_when_the_directory_may_not_be_written) {
     ::chmod(scratch.path().c_str(), 0555);
     const auto file = scratch / "a";
     const std::string answer =
-        unprivileged([&file] { return said(corpus::open(file, access::write)); });
+        unprivileged([&file] { return message_of(corpus::open(file, access::write)); });
     ::chmod(scratch.path().c_str(), 0755);
     EXPECT_EQ(answer, file.string() + ": read-only, its directory may not be written");
     EXPECT_TRUE(scratch.contents().empty());

@@ -20,14 +20,14 @@ namespace {
 
 using addresses = std::vector<std::string>;
 
-constexpr duration shortest = std::chrono::milliseconds(1);
+constexpr duration interval_min = std::chrono::milliseconds(1);
 
 result<addresses> discover_until(const discovery_options& options,
                                  const detail::stop_signal* stop) {
     if (const auto status = detail::check_source(options.source); !status)
         return fail(error_code::bad_input,
                     "discovery " + to_text(options) + ": " + status.error().message);
-    const duration timeout = std::max(options.lookup_timeout, shortest);
+    const duration timeout = std::max(options.lookup_timeout, interval_min);
     const auto look_up = [&](const auto& source) -> result<addresses> {
         using kind = std::decay_t<decltype(source)>;
         if constexpr (std::is_same_v<kind, static_discovery>) {
@@ -88,7 +88,7 @@ class discovery_agent::poller {
         while (!stopped) {
             look_up();
             if (once) return;
-            stopped = stop_.wait_for(std::max(options_.polling_interval, shortest));
+            stopped = stop_.wait_for(std::max(options_.polling_interval, interval_min));
         }
     }
 

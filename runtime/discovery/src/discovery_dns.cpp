@@ -33,8 +33,8 @@ class lookup {
     using hosts_by_name = std::map<std::string, std::vector<std::string>, std::less<>>;
 
     [[nodiscard]] addresses run_services(const dns_message&);
-    [[nodiscard]] result<void> find_hosts_of_targets(hosts_by_name&);
-    [[nodiscard]] std::string explained(int status) const;
+    [[nodiscard]] result<void> resolve_targets(hosts_by_name&);
+    [[nodiscard]] std::string status_text(int status) const;
     [[nodiscard]] tl::unexpected<error> failure(const std::string& reason) const;
 
     const dns_discovery& source_;
@@ -63,7 +63,7 @@ std::string endpoint(const std::string& host, std::uint16_t port) {
     return host + ":" + std::to_string(port);
 }
 
-std::string lookup::explained(int status) const {
+std::string lookup::status_text(int status) const {
     switch (status) {
         case ARES_SUCCESS:
         case ARES_ENODATA:
@@ -99,17 +99,18 @@ tl::unexpected<error> lookup::failure(const std::string& reason) const {
 }
 
 lookup::addresses lookup::run() {
-    if (resolver_.status() != ARES_SUCCESS) return failure(explained(resolver_.status()));
+    if (resolver_.status() != ARES_SUCCESS) return failure(status_text(resolver_.status()));
     std::vector<question> questions;
-    questions.push_back({.name = source_.name, .type = type_of(source_.record), .searched = true});
+    questions.push_back(
+        {.name = source_.name, .type = type_of(source_.record), .uses_search_list = true});
     resolver_.ask(questions);
     const question& query = questions.front();
-    if (query.status != ARES_SUCCESS) return failure(explained(query.status));
+    if (query.status != ARES_SUCCESS) return failure(status_text(query.status));
     if (source_.record == dns_record::srv) return run_services(query.answer);
 
     std::set<std::string> endpoints;
     for (const std::string& host : query.hosts()) endpoints.insert(endpoint(host, source_.port));
-    if (endpoints.empty()) return failure(explained(ARES_ENODATA));
+    if (endpoints.empty()) return failure(status_text(ARES_ENODATA));
     return std::vector<std::string>(endpoints.begin(), endpoints.end());
 }
 
@@ -124,14 +125,13 @@ lookup::addresses lookup::run_services(const dns_message& answer) {
         services.push_back(service);
         hosts[service.target];
     }
-    if (services.empty()) return failure(explained(ARES_ENODATA));
+    if (services.empty()) return failure(status_text(ARES_ENODATA));
     for (const auto& extra : answer.additional) {
         if (const auto target = hosts.find(extra.owner); target != hosts.end()) {
             target->second.push_back(extra.host);
         }
     }
-    if (const auto status = find_hosts_of_targets(hosts); !status)
-        return tl::unexpected(status.error());
+    if (const auto status = resolve_targets(hosts); !status) return tl::unexpected(status.error());
 
     std::set<std::string> endpoints;
     for (const auto& service : services) {
@@ -146,7 +146,7 @@ lookup::addresses lookup::run_services(const dns_message& answer) {
 
 /// Resolves targets that came without an address. A target with no records is skipped: its node has
 /// just left. An unanswered query fails the look-up, because the node may exist.
-result<void> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
+result<void> lookup::resolve_targets(hosts_by_name& hosts) {
     std::vector<question> questions;
     for (const auto& [target, target_hosts] : hosts) {
         if (!target_hosts.empty()) continue;
@@ -162,8 +162,8 @@ result<void> lookup::find_hosts_of_targets(hosts_by_name& hosts) {
         for (std::string& host : query.hosts()) hosts[query.name].push_back(std::move(host));
     }
     for (const question& query : questions) {
-        if (hosts[query.name].empty() && !query.denied()) {
-            return failure("address of " + query.name + ": " + explained(query.status));
+        if (hosts[query.name].empty() && !query.is_definite()) {
+            return failure("address of " + query.name + ": " + status_text(query.status));
         }
     }
     return {};

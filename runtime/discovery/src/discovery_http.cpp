@@ -29,7 +29,7 @@ std::string host_in_url(const std::string& host) {
 }
 
 /// Returns the URL of the in-cluster API; empty outside a pod.
-std::string api_of_the_cluster() {
+std::string cluster_api() {
     const std::string host = environment("KUBERNETES_SERVICE_HOST");
     const std::string port = environment("KUBERNETES_SERVICE_PORT");
     if (host.empty()) return "";
@@ -37,7 +37,7 @@ std::string api_of_the_cluster() {
 }
 
 template <typename Read>
-found_nodes read_answer(std::string_view json, std::string_view source, const Read& read) {
+lookup_result read_answer(std::string_view json, std::string_view source, const Read& read) {
     return read_json(json, source, {.noun = "an answer"}, [&](const json_reader& root) {
         std::vector<std::string> nodes;
         read(root, nodes);
@@ -46,14 +46,14 @@ found_nodes read_answer(std::string_view json, std::string_view source, const Re
 }
 
 /// Rejects an empty list, and prefixes errors with the source.
-found_nodes finished(const discovery_source& source, found_nodes nodes) {
+lookup_result check_nodes(const discovery_source& source, lookup_result nodes) {
     const std::string name = "discovery " + to_text(discovery_options{.source = source}) + ": ";
     if (!nodes) return fail(nodes.error().code, name + nodes.error().message);
     if (nodes->empty()) return fail(error_code::not_found, name + "nothing runs there");
     return nodes;
 }
 
-found_nodes running_pods(std::string_view json, std::uint16_t port) {
+lookup_result running_pods(std::string_view json, std::uint16_t port) {
     return read_answer(json, "the list of pods", [&](const json_reader& root, auto& nodes) {
         for (const json_reader& pod : root["items"].items()) {
             const bool is_ending = pod["metadata"].has("deletionTimestamp");
@@ -64,7 +64,7 @@ found_nodes running_pods(std::string_view json, std::uint16_t port) {
     });
 }
 
-found_nodes running_tasks(std::string_view json, std::size_t port_index) {
+lookup_result running_tasks(std::string_view json, std::size_t port_index) {
     return read_answer(json, "the list of tasks", [&](const json_reader& root, auto& nodes) {
         std::optional<std::size_t> too_few_ports;
         for (const json_reader& task : root["tasks"].items()) {
@@ -89,17 +89,17 @@ found_nodes running_tasks(std::string_view json, std::size_t port_index) {
 
 }  // namespace
 
-found_nodes discover_by_http(const kubernetes_discovery& pods, duration timeout,
-                             const stop_signal* stop) {
-    const std::string api = pods.api.empty() ? api_of_the_cluster() : pods.api;
+lookup_result discover_by_http(const kubernetes_discovery& pods, duration timeout,
+                               const stop_signal* stop) {
+    const std::string api = pods.api.empty() ? cluster_api() : pods.api;
     if (api.empty())
-        return finished(pods, fail(error_code::unavailable,
-                                   "not running in a pod (KUBERNETES_SERVICE_HOST is not set): "
-                                   "expected the address of an API after @"));
+        return check_nodes(pods, fail(error_code::unavailable,
+                                      "not running in a pod (KUBERNETES_SERVICE_HOST is not set): "
+                                      "expected the address of an API after @"));
     std::string name_space = pods.name_space;
     if (name_space.empty()) name_space = content_of(pods.account + "/namespace");
     if (name_space.empty()) name_space = "default";
-    http_question request;
+    http_request request;
     request.url = api + "/api/v1/namespaces/" + url_escaped(name_space) +
                   "/pods?fieldSelector=" + url_escaped("status.phase=Running") +
                   "&labelSelector=" + url_escaped(pods.selector);
@@ -110,18 +110,18 @@ found_nodes discover_by_http(const kubernetes_discovery& pods, duration timeout,
         request.certificates = pods.account + "/ca.crt";
     }
     const auto answer = http_get(request, timeout, stop);
-    return finished(pods, answer ? running_pods(*answer, pods.port)
-                                 : found_nodes(tl::unexpected(answer.error())));
+    return check_nodes(pods, answer ? running_pods(*answer, pods.port)
+                                    : lookup_result(tl::unexpected(answer.error())));
 }
 
-found_nodes discover_by_http(const marathon_discovery& tasks, duration timeout,
-                             const stop_signal* stop) {
-    http_question request;
+lookup_result discover_by_http(const marathon_discovery& tasks, duration timeout,
+                               const stop_signal* stop) {
+    http_request request;
     request.url = tasks.api + "/v2/apps" + tasks.app + "/tasks";
     request.headers.emplace_back("Accept: application/json");
     const auto answer = http_get(request, timeout, stop);
-    return finished(tasks, answer ? running_tasks(*answer, tasks.port_index)
-                                  : found_nodes(tl::unexpected(answer.error())));
+    return check_nodes(tasks, answer ? running_tasks(*answer, tasks.port_index)
+                                     : lookup_result(tl::unexpected(answer.error())));
 }
 
 }  // namespace partita::detail

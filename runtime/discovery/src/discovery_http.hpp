@@ -10,13 +10,13 @@
 
 namespace partita::detail {
 
-using found_nodes = result<std::vector<std::string>>;
+using lookup_result = result<std::vector<std::string>>;
 
 /// discover() for these sources. Fails early if the signal, which may be null, is set. Requires: a
 /// valid source. The result is unsorted.
-[[nodiscard]] found_nodes discover_by_http(const kubernetes_discovery&, duration timeout,
-                                           const stop_signal*);
-[[nodiscard]] found_nodes discover_by_http(const marathon_discovery&, duration timeout,
-                                           const stop_signal*);
+[[nodiscard]] lookup_result discover_by_http(const kubernetes_discovery&, duration timeout,
+                                             const stop_signal*);
+[[nodiscard]] lookup_result discover_by_http(const marathon_discovery&, duration timeout,
+                                             const stop_signal*);
 
 }  // namespace partita::detail

@@ -13,14 +13,14 @@ namespace {
 constexpr std::uint16_t class_internet = 1;
 constexpr std::size_t aliases_max = 16;  // length of a CNAME chain
 // RFC 1035, section 2.3.4, with every byte escaped (\000). Compression could exceed it.
-constexpr std::size_t name_letters_max = 255 * 4;
+constexpr std::size_t name_length_max = 255 * 4;
 
 /// Reads sequentially. After the first error, reads return empty values and ok() is false.
 class cursor {
    public:
     explicit cursor(std::span<const unsigned char> message) : message_(message) {}
     [[nodiscard]] bool ok() const { return ok_; }
-    [[nodiscard]] std::size_t place() const { return offset_; }
+    [[nodiscard]] std::size_t offset() const { return offset_; }
 
     std::span<const unsigned char> bytes(std::size_t count) {
         ok_ = ok_ && count <= message_.size() - offset_;
@@ -43,7 +43,7 @@ class cursor {
         offset_ += static_cast<std::size_t>(length);
         std::string lower(text);
         ares_free_string(text);
-        ok_ = lower.size() <= name_letters_max;
+        ok_ = lower.size() <= name_length_max;
         if (!ok_) return {};
         for (char& c : lower) {
             if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -80,7 +80,7 @@ void read_record(cursor& input, dns_message& message,
     const std::uint16_t record_class = input.number();
     input.bytes(4);  // TTL; answers are not cached
     const std::size_t length = input.number();
-    const std::size_t end = input.place() + length;
+    const std::size_t end = input.offset() + length;
     if (record_class != class_internet) {
         input.bytes(length);
         return;
@@ -102,7 +102,7 @@ void read_record(cursor& input, dns_message& message,
         default:
             input.bytes(length);
     }
-    if (input.place() != end) input.fail();
+    if (input.offset() != end) input.fail();
 }
 
 }  // namespace

@@ -19,8 +19,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-void take_answer(void* argument, int status, int /*timeouts*/, unsigned char* bytes,
-                 int length) noexcept {
+void on_answer(void* argument, int status, int /*timeouts*/, unsigned char* bytes,
+               int length) noexcept {
     auto& query = *static_cast<question*>(argument);
     --*query.open;
     query.status = status;
@@ -81,7 +81,7 @@ void resolver::open(const dns_discovery& source, duration timeout, int flags) {
 }
 
 void resolver::use_server(const dns_discovery& source) {
-    const auto server = server_address_of(source.server);
+    const auto server = parse_server_address(source.server);
     ares_addr_port_node node{};
     node.udp_port = node.tcp_port = server->port;
     if (const auto* const ipv4 = std::get_if<in_addr>(&server->address)) {
@@ -111,13 +111,13 @@ void resolver::ask(std::vector<question>& questions) {
     std::size_t open = questions.size();
     for (question& query : questions) {
         query.open = &open;
-        const auto ask_one = query.searched ? ares_search : ares_query;
-        ask_one(channel_, query.name.c_str(), ns_c_in, static_cast<int>(query.type), take_answer,
+        const auto ask_one = query.uses_search_list ? ares_search : ares_query;
+        ask_one(channel_, query.name.c_str(), ns_c_in, static_cast<int>(query.type), on_answer,
                 &query);
     }
     while (open > 0) {
         if (interrupted()) {
-            ares_cancel(channel_);  // calls take_answer for each pending query
+            ares_cancel(channel_);  // calls on_answer for each pending query
             return;
         }
         wait_and_process();

@@ -17,7 +17,7 @@ namespace partita::detail {
 struct question {
     std::string name;
     record_type type;
-    bool searched = false;  ///< use the search list
+    bool uses_search_list = false;  ///< use the search list
     int status = ARES_ETIMEOUT;
     dns_message answer = {};
     std::size_t* open = nullptr;  ///< number of pending queries
@@ -25,7 +25,7 @@ struct question {
     /// The answer's addresses; none if there is no answer.
     [[nodiscard]] std::vector<std::string> hosts() const;
     /// Whether the answer is definite, so that an empty hosts() means no records.
-    [[nodiscard]] bool denied() const {
+    [[nodiscard]] bool is_definite() const {
         return status == ARES_ENOTFOUND || status == ARES_ENODATA || status == ARES_SUCCESS;
     }
 };

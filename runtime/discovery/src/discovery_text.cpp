@@ -19,8 +19,8 @@ namespace {
 constexpr std::string_view forms =
     "list:HOST:PORT,HOST:PORT or dns:a:NAME:PORT or dns:aaaa:NAME:PORT or dns:srv:NAME or "
     "kubernetes:LABELS:PORT or marathon:/APP@http://HOST:PORT";
-constexpr std::size_t name_letters_max = 253;  // RFC 1035, section 2.3.4
-constexpr std::size_t label_letters_max = 63;
+constexpr std::size_t name_length_max = 253;  // RFC 1035, section 2.3.4
+constexpr std::size_t label_length_max = 63;
 
 constexpr std::array<std::pair<std::string_view, duration discovery_options::*>, 3> times{{
     {"delay", &discovery_options::initial_delay},
@@ -45,7 +45,7 @@ tl::unexpected<error> expected_found(std::string_view expected, std::string_view
 }
 
 /// Consumes `rest` through the first `mark` and returns the text before it, or else all of it.
-std::string_view taken_until(char mark, std::string_view& rest) {
+std::string_view take_until(char mark, std::string_view& rest) {
     const std::size_t position = std::min(rest.find(mark), rest.size());
     const std::string_view part = rest.substr(0, position);
     rest.remove_prefix(std::min(position + 1, rest.size()));
@@ -57,12 +57,12 @@ std::vector<std::string_view> split(std::string_view text, char mark) {
     std::vector<std::string_view> parts;
     for (bool more = true; more;) {
         more = text.find(mark) != std::string_view::npos;
-        parts.push_back(taken_until(mark, text));
+        parts.push_back(take_until(mark, text));
     }
     return parts;
 }
 
-std::optional<std::uint16_t> port_of(std::string_view text) {
+std::optional<std::uint16_t> parse_port(std::string_view text) {
     return parse_number<std::uint16_t>(text, 1);
 }
 
@@ -78,13 +78,13 @@ bool is_label(std::string_view text) {
         return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                c == '-' || c == '_';
     };
-    return !text.empty() && text.size() <= label_letters_max &&
+    return !text.empty() && text.size() <= label_length_max &&
            std::all_of(text.begin(), text.end(), fits);
 }
 
 bool is_name(std::string_view text) {
     if (!text.empty() && text.back() == '.') text.remove_suffix(1);
-    if (text.size() > name_letters_max) return false;
+    if (text.size() > name_length_max) return false;
     const auto labels = split(text, '.');
     return std::all_of(labels.begin(), labels.end(), is_label);
 }
@@ -93,7 +93,7 @@ result<void> check_address(std::string_view text) {
     const auto address = parse_address(text);
     const bool has_host = address && (is_name(address->host) ||
                                       numeric<in6_addr>(AF_INET6, address->host).has_value());
-    if (has_host && port_of(address->port)) return {};
+    if (has_host && parse_port(address->port)) return {};
     return expected_found(
         "HOST:PORT with a port from 1 to 65535, or an IPv6 address in brackets ([::1]:9000)", text);
 }
@@ -116,7 +116,7 @@ result<void> check_fields(const dns_discovery& dns) {
     if (dns.record != dns_record::srv && dns.port == 0) {
         return fail(error_code::bad_input, "no port for the addresses of " + dns.name);
     }
-    if (!dns.server.empty() && !detail::server_address_of(dns.server)) {
+    if (!dns.server.empty() && !detail::parse_server_address(dns.server)) {
         return expected_found("a name server's address (127.0.0.1:53)", dns.server);
     }
     return {};
@@ -155,7 +155,7 @@ constexpr std::string_view name_space = "namespace";
 
 result<void> set_option(discovery_options& options, std::string_view text) {
     std::string_view value = text;
-    const std::string_view name = taken_until('=', value);
+    const std::string_view name = take_until('=', value);
     auto* const pods = std::get_if<kubernetes_discovery>(&options.source);
     if (pods != nullptr && name == name_space) {
         pods->name_space = value;
@@ -174,19 +174,19 @@ result<void> set_option(discovery_options& options, std::string_view text) {
     return expected_found("delay=, interval= or timeout= after /", text);
 }
 
-discovery_source list_of(std::string_view text) {
+discovery_source parse_list(std::string_view text) {
     static_discovery list;
     for (const std::string_view address : split(text, ',')) list.addresses.emplace_back(address);
     return list;
 }
 
-result<discovery_source> dns_of(std::string_view text) {
+result<discovery_source> parse_dns(std::string_view text) {
     dns_discovery dns;
     const bool has_server = text.find('@') != std::string_view::npos;
     std::string_view rest = text;
-    std::string_view question = taken_until('@', rest);
+    std::string_view question = take_until('@', rest);
     dns.server = rest;
-    const std::string_view record = taken_until(':', question);
+    const std::string_view record = take_until(':', question);
     const auto* const entry = std::find_if(records.begin(), records.end(),
                                            [&](const auto& one) { return one.first == record; });
     if (entry == records.end()) {
@@ -196,12 +196,12 @@ result<discovery_source> dns_of(std::string_view text) {
         return expected_found("a name server's address after @", text);
     }
     dns.record = entry->second;
-    dns.name = taken_until(':', question);
+    dns.name = take_until(':', question);
     if (dns.record == dns_record::srv) {
         if (question.empty()) return dns;
         return expected_found("dns:srv:NAME without a port", text);
     }
-    const auto port = port_of(question);
+    const auto port = parse_port(question);
     if (!port) {
         return expected_found("a port from 1 to 65535 after the name", question);
     }
@@ -210,17 +210,17 @@ result<discovery_source> dns_of(std::string_view text) {
 }
 
 /// Splits at the last `mark`. Without one, the second half is empty.
-std::pair<std::string_view, std::string_view> halves_at_last(char mark, std::string_view text) {
+std::pair<std::string_view, std::string_view> split_at_last(char mark, std::string_view text) {
     const std::size_t position = text.rfind(mark);
     if (position == std::string_view::npos) return {text, {}};
     return {text.substr(0, position), text.substr(position + 1)};
 }
 
-result<discovery_source> pods_of(std::string_view text) {
+result<discovery_source> parse_kubernetes(std::string_view text) {
     kubernetes_discovery pods;
     std::string_view api = text;
-    const auto [selector, port_text] = halves_at_last(':', taken_until('@', api));
-    const auto port = port_of(port_text);
+    const auto [selector, port_text] = split_at_last(':', take_until('@', api));
+    const auto port = parse_port(port_text);
     if (!port) return expected_found("a port from 1 to 65535 after the labels", port_text);
     pods.selector = selector;
     pods.port = *port;
@@ -228,11 +228,11 @@ result<discovery_source> pods_of(std::string_view text) {
     return pods;
 }
 
-result<discovery_source> tasks_of(std::string_view text) {
+result<discovery_source> parse_marathon(std::string_view text) {
     marathon_discovery tasks;
     std::string_view api = text;
-    std::string_view index = taken_until('@', api);
-    tasks.app = taken_until(':', index);
+    std::string_view index = take_until('@', api);
+    tasks.app = take_until(':', index);
     tasks.api = api;
     if (!index.empty()) {
         const auto number = parse_number<std::uint16_t>(index);
@@ -242,13 +242,13 @@ result<discovery_source> tasks_of(std::string_view text) {
     return tasks;
 }
 
-result<discovery_source> source_of(std::string_view text) {
+result<discovery_source> parse_source(std::string_view text) {
     std::string_view rest = text;
-    const std::string_view kind = taken_until(':', rest);
-    if (kind == "list") return list_of(rest);
-    if (kind == "dns") return dns_of(rest);
-    if (kind == "kubernetes") return pods_of(rest);
-    if (kind == "marathon") return tasks_of(rest);
+    const std::string_view kind = take_until(':', rest);
+    if (kind == "list") return parse_list(rest);
+    if (kind == "dns") return parse_dns(rest);
+    if (kind == "kubernetes") return parse_kubernetes(rest);
+    if (kind == "marathon") return parse_marathon(rest);
     return expected_found(forms, text);
 }
 
@@ -262,11 +262,11 @@ std::size_t end_of_source(std::string_view text) {
     return end;
 }
 
-result<discovery_options> parsed(std::string_view text) {
+result<discovery_options> parse_options(std::string_view text) {
     const std::size_t end = end_of_source(text);
     const auto parts = split(text.substr(end), '/');  // the first is empty
     discovery_options options;
-    auto source = source_of(text.substr(0, end));
+    auto source = parse_source(text.substr(0, end));
     if (!source) return tl::unexpected(source.error());
     options.source = std::move(*source);
     auto status = detail::check_source(options.source);
@@ -300,12 +300,12 @@ std::string text_of(const marathon_discovery& tasks) {
 
 }  // namespace
 
-std::optional<detail::server_address> detail::server_address_of(std::string_view text) {
+std::optional<detail::server_address> detail::parse_server_address(std::string_view text) {
     server_address server;
     const bool has_port = text.find(':') != std::string_view::npos && text.back() != ']';
     const auto address = parse_address(
         has_port ? std::string(text) : std::string(text) + ":" + std::to_string(server.port));
-    const auto port = port_of(address ? address->port : std::string());
+    const auto port = parse_port(address ? address->port : std::string());
     if (!port) return std::nullopt;
     server.port = *port;
     if (const auto ipv4 = numeric<in_addr>(AF_INET, address->host)) {
@@ -327,7 +327,7 @@ result<void> detail::check_source(const discovery_source& source) {
 }
 
 tl::expected<discovery_options, std::string> parse_discovery(std::string_view text) {
-    return parsed(text).map_error(
+    return parse_options(text).map_error(
         [&](const error& it) { return "discovery " + quoted(text) + ": " + it.message; });
 }
 

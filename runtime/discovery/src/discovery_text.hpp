@@ -20,7 +20,7 @@ struct server_address {
 };
 
 /// Parses a numeric address with an optional port; nullopt if invalid.
-[[nodiscard]] std::optional<server_address> server_address_of(std::string_view);
+[[nodiscard]] std::optional<server_address> parse_server_address(std::string_view);
 [[nodiscard]] std::string_view name_of(dns_record);
 /// Returns bad_input if the source is invalid.
 [[nodiscard]] result<void> check_source(const discovery_source&);

@@ -15,17 +15,17 @@ namespace {
 constexpr std::size_t answer_bytes_max = std::size_t{64} << 20;
 
 template <auto Release>
-struct released {
+struct deleter {
     template <typename Handle>
     void operator()(Handle* handle) const {
         Release(handle);
     }
 };
-using transfer = std::unique_ptr<CURL, released<&curl_easy_cleanup>>;
-using transfers = std::unique_ptr<CURLM, released<&curl_multi_cleanup>>;
-using header_list = std::unique_ptr<curl_slist, released<&curl_slist_free_all>>;
+using transfer = std::unique_ptr<CURL, deleter<&curl_easy_cleanup>>;
+using transfers = std::unique_ptr<CURLM, deleter<&curl_multi_cleanup>>;
+using header_list = std::unique_ptr<curl_slist, deleter<&curl_slist_free_all>>;
 
-std::size_t take(char* bytes, std::size_t size, std::size_t count, void* body) {
+std::size_t append_body(char* bytes, std::size_t size, std::size_t count, void* body) {
     auto& output = *static_cast<std::string*>(body);
     if (output.size() + size * count > answer_bytes_max) return 0;  // ends the transfer
     output.append(bytes, size * count);
@@ -33,12 +33,12 @@ std::size_t take(char* bytes, std::size_t size, std::size_t count, void* body) {
 }
 
 bool is_loopback_url(const std::string& url) {
-    const std::unique_ptr<CURLU, released<&curl_url_cleanup>> parts(curl_url());
+    const std::unique_ptr<CURLU, deleter<&curl_url_cleanup>> parts(curl_url());
     char* text = nullptr;
     if (curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
         curl_url_get(parts.get(), CURLUPART_HOST, &text, 0) != CURLUE_OK)
         return false;
-    const std::string host = lower_case(std::unique_ptr<char, released<&curl_free>>(text).get());
+    const std::string host = lower_case(std::unique_ptr<char, deleter<&curl_free>>(text).get());
     return host == "localhost" || host == "[::1]" ||
            (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
@@ -53,7 +53,7 @@ std::optional<CURLcode> result_of(CURLM* multi) {
 
 }  // namespace
 
-result<std::string> http_get(const http_question& request, duration timeout,
+result<std::string> http_get(const http_request& request, duration timeout,
                              const stop_signal* stop) {
     static const CURLcode ready = curl_global_init(CURL_GLOBAL_DEFAULT);
     const transfers multi(curl_multi_init());
@@ -67,7 +67,7 @@ result<std::string> http_get(const http_question& request, duration timeout,
     curl_easy_setopt(easy.get(), CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(easy.get(), CURLOPT_HTTPHEADER, headers.get());
     curl_easy_setopt(easy.get(), CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy.get(), CURLOPT_WRITEFUNCTION, &take);
+    curl_easy_setopt(easy.get(), CURLOPT_WRITEFUNCTION, &append_body);
     curl_easy_setopt(easy.get(), CURLOPT_WRITEDATA, &body);
     if (is_loopback_url(request.url)) curl_easy_setopt(easy.get(), CURLOPT_NOPROXY, "*");
     if (!request.certificates.empty()) {
@@ -103,7 +103,7 @@ result<std::string> http_get(const http_question& request, duration timeout,
 }
 
 std::string url_escaped(const std::string& text) {
-    const std::unique_ptr<char, released<&curl_free>> escaped(
+    const std::unique_ptr<char, deleter<&curl_free>> escaped(
         curl_easy_escape(nullptr, text.data(), static_cast<int>(text.size())));
     return escaped ? escaped.get() : "";
 }
