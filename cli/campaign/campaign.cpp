@@ -117,7 +117,7 @@ std::string parse_words(std::vector<std::string> words, line_arguments& args) {
         root.parse(std::move(words));
     } catch (const CLI::ParseError& error) {
         if (root.get_subcommands().empty())
-            throw failure("expected explore, exhaust or regress, and what they take");
+            throw failure("expected explore, exhaust or regress, followed by arguments");
         throw failure(root.get_subcommands().front()->get_name() + ": " + error.what());
     }
     return root.get_subcommands().front()->get_name();

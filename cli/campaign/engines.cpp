@@ -66,7 +66,7 @@ task_numbering slurm_numbering(const environment_function& variable, std::uint64
     if (tasks == shards && (last - first) / step + 1 == tasks) return {first, step};
     if (tasks < shards && last < shards) return {};
     throw failure("Slurm array: " + counted(tasks, "task") + " numbered " + std::to_string(first) +
-                  " to " + std::to_string(last) + " cannot do " + counted(shards, "shard") +
+                  " to " + std::to_string(last) + " cannot run " + counted(shards, "shard") +
                   " once each: use a range without gaps, or --shard");
 }
 
@@ -75,8 +75,8 @@ campaign_shard shard_in(const engine& launcher, const environment_function& vari
     const std::uint64_t count =
         number_variable(variable, shards_variable, 1).value_or(tasks.value_or(0));
     if (count == 0) {
-        throw failure(std::string(launcher.name) + " tells the number of a process (" +
-                      launcher.number + "), not how many there are: set " + shards_variable);
+        throw failure(std::string(launcher.name) + " provides the process index (" +
+                      launcher.number + ") but not the count: set " + shards_variable);
     }
     task_numbering numbering{launcher.first};
     if (std::string_view(launcher.name) == slurm.name) {
@@ -84,7 +84,7 @@ campaign_shard shard_in(const engine& launcher, const environment_function& vari
     } else if (tasks && *tasks < count) {
         throw failure(std::string(launcher.name) + " starts " + counted(*tasks, "task") + ", but " +
                       shards_variable + " is " + std::to_string(count) +
-                      ": no task would do shard " + std::to_string(*tasks + 1));
+                      ": no task would run shard " + std::to_string(*tasks + 1));
     }
     const auto [first, step] = numbering;
     const std::uint64_t last = first + (count - 1) * step;
@@ -92,8 +92,8 @@ campaign_shard shard_in(const engine& launcher, const environment_function& vari
     const auto number = parse_number(text, first, last);
     if (!number || (*number - first) % step != 0) {
         throw failure(std::string(launcher.number) + "=" + text + ": expected a number from " +
-                      std::to_string(first) + " to " + std::to_string(last) + ", for there are " +
-                      std::to_string(count) + " shards; " + shards_variable + " says otherwise");
+                      std::to_string(first) + " to " + std::to_string(last) + " for " +
+                      std::to_string(count) + " shards; " + shards_variable + " sets the count");
     }
     return {(*number - first) / step + 1, count};
 }

@@ -44,7 +44,7 @@ class word_reader {
             case '\\':
                 return take_escaped();
             case '\0':
-                return "expected text, found a byte 0";
+                return "expected text, found a null byte";
             default:
                 break;
         }
@@ -67,8 +67,8 @@ class word_reader {
 
     const char* take_escaped() {
         if (offset_ < text_.size() && text_[offset_] == '\r') ++offset_;
-        if (offset_ == text_.size()) return "expected a letter behind the backslash";
-        if (text_[offset_] == '\0') return "expected text, found a byte 0";
+        if (offset_ == text_.size()) return "expected a character after the backslash";
+        if (text_[offset_] == '\0') return "expected text, found a null byte";
         const char character = text_[offset_++];
         if (character != '\n') {
             add(character);

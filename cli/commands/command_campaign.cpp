@@ -100,7 +100,7 @@ int run_one_shard(const session& invocation, const campaign_arguments& args) {
     const std::string name =
         file.string() + ": shard " + to_text(shard) + (engine.empty() ? "" : " (" + engine + ")");
     if (is_done(file, work, shard)) {
-        print(name + " was there already\n");
+        print(name + " is up to date\n");
         return exit_code::holds;
     }
     const interruptions signal_guard;
@@ -131,8 +131,7 @@ std::vector<std::string> run_all_shards(const session& invocation, const campaig
             if (errors_on_terminal()) complain("shard " + to_text(shard) + " is done");
         });
     if (failed != 0) {
-        throw failure(counted(failed, "shard") +
-                      " did not end well; the same command goes on with " + "what is in " +
+        throw failure(counted(failed, "shard") + " failed; run the same command to resume from " +
                       directory.string());
     }
     return files;
@@ -147,7 +146,7 @@ class directory_lock {
         if (descriptor_ >= 0 && ::flock(descriptor_, LOCK_EX | LOCK_NB) != 0 &&
             errno == EWOULDBLOCK) {
             ::close(descriptor_);
-            throw failure(directory.string() + ": another run of this campaign is at work there");
+            throw failure(directory.string() + ": in use by another run of this campaign");
         }
     }
     ~directory_lock() {
@@ -178,7 +177,7 @@ int run_campaign(const session& invocation, const campaign_arguments& args) {
         write_results(file, read_report(shards).all);
         fs::remove_all(directory);
     } else if (!args.json) {
-        print(file.string() + " was there already\n");
+        print(file.string() + " is up to date\n");
     }
     return print_results(invocation, read_report({file.string()}), args.json);
 }
@@ -191,7 +190,7 @@ int merge_shards(const session& invocation, const campaign_arguments& args) {
     if (!missing.empty() && !args.partial) {
         throw failure("missing: shard " +
                       joined_names(missing, [](const auto& each) { return to_text(each); }) +
-                      " (--partial merges without)");
+                      " (use --partial to merge anyway)");
     }
     write_results(*args.out, read.all);
     (void)print_results(invocation, read_report({*args.out}), args.json);

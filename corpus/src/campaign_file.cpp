@@ -118,7 +118,7 @@ result<void> check_units(const store::database& file, const campaign_results& re
     for (const campaign_shard& each :
          results.shards.empty() ? std::vector{campaign_shard{}} : results.shards) {
         if (each.count == 0 || each.number == 0 || each.number > each.count)
-            return file.failure(error_code::bad_input, "damaged: no shard is " + to_text(each));
+            return file.failure(error_code::bad_input, "damaged: invalid shard " + to_text(each));
         const auto units = units_of(each, total);
         expected.insert(expected.end(), units.begin(), units.end());
     }
@@ -153,7 +153,7 @@ result<campaign_results> read_all(const store::database& file) {
     if (!table_count) return tl::unexpected(table_count.error());
     if (*table_count == 0) {
         return file.failure(error_code::bad_input,
-                            "a corpus, but not of a campaign (corpus merge takes in any)");
+                            "a corpus without campaign results (use corpus merge)");
     }
     campaign_results results;
     result<void> status;

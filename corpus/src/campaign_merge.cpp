@@ -17,13 +17,13 @@ tl::unexpected<error> refuse(const named_results& input, const std::string& reas
 
 result<void> check_compatible(const named_results& first, const named_results& other) {
     if (other.results.campaign != first.results.campaign) {
-        return refuse(other, "of another campaign (" + short_digest(other.results.campaign) +
+        return refuse(other, "from a different campaign (" + short_digest(other.results.campaign) +
                                  ") than " + first.name + " (" +
                                  short_digest(first.results.campaign) + ")");
     }
     if (other.results.program != first.results.program) {
-        return refuse(other, "made by another program (" + other.results.program + ") than " +
-                                 first.name + " (" + first.results.program + ")");
+        return refuse(other, "written by a different program (" + other.results.program +
+                                 ") than " + first.name + " (" + first.results.program + ")");
     }
     const auto& shards = first.results.shards;
     const auto& others = other.results.shards;
@@ -40,8 +40,8 @@ result<void> add_units(const named_results& input, std::map<std::uint64_t, campa
         const auto [entry, is_new] = units.emplace(each.number, each);
         if (!is_new && entry->second != each) {
             return refuse(input, "'" + each.command +
-                                     "' came out otherwise than in a file before: "
-                                     "what it runs is no function of its schedule");
+                                     "' has a different result in an earlier file: the application "
+                                     "is nondeterministic");
         }
     }
     return {};

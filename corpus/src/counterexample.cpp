@@ -151,7 +151,7 @@ class header_parser {
         const std::size_t colon = line.find(':');
         if (!line.starts_with("# ") || colon == std::string_view::npos) {
             return fail_at(line_, 1,
-                           "expected a header line '# key: value' (comments stand below it)");
+                           "expected a header line '# key: value' (comments go after the header)");
         }
         const std::string_view key = line.substr(2, colon - 2);
         for (std::size_t index = 0; index < header_fields.size(); ++index) {
@@ -192,7 +192,7 @@ class header_parser {
         if (line_ == 0) {
             return fail_at(1, 1,
                            "not a counterexample: expected its header, beginning with '# id: '"
-                           " (a schedule has none until a search or an import makes it one)");
+                           " (a search or an import adds the header to a schedule)");
         }
         for (std::size_t index = 0; index < header_fields.size(); ++index) {
             if (!keys_[index]) {
@@ -219,7 +219,7 @@ std::string sha256_hex(std::string_view bytes) {
     unsigned int size = 0;
     auto* const output = reinterpret_cast<unsigned char*>(digest.data());
     if (EVP_Digest(bytes.data(), bytes.size(), output, &size, EVP_sha256(), nullptr) != 1) {
-        throw std::runtime_error("OpenSSL offers no SHA-256");
+        throw std::runtime_error("OpenSSL does not provide SHA-256");
     }
     return to_hex(std::span(digest).first(size));
 }

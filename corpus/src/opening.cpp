@@ -64,7 +64,7 @@ std::string path_problem(const fs::path& path) {
         return fs::is_regular_file(status) ? "" : "not a regular file";
     }
     if (fs::is_symlink(fs::symlink_status(path, failure))) {
-        return "a symbolic link to nothing";
+        return "a broken symbolic link";
     }
     const std::string directory = directory_of(path);
     return fs::is_directory(directory, failure)
@@ -231,7 +231,7 @@ result<void> check_and_migrate(database& file, const open_request& request) {
     if (!status) return status;
     const int newest = request.schema.back().version;
     if (!request.write && version == 0)
-        return file.failure(error_code::not_found, "no corpus there");
+        return file.failure(error_code::not_found, "no such corpus");
     if (!request.write && version < newest) {
         return file.failure(error_code::unsupported,
                             "has the older schema version " + std::to_string(version) +
@@ -261,7 +261,7 @@ result<void> prepare(database& file, const file_location& location, const open_r
 // Checks that do not need to open the file.
 result<void> check_location(const file_location& location, const open_request& request) {
     if (location.size == 0 && !request.write) {
-        return fail(error_code::not_found, location.name + ": no corpus there");
+        return fail(error_code::not_found, location.name + ": no such corpus");
     }
     // SQLite treats a file of one byte as empty and would overwrite it.
     if (location.size == 1) {
@@ -269,7 +269,7 @@ result<void> check_location(const file_location& location, const open_request& r
     }
     if (request.write && !location.directory_writable) {
         return fail(error_code::unavailable,
-                    location.name + ": read-only, its directory may not be written");
+                    location.name + ": read-only, its directory is not writable");
     }
     return {};
 }

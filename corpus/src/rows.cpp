@@ -66,7 +66,7 @@ result<counterexample> read_row(query_row row, const database& file) {
     const bool readable = read_fields(row, finding);
     const std::string prefix = row_name(finding.id) + " is damaged: ";
     if (!readable) {
-        return file.failure(error_code::bad_input, prefix + "a field of it has no such value");
+        return file.failure(error_code::bad_input, prefix + "a field has an invalid value");
     }
     auto plan = parse_schedule_json(row.text(schedule_json), "its schedule");
     if (!plan) {
@@ -169,7 +169,7 @@ result<std::string> resolve_prefix(const database& file, std::string_view prefix
         return file.failure(error_code::not_found, "no counterexample " + key);
     }
     if (ids.size() > 1) {
-        return file.failure(error_code::conflict, key + " fits " + std::to_string(ids.size()) +
+        return file.failure(error_code::conflict, key + " matches " + std::to_string(ids.size()) +
                                                       " counterexamples: " + candidates(ids));
     }
     return std::move(ids.front());

@@ -41,8 +41,8 @@ TEST(engines, may_be_told_how_many_shards_there_are) {
     // An array of which one task is submitted again counts one task.
     const variables again{{"SLURM_ARRAY_TASK_ID", "3"}, {"SLURM_ARRAY_TASK_COUNT", "1"}};
     EXPECT_EQ(told(again),
-              "SLURM_ARRAY_TASK_ID=3: expected a number from 0 to 0, for there are 1 shards; "
-              "PARTITA_SHARDS says otherwise");
+              "SLURM_ARRAY_TASK_ID=3: expected a number from 0 to 0 for 1 shards; "
+              "PARTITA_SHARDS sets the count");
     variables said = again;
     said["PARTITA_SHARDS"] = "8";
     EXPECT_EQ(told(said), "4/8 Slurm array");
@@ -75,17 +75,16 @@ TEST(engines, that_would_leave_a_shard_undone_are_refused_in_every_task) {
     EXPECT_TRUE(
         told(slurm_task(0, 0, 7, 1, 3)).starts_with("Slurm array: 3 tasks numbered 0 to 7"));
     EXPECT_TRUE(told({{"PMI_RANK", "0"}, {"PMI_SIZE", "4"}, {"PARTITA_SHARDS", "8"}})
-                    .ends_with("no task would do shard 5"));
+                    .ends_with("no task would run shard 5"));
 }
 
 TEST(engines, that_say_nonsense_are_refused) {
-    EXPECT_EQ(
-        told({{"JOB_COMPLETION_INDEX", "0"}}),
-        "Kubernetes Indexed Job tells the number of a process (JOB_COMPLETION_INDEX), not how "
-        "many there are: set PARTITA_SHARDS");
+    EXPECT_EQ(told({{"JOB_COMPLETION_INDEX", "0"}}),
+              "Kubernetes Indexed Job provides the process index (JOB_COMPLETION_INDEX) but not "
+              "the count: set PARTITA_SHARDS");
     EXPECT_EQ(told({{"PARALLEL_SEQ", "0"}, {"PARTITA_SHARDS", "2"}}),
-              "PARALLEL_SEQ=0: expected a number from 1 to 2, for there are 2 shards; "
-              "PARTITA_SHARDS says otherwise");
+              "PARALLEL_SEQ=0: expected a number from 1 to 2 for 2 shards; "
+              "PARTITA_SHARDS sets the count");
     EXPECT_EQ(told({{"PMI_RANK", "1"}, {"PMI_SIZE", "many"}}),
               "PMI_SIZE=many: expected a number from 1 to 1000000");
 }

@@ -38,8 +38,8 @@ TEST(shell_words, are_those_of_a_shell_that_expands_nothing) {
 TEST(shell_words, that_do_not_end_are_named_by_their_line) {
     EXPECT_EQ(refusal("a\nb 'c\nd'"), "c:2: expected a closing ' on this line");
     EXPECT_EQ(refusal("a \"b"), "c:1: expected a closing \" on this line");
-    EXPECT_EQ(refusal("a\n\\"), "c:2: expected a letter behind the backslash");
-    EXPECT_EQ(refusal(std::string("a\0b", 3)), "c:1: expected text, found a byte 0");
+    EXPECT_EQ(refusal("a\n\\"), "c:2: expected a character after the backslash");
+    EXPECT_EQ(refusal(std::string("a\0b", 3)), "c:1: expected text, found a null byte");
 }
 
 TEST(shell_words, read_back_what_shell_line_wrote) {

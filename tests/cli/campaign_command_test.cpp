@@ -85,7 +85,7 @@ TEST_F(campaign_command, a_shard_that_is_done_is_not_done_again) {
     const std::string before = text_of(here / "small-1-of-2.db");
     const auto again = call("campaign shard small.campaign --shard 1/2");
     EXPECT_EQ(again.code, 0) << again;
-    EXPECT_TRUE(contains(again.out, "was there already")) << again;
+    EXPECT_TRUE(contains(again.out, "is up to date")) << again;
     // Another campaign of the same name is.
     here.write("small.campaign", "exhaust lampson-2pc --nodes 3 --parts 3\n");
     EXPECT_FALSE(contains(call("campaign shard small.campaign --shard 1/2").out, "already"));
@@ -131,9 +131,9 @@ TEST_F(campaign_command, what_does_not_fit_together_is_named_and_nothing_is_writ
     refused("small-1-of-3.db small-3-of-3.db", "missing: shard 2/3");
     refused("small-1-of-3.db small-1-of-2.db",
             "small-1-of-2.db: shard 1/2 overlaps small-1-of-3.db");
-    refused("small-1-of-3.db other-1-of-3.db", "other-1-of-3.db: of another campaign");
+    refused("small-1-of-3.db other-1-of-3.db", "other-1-of-3.db: from a different campaign");
     refused("small-1-of-3.db cut.db small-3-of-3.db", "cut.db: damaged or truncated");
-    refused("small-1-of-3.db known.db", "known.db: a corpus, but not of a campaign");
+    refused("small-1-of-3.db known.db", "known.db: a corpus without campaign results");
     const auto partial = call("campaign merge --partial --out merged.db small-1-of-3.db");
     EXPECT_EQ(partial.code, 0) << partial;
     EXPECT_TRUE(contains(partial.out, "1 of 3 shards, missing 2/3, 3/3")) << partial;

@@ -110,15 +110,17 @@ TEST(campaign_results, that_do_not_belong_together_are_named) {
               "b.db: shard 2/3 overlaps a.db, which is shard 1/4");
     campaign_results other = shard_of({2, 4}, found);
     other.campaign = std::string(64, 'b');
-    EXPECT_EQ(refused(other), "b.db: of another campaign (bbbbbbbbbbbb) than a.db (aaaaaaaaaaaa)");
+    EXPECT_EQ(refused(other),
+              "b.db: from a different campaign (bbbbbbbbbbbb) than a.db (aaaaaaaaaaaa)");
     other = shard_of({2, 4}, found);
     other.program = "partita 2";
-    EXPECT_EQ(refused(other), "b.db: made by another program (partita 2) than a.db (partita)");
+    EXPECT_EQ(refused(other),
+              "b.db: written by a different program (partita 2) than a.db (partita)");
     other = shard_of({1, 4}, found);
     other.units[0].digest = 0;
     EXPECT_EQ(refused(other),
-              "b.db: 'explore a --seed 0' came out otherwise than in a file before: what it "
-              "runs is no function of its schedule");
+              "b.db: 'explore a --seed 0' has a different result in an earlier file: the "
+              "application is nondeterministic");
 }
 
 TEST(campaign_results, of_no_byte_less_than_the_whole_file_are_read) {
@@ -140,8 +142,7 @@ TEST(campaign_results, that_lack_a_unit_or_are_none_are_named) {
                     .ends_with("a.db: damaged: has 1 unit of work, expected 2"));
     ASSERT_EQ(test::opened(scratch / "plain.db").add(finding()), true);
     EXPECT_TRUE(message_of(read_campaign_results(scratch / "plain.db"))
-                    .ends_with("plain.db: a corpus, but not of a campaign (corpus merge takes in "
-                               "any)"));
+                    .ends_with("plain.db: a corpus without campaign results (use corpus merge)"));
 }
 
 }  // namespace

@@ -144,8 +144,8 @@ TEST(corpus, lists_the_candidates_of_an_ambiguous_prefix_abbreviated) {
     ASSERT_FALSE(found);
     EXPECT_EQ(found.error().code, error_code::conflict);
     EXPECT_EQ(found.error().message, path.string() + ": " + ids[0].substr(0, 4) +
-                                         " fits 2 counterexamples: " + ids[0].substr(0, 8) + ", " +
-                                         ids[1].substr(0, 8));
+                                         " matches 2 counterexamples: " + ids[0].substr(0, 8) +
+                                         ", " + ids[1].substr(0, 8));
 }
 
 TEST(corpus, removes_and_changes_the_status_of_one) {

@@ -98,7 +98,7 @@ TEST(counterexample_text, refuses_a_schedule_without_header) {
         EXPECT_EQ(
             message_of(parse_counterexample(text, "a.schedule")),
             "a.schedule:1:1: not a counterexample: expected its header, beginning with '# id: ' "
-            "(a schedule has none until a search or an import makes it one)");
+            "(a search or an import adds the header to a schedule)");
     }
 }
 
@@ -118,9 +118,9 @@ TEST(counterexample_text, says_where_a_header_line_is_wrong) {
         {edited("# seed:", "# status: open"), "x:10:3: the header key 'status' is given twice"},
         {edited("# seed:\n", ""), "x:12:1: the header lacks the line '# seed: ...'"},
         {edited("# seed:\n", "# a remark\n"),
-         "x:10:1: expected a header line '# key: value' (comments stand below it)"},
+         "x:10:1: expected a header line '# key: value' (comments go after the header)"},
         {edited("# seed:\n", "#seed:\n"),
-         "x:10:1: expected a header line '# key: value' (comments stand below it)"},
+         "x:10:1: expected a header line '# key: value' (comments go after the header)"},
         {edited("n2 did", "n2 \\did"), "x:4:19: expected one of the escapes \\\\ \\n \\t \\xHH"},
         {edited("n2 did", "\\xg0"), "x:4:16: expected one of the escapes \\\\ \\n \\t \\xHH"},
         {edited("deliver x", "deliver \\x0"),

@@ -373,8 +373,8 @@ TEST(durability, a_read_only_disk_can_be_read) {
         GTEST_SKIP() << "needs the right to mount";
     }
     EXPECT_EQ(answer, "ok " + finding().id.substr(0, 4) +
-                          ": read-only, its directory may not be written"
-                          ": read-only, its directory may not be written");
+                          ": read-only, its directory is not writable"
+                          ": read-only, its directory is not writable");
 }
 
 TEST(durability, a_limit_on_the_size_of_files_is_told) {

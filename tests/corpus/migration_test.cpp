@@ -68,7 +68,7 @@ TEST(migration, that_fails_leaves_the_file_in_its_old_schema) {
     const auto file = open_corpus_file({.path = path, .write = true, .schema = chain});
     ASSERT_FALSE(file);
     EXPECT_EQ(file.error().message,
-              path.string() + ": not laid out as a corpus (table counterexamples already exists)");
+              path.string() + ": invalid corpus schema (table counterexamples already exists)");
     EXPECT_EQ(scratch.contents(), before) << "the links before the failing one are undone too";
     EXPECT_EQ(opened(path).list(), std::vector{finding()});
 }

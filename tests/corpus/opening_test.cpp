@@ -57,7 +57,7 @@ TEST(opening, makes_an_absent_corpus_only_for_writing) {
     const auto absent = corpus::open(scratch / "a", access::read);
     ASSERT_FALSE(absent);
     EXPECT_EQ(absent.error().code, error_code::not_found);
-    EXPECT_EQ(absent.error().message, (scratch / "a").string() + ": no corpus there");
+    EXPECT_EQ(absent.error().message, (scratch / "a").string() + ": no such corpus");
     EXPECT_TRUE(scratch.contents().empty());
     EXPECT_TRUE(corpus::open(scratch / "a", access::write));
     EXPECT_TRUE(corpus::open(scratch / "a", access::read));
@@ -108,7 +108,7 @@ TEST(opening, refuses_what_is_no_file) {
     expect_refused(scratch, inner.path(), error_code::unavailable, "a directory, expected a file");
     expect_refused(scratch, "/dev/null", error_code::unavailable, "not a regular file");
     fs::create_symlink(inner / "nothing", inner / "link");
-    expect_refused(scratch, inner / "link", error_code::unavailable, "a symbolic link to nothing");
+    expect_refused(scratch, inner / "link", error_code::unavailable, "a broken symbolic link");
     expect_refused(scratch, "", error_code::bad_input, "expected the path of a corpus file");
 }
 
@@ -130,7 +130,7 @@ TEST(opening, takes_every_path_as_a_path) {
         EXPECT_TRUE(fs::exists(scratch / name));
     }
     EXPECT_EQ(corpus::open(scratch / "a\nb", access::read).error().message,
-              (scratch / "a\\nb").string() + ": no corpus there");
+              (scratch / "a\\nb").string() + ": no such corpus");
 }
 
 TEST(opening, refuses_what_is_no_database) {
@@ -211,7 +211,7 @@ TEST(opening, refuses_a_corpus_that_lacks_what_its_schema_has) {
     foreign_connection(scratch / "a")
         .execute("ALTER TABLE counterexamples RENAME COLUMN kind TO sort");
     expect_refused(scratch, scratch / "a", error_code::bad_input,
-                   "not laid out as a corpus (no such column: kind)");
+                   "invalid corpus schema (no such column: kind)");
     foreign_connection(scratch / "b")
         .execute("PRAGMA application_id = " + std::to_string(0x50727474) + "; CREATE TABLE t (x)");
     expect_refused(scratch, scratch / "b", error_code::bad_input,
@@ -237,9 +237,9 @@ TEST(opening, tells_which_row_is_damaged) {
     const std::vector<std::pair<std::string, std::string>> table{
         {"kind = 'deadlock'", "the id is '" + finding().id + "', but the content has the id"},
         {"verdict = 'holds'", "expected the verdict violated or inconclusive, found holds"},
-        {"verdict = 'maybe'", "a field of it has no such value"},
-        {"trace_hash = '000000000000000g'", "a field of it has no such value"},
-        {"status = ''", "a field of it has no such value"},
+        {"verdict = 'maybe'", "a field has an invalid value"},
+        {"trace_hash = '000000000000000g'", "a field has an invalid value"},
+        {"status = ''", "a field has an invalid value"},
         {"application = 'kv'", "its schedule is for another application"},
         {"schedule = '{}'", "its schedule"},
         {"signature = ''", "expected a signature of 16 hexadecimal digits, found ''"},
@@ -338,13 +338,13 @@ TEST(opening, reads_a_corpus_that_may_not_be_written) {
     ::chmod(scratch.path().c_str(), 0555);
     const auto before = scratch.contents();
     const auto write = [&file] { return message_of(corpus::open(file, access::write)); };
-    EXPECT_EQ(unprivileged(write), file.string() + ": read-only, its directory may not be written");
+    EXPECT_EQ(unprivileged(write), file.string() + ": read-only, its directory is not writable");
     EXPECT_EQ(
         unprivileged([&file] { return test::ids_of(*opened(file, access::read).list()).front(); }),
         finding().id);
     ::chmod(scratch.path().c_str(), 0755);
     EXPECT_EQ(unprivileged(write),
-              file.string() + (::geteuid() == 0 ? ": read-only, its directory may not be written"
+              file.string() + (::geteuid() == 0 ? ": read-only, its directory is not writable"
                                                 : ": read-only"));
     ::chmod(scratch.path().c_str(), 0777);
     EXPECT_EQ(unprivileged(write), file.string() + ": read-only");
@@ -358,7 +358,7 @@ TEST(opening, says_when_the_directory_may_not_be_written) {
     const std::string answer =
         unprivileged([&file] { return message_of(corpus::open(file, access::write)); });
     ::chmod(scratch.path().c_str(), 0755);
-    EXPECT_EQ(answer, file.string() + ": read-only, its directory may not be written");
+    EXPECT_EQ(answer, file.string() + ": read-only, its directory is not writable");
     EXPECT_TRUE(scratch.contents().empty());
 }
 

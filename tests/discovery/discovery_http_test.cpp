@@ -159,7 +159,7 @@ TEST(discovery_http, what_goes_wrong_is_told_with_the_source) {
     const std::string at = "@" + api.url() + ": ";
     EXPECT_EQ(error_with("secret"), "discovery kubernetes:app=secret:9000" + at +
                                         R"(status 403: {"message":"pods is forbidden"})");
-    EXPECT_EQ(error_with("none"), "discovery kubernetes:app=none:9000" + at + "nothing runs there");
+    EXPECT_EQ(error_with("none"), "discovery kubernetes:app=none:9000" + at + "no running nodes");
     EXPECT_NE(error_with("broken").find("the list of pods:1:"), std::string::npos);
     EXPECT_NE(error_with("silent", "/timeout=50ms").find("no answer within 50ms"),
               std::string::npos);

@@ -72,7 +72,7 @@ TEST(discover, invalid_options_are_an_error_like_any_other) {
               "discovery dns:a:kv:0: no port for the addresses of kv");
     EXPECT_TRUE(contains(
         error_of({.source = dns_discovery{.name = "kv", .record = dns_record::srv, .port = 1}}),
-        "a port (1) beside srv"));
+        "a port (1) is not allowed with srv"));
     EXPECT_TRUE(contains(
         error_of({.source = dns_discovery{.name = "kv", .port = 1, .server = "localhost"}}),
         "expected a name server's address"));
@@ -117,8 +117,8 @@ TEST(discover, a_circle_of_aliases_is_a_name_without_addresses) {
     dns_reply reply;
     reply.answers = {alias_entry("kv.test", "b.test"), alias_entry("b.test", "kv.test")};
     server.reply("kv.test", dns_type::a, reply);
-    EXPECT_EQ(error_of(a_records_at(server)),
-              "no A records of kv.test from " + server.address() + ": the name has none");
+    EXPECT_EQ(error_of(a_records_at(server)), "no A records of kv.test from " + server.address() +
+                                                  ": the name has no such records");
 }
 
 TEST(discover, services_with_additional_records_need_no_further_question) {
@@ -186,7 +186,7 @@ TEST(discover, a_service_that_is_not_offered_has_no_records) {
     dns_reply reply;
     reply.answers = {service_entry(service, "", 9000), service_entry(service, "n1.kv.test", 0)};
     server.reply(service, dns_type::srv, reply);
-    EXPECT_TRUE(contains(error_of(services_at(server)), "the name has none"));
+    EXPECT_TRUE(contains(error_of(services_at(server)), "the name has no such records"));
     EXPECT_EQ(server.asked("n1.kv.test", dns_type::a), 0);
 }
 
@@ -211,11 +211,11 @@ TEST(discover, the_error_names_question_and_server_and_tells_what_was_wrong) {
     const std::string begin = "no A records of kv.test from " + server.address() + ": ";
     EXPECT_EQ(error_of(options), begin + "no such name (NXDOMAIN)");
     const std::vector<std::pair<dns_reply, std::string>> cases{
-        {{.code = dns_code::ok}, "the name has none"},
-        {a_reply({"fd00::1"}), "the name has none"},
-        {{.code = dns_code::refused}, "the server refused the question (REFUSED)"},
+        {{.code = dns_code::ok}, "the name has no such records"},
+        {a_reply({"fd00::1"}), "the name has no such records"},
+        {{.code = dns_code::refused}, "the server refused the query (REFUSED)"},
         {{.code = dns_code::servfail}, "the server failed (SERVFAIL)"},
-        {{.code = dns_code::formerr}, "the server did not understand the question (FORMERR)"},
+        {{.code = dns_code::formerr}, "the server did not understand the query (FORMERR)"},
     };
     for (const auto& [reply, expected] : cases) {
         server.reply("kv.test", dns_type::a, reply);

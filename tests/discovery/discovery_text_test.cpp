@@ -72,7 +72,7 @@ TEST(discovery_text, what_is_wrong_is_told_with_what_was_expected) {
         {"kubernetes:app=kv:9000/namespace=a b", "expected the name of a namespace"},
         {"marathon:kv@http://m", "expected the id of an app"},
         {"marathon:/kv", "expected the address of Marathon"},
-        {"marathon:/kv:x@http://m", "expected which of a task's ports"},
+        {"marathon:/kv:x@http://m", "expected the index of a task's port"},
         {"list:n1:1,", R"(in brackets ([::1]:9000), found "")"},
         {"list:n1", "with a port from 1 to 65535"},
         {"list:n1:0", "with a port from 1 to 65535"},

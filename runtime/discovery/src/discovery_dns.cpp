@@ -67,23 +67,23 @@ std::string lookup::status_text(int status) const {
     switch (status) {
         case ARES_SUCCESS:
         case ARES_ENODATA:
-            return "the name has none";
+            return "the name has no such records";
         case ARES_ENOTFOUND:
             return "no such name (NXDOMAIN)";
         case ARES_EFORMERR:
-            return "the server did not understand the question (FORMERR)";
+            return "the server did not understand the query (FORMERR)";
         case ARES_ESERVFAIL:
             return "the server failed (SERVFAIL)";
         case ARES_ENOTIMP:
-            return "the server does not know such questions (NOTIMP)";
+            return "the server does not support the query (NOTIMP)";
         case ARES_EREFUSED:
-            return "the server refused the question (REFUSED)";
+            return "the server refused the query (REFUSED)";
         case ARES_EBADRESP:
             return "malformed answer";
         case ARES_ECONNREFUSED:
             return resolver_.has_one_server()
                        ? "no connection to the server"
-                       : "each of the servers is out of reach, fails or refuses";
+                       : "every server is unreachable, failed or refused the query";
         case ARES_ETIMEOUT:
         case ARES_ECANCELLED:
             return "no answer within " + partita::to_text(timeout_);

@@ -49,7 +49,7 @@ lookup_result read_answer(std::string_view json, std::string_view source, const 
 lookup_result check_nodes(const discovery_source& source, lookup_result nodes) {
     const std::string name = "discovery " + to_text(discovery_options{.source = source}) + ": ";
     if (!nodes) return fail(nodes.error().code, name + nodes.error().message);
-    if (nodes->empty()) return fail(error_code::not_found, name + "nothing runs there");
+    if (nodes->empty()) return fail(error_code::not_found, name + "no running nodes");
     return nodes;
 }
 

@@ -110,8 +110,9 @@ result<void> check_fields(const static_discovery& list) {
 result<void> check_fields(const dns_discovery& dns) {
     if (!is_name(dns.name)) return expected_found("a DNS name", dns.name);
     if (dns.record == dns_record::srv && dns.port != 0) {
-        return fail(error_code::bad_input, "a port (" + std::to_string(dns.port) +
-                                               ") beside srv, whose records tell the ports");
+        return fail(error_code::bad_input,
+                    "a port (" + std::to_string(dns.port) +
+                        ") is not allowed with srv, whose records contain the ports");
     }
     if (dns.record != dns_record::srv && dns.port == 0) {
         return fail(error_code::bad_input, "no port for the addresses of " + dns.name);
@@ -236,7 +237,7 @@ result<discovery_source> parse_marathon(std::string_view text) {
     tasks.api = api;
     if (!index.empty()) {
         const auto number = parse_number<std::uint16_t>(index);
-        if (!number) return expected_found("which of a task's ports, from 0", index);
+        if (!number) return expected_found("the index of a task's port, from 0", index);
         tasks.port_index = *number;
     }
     return tasks;
