@@ -163,7 +163,8 @@ TEST(discovery_http, what_goes_wrong_is_told_with_the_source) {
     EXPECT_NE(error_with("broken").find("the list of pods:1:"), std::string::npos);
     EXPECT_NE(error_with("silent", "/timeout=50ms").find("no answer within 50ms"),
               std::string::npos);
-    EXPECT_NE(error_of("marathon:/kv@http://127.0.0.1:1").find("connect"), std::string::npos);
+    const std::string stopped = http_server([](const std::string&) { return ""; }).url();
+    EXPECT_NE(error_of("marathon:/kv@" + stopped).find("connect"), std::string::npos);
 }
 
 TEST(discovery_http, an_agent_stops_while_it_waits_for_an_answer) {
