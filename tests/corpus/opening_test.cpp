@@ -197,6 +197,18 @@ TEST(opening, recovers_from_a_crash_during_a_checkpoint) {
     EXPECT_EQ(opened(scratch / "b").list()->size(), 30U);
 }
 
+// Closing any descriptor of a file releases all POSIX locks that the process holds on it.
+TEST(opening, keeps_the_locks_of_another_connection_in_the_process) {
+    const scratch_directory scratch;
+    const auto store = opened(scratch / "a");
+    opened(scratch / "a", access::read);
+    const std::string state = in_child([&] {
+        const int file = ::open((scratch / "a").c_str(), O_RDWR);
+        return file >= 0 && ::lockf(file, F_TLOCK, 0) != 0 ? "locked" : "unlocked";
+    });
+    EXPECT_EQ(state, "locked");
+}
+
 TEST(opening, refuses_a_newer_schema_untouched) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding()), true);
