@@ -19,7 +19,8 @@ struct word_line {
 /// Splits lines like a shell without expansion. Whitespace separates words unless quoted or
 /// escaped, `#` at the start of a word begins a comment, and a trailing backslash continues the
 /// line. Lines without words are skipped. Inverts shell_line() for words without line breaks.
-/// Errors name the line: `nightly.campaign:3: ...`.
+/// Errors name the line: `nightly.campaign:3: ...`. The schedule lexer has no single quotes, and
+/// CLI11's splitter misreads `--with='a b'`, so neither can replace this function.
 [[nodiscard]] result<std::vector<word_line>> shell_words(std::string_view text,
                                                          std::string_view source);
 

@@ -112,6 +112,18 @@ TEST(discover, aliases_are_followed_and_strangers_in_the_answer_are_not_believed
     EXPECT_EQ(discover(a_records_at(server)), (addresses{"10.0.0.1:9000"}));
 }
 
+TEST(discover, aliases_and_services_of_unrelated_names_are_ignored) {
+    dns_server server;
+    dns_reply reply;
+    reply.answers = {alias_entry("x.test", "y.test"), address_entry("y.test", "10.6.6.6"),
+                     address_entry("kv.test", "10.0.0.1")};
+    server.reply("kv.test", dns_type::a, reply);
+    EXPECT_EQ(discover(a_records_at(server)), (addresses{"10.0.0.1:9000"}));
+    reply.answers = {service_entry("x.test", "kv.test", 1), service_entry(service, "kv.test", 2)};
+    server.reply(service, dns_type::srv, reply);
+    EXPECT_EQ(discover(services_at(server)), (addresses{"10.0.0.1:2"}));
+}
+
 TEST(discover, a_circle_of_aliases_is_a_name_without_addresses) {
     dns_server server;
     dns_reply reply;

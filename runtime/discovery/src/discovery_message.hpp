@@ -9,6 +9,9 @@
 
 /// A DNS response (RFC 1035, section 4; SRV is RFC 2782). Names are in lower case, without a
 /// trailing dot; the root is empty. All input is untrusted.
+///
+/// The ares_parse_*_reply functions of c-ares 1.18 cannot replace this parser: they accept records
+/// of unrelated names, need aliases in order, and ignore the additional section.
 namespace partita::detail {
 
 enum class record_type : std::uint16_t { a = 1, cname = 5, aaaa = 28, srv = 33 };
