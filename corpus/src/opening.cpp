@@ -149,8 +149,8 @@ constexpr int attempts_max = 10;
 /// Opens the file so that SQLite takes no locks, ignores its journal and log, and writes nothing.
 result<database> open_immutable(const file_location& location) {
     std::string uri = "file:";
-    for (const unsigned char byte : location.file.native())
-        uri += {'%', hex_digits[byte >> 4], hex_digits[byte & 15]};
+    for (const char byte : location.file.native())
+        uri += {'%', hex_digits[(byte >> 4) & 15], hex_digits[byte & 15]};
     return database::open(uri + "?immutable=1", SQLITE_OPEN_READONLY | SQLITE_OPEN_URI,
                           location.name);
 }
