@@ -36,8 +36,10 @@ inline std::ostream& operator<<(std::ostream& to, const program_run& run) {
 }
 
 inline std::string text_of(const std::filesystem::path& file) {
-    std::ifstream in(file, std::ios::binary);
-    return {std::istreambuf_iterator<char>(in), {}};
+    // Unlike a stream iterator, this does not throw if a file in /proc vanishes with its process.
+    std::ostringstream text;
+    text << std::ifstream(file, std::ios::binary).rdbuf();
+    return text.str();
 }
 
 /// A directory of its own for one test, where the program is called; gone afterwards.
