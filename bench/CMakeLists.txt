@@ -1,6 +1,5 @@
-# One Google Benchmark program a suite: bench/SUITE_bench.cpp becomes SUITE_bench at the top of the
-# build directory, where tools/bench looks for it. bench/SUITE_peer_NAME.cpp does the same work on
-# the simulator NAME, for comparison; it uses none of Partita.
+# bench/SUITE_bench.cpp becomes the Google Benchmark program SUITE_bench at the top of the build
+# directory. bench/SUITE_peer_NAME.cpp does the same work on the simulator NAME, without Partita.
 find_package(benchmark CONFIG REQUIRED)
 
 function(partita_add_benchmark_program source)
@@ -24,13 +23,13 @@ foreach(source IN LISTS suites)
 endforeach()
 target_link_libraries(storage_bench PRIVATE SQLite::SQLite3)
 
-# What tools/bench sockets measures of Partita: a program of two nodes on real sockets.
+# The programs of tools/bench sockets.
 file(GLOB programs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sockets/*.cpp)
 foreach(source IN LISTS programs)
     partita_add_benchmark_program(${source} STRICT LINK partita::runtime)
 endforeach()
 
-# What tools/bench growth runs once a size.
+# The program of tools/bench growth.
 partita_add_benchmark_program(growth/overlay_growth.cpp STRICT LINK partita::studies)
 
 if(PARTITA_BENCHMARK_PEERS)

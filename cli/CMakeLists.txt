@@ -1,4 +1,4 @@
-# The program, in rooms that stand on each other from first to last.
+# The libraries of the program, in dependency order.
 add_subdirectory(workers)
 add_subdirectory(report)
 add_subdirectory(options)

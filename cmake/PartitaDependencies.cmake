@@ -1,7 +1,7 @@
 # The third parties, found once for the whole build.
 
-# An imported target is local to the folder that found it; a user who takes Partita in by
-# add_subdirectory links from outside that folder.
+# Imported targets are local to a folder by default, but a project that uses add_subdirectory links
+# them from outside.
 set(CMAKE_FIND_PACKAGE_TARGETS_GLOBAL TRUE)
 
 include(PartitaPackages)
@@ -10,7 +10,7 @@ foreach(row IN LISTS partita_packages)
     partita_find_target(${target} REQUIRED)
 endforeach()
 
-# Headers of these are in no public header of ours: who installs Partita needs none of them.
+# No public header includes these, so users of the installed package do not need them.
 if(NOT TARGET nlohmann_json::nlohmann_json)
     find_package(nlohmann_json 3.11 CONFIG REQUIRED)
 endif()

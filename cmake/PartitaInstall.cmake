@@ -7,8 +7,7 @@ get_property(partita_libraries GLOBAL PROPERTY PARTITA_LIBRARIES)
 get_property(partita_components GLOBAL PROPERTY PARTITA_COMPONENTS)
 get_property(partita_header_folders GLOBAL PROPERTY PARTITA_HEADER_FOLDERS)
 
-# One export a library. What it stands on, third parties and libraries of ours, is a list in the
-# package: each behind all that it needs itself.
+# Each library has its own export, and a list of its transitive dependencies in dependency order.
 foreach(library IN LISTS partita_libraries)
     install(TARGETS partita_${library} EXPORT partita-${library})
     install(EXPORT partita-${library} NAMESPACE partita:: DESTINATION ${partita_package_dir})
@@ -74,7 +73,7 @@ set(CPACK_COMPONENT_PROGRAM_DESCRIPTION "${PROJECT_DESCRIPTION}: the program")
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_NAME libpartita-dev)
 set(CPACK_DEBIAN_UNSPECIFIED_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_UNSPECIFIED_DESCRIPTION "${PROJECT_DESCRIPTION}: libraries for your own")
-# What PartitaPackages.cmake looks for when a user's project does.
+# The development package depends on the packages in PartitaPackages.cmake.
 list(TRANSFORM partita_packages REPLACE "^[^ ]+ +([^ ]+) .*" "\\1" OUTPUT_VARIABLE partita_needed)
 list(REMOVE_DUPLICATES partita_needed)
 list(APPEND partita_needed "partita (= ${PROJECT_VERSION})" "g++ | clang" cmake make pkg-config)

@@ -51,7 +51,7 @@ function(partita_add_library name)
     add_library(partita::${name} ALIAS ${target})
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
     target_compile_features(${target} ${scope} cxx_std_20)
-    # The same sums on every machine: no fused multiply-add behind our back, nor behind a user's.
+    # Fused multiply-add would make results differ between machines, also in users' code.
     target_compile_options(${target} ${scope} -ffp-contract=off)
     target_link_libraries(${target} ${scope} ${arg_PUBLIC})
     target_include_directories(
@@ -89,7 +89,7 @@ endfunction()
 
 # partita_set_build_options(TARGET [STRICT])
 #
-# How our own code is compiled. STRICT adds the warnings that GoogleTest's macros cannot live with.
+# Sets the options for our own code. STRICT adds warnings that GoogleTest's macros would trigger.
 function(partita_set_build_options target)
     cmake_parse_arguments(PARSE_ARGV 1 arg "STRICT" "" "")
     set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF POSITION_INDEPENDENT_CODE ON)
@@ -117,8 +117,8 @@ endfunction()
 
 # partita_check_headers(NAME)
 #
-# Compiles each public header of the folder NAME alone, with nothing on its include path but what
-# the folder links. The object libraries hang below one target, partita_header_checks.
+# Compiles each public header of NAME alone, with only the include paths of its dependencies. The
+# target partita_header_checks builds all of these.
 function(partita_check_headers name)
     if(NOT TARGET partita_header_checks)
         add_custom_target(partita_header_checks ALL)

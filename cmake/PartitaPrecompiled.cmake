@@ -1,11 +1,10 @@
-# What half of the units of this project begin with, read once for all of them. For builds in which
-# one edit must be quick; where everything is built, units are joined instead (CMAKE_UNITY_BUILD).
+# Precompiled headers, for fast incremental builds. Full builds use CMAKE_UNITY_BUILD instead.
 option(PARTITA_PRECOMPILE "Precompile the headers that most units include" OFF)
 
 # partita_precompile(TARGET GROUP HEADERS header... [LINK target...])
 #
-# Gives TARGET the precompiled headers of GROUP. A target of their own makes them, which links what
-# they need: had one of the group made them, all others would wait until that is built whole.
+# Gives TARGET the precompiled headers of GROUP. A separate target builds them, so that members of
+# the group do not wait for each other.
 function(partita_precompile target group)
     if(NOT PARTITA_PRECOMPILE)
         return()

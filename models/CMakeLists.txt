@@ -1,5 +1,4 @@
-# What a trial is, what a history must be, the applications that come with Partita, and experiments
-# with thousands of nodes.
+# Checkers, trials, stock applications and overlay experiments.
 add_subdirectory(checkers)
 add_subdirectory(trials)
 add_subdirectory(applications)

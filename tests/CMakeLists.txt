@@ -1,13 +1,13 @@
-# One GoogleTest program a folder: tests/NAME/*.cpp becomes partita_NAME_tests. A NAME that is
-# one of the libraries links that library alone; any other (parity, scenarios, ...) links them all.
+# tests/NAME/*.cpp becomes the GoogleTest program partita_NAME_tests. If NAME is a library, the
+# program links only that library; otherwise it links all of them.
 find_package(GTest 1.12 CONFIG REQUIRED)
 include(GoogleTest)
 
-# Helpers of one name stand in many files of tests, so these are not joined; they begin alike.
+# Test files reuse helper names, so they use precompiled headers instead of unity builds.
 set(CMAKE_UNITY_BUILD OFF)
 set(PARTITA_PRECOMPILE ON)
 
-# What is tested is optimised; the tests themselves need not be, and compile in half the time.
+# The tests themselves need less optimisation, and then compile in half the time.
 string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
 # Lines for stack traces are enough here: the names of all locals take a quarter of the time.
 string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
@@ -25,7 +25,7 @@ function(partita_add_tests name)
     set(target partita_${name}_tests)
     add_executable(${target} ${sources})
     if(name STREQUAL trials)
-        # What a trial is shows best on the stock applications.
+        # These tests use the stock applications.
         target_link_libraries(${target} PRIVATE partita::applications)
     elseif(name STREQUAL cli OR NOT TARGET partita::${name})
         target_link_libraries(
@@ -34,7 +34,7 @@ function(partita_add_tests name)
     else()
         target_link_libraries(${target} PRIVATE partita::${name})
     endif()
-    # Its scenarios are among the others.
+    # Some scenarios need libraft.
     if(name STREQUAL applications AND TARGET partita::libraft)
         target_link_libraries(${target} PRIVATE partita::libraft)
     endif()
@@ -46,7 +46,7 @@ function(partita_add_tests name)
     target_include_directories(
         ${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/support
                           ${CMAKE_CURRENT_BINARY_DIR}/generated)
-    # A folder's own tests may look inside it.
+    # The tests of a library may include its private headers.
     if(TARGET partita_${name})
         get_target_property(folder partita_${name} SOURCE_DIR)
         target_include_directories(${target} PRIVATE ${folder}/src)

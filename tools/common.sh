@@ -1,4 +1,4 @@
-# Shared by the scripts beside it; sourced, never run.
+# Functions that the scripts in this folder source.
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
@@ -14,7 +14,7 @@ packages_of() {
     done
 }
 
-# missing_packages GROUP...: those that dpkg does not call installed; one question to it.
+# missing_packages GROUP...: the packages that are not installed.
 missing_packages() {
     local wanted
     mapfile -t wanted < <(packages_of "$@" | sort -u)
@@ -74,7 +74,7 @@ configured() {
     [ -f "$root/build/$1/build.ninja" ]
 }
 
-# build_target PRESET TARGET...: configures if need be and builds, saying all that the tools say.
+# build_target PRESET TARGET...: configures if necessary and builds, with full output.
 build_target() {
     local preset=$1
     shift

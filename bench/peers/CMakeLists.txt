@@ -1,6 +1,5 @@
-# What tools/bench sockets compares Partita with: each does the same work and takes the same command
-# line (command.hpp). They use none of Partita. A peer whose package is missing is left out; the
-# suite says so.
+# The peers of tools/bench sockets. Each does the same work without Partita and takes the same
+# arguments (command.hpp). A peer whose package is missing is skipped and reported.
 find_package(Threads REQUIRED)
 
 partita_add_benchmark_program(floor_echo.cpp STRICT)

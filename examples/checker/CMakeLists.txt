@@ -1,5 +1,5 @@
-# A program that checks a history of its own, with one library of an installed Partita. It stands
-# alone: copy this folder anywhere, and give CMAKE_PREFIX_PATH.
+# A program that checks its own history with one library of an installed Partita. To use it, copy
+# this folder and set CMAKE_PREFIX_PATH.
 cmake_minimum_required(VERSION 3.25)
 project(checker LANGUAGES CXX)
 

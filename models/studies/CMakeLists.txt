@@ -1,2 +1,2 @@
-# Experiments with thousands of nodes, and the tables of the papers beside what they give here.
+# Experiments with thousands of nodes, compared with published results.
 partita_add_library(studies PUBLIC partita::runtime partita::sim partita::text)

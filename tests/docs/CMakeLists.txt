@@ -1,5 +1,5 @@
-# Documentation that is done by the machine: pages from their first line to their last, against an
-# installation of this build, and all of them as a site. Once, in the build that is the quickest.
+# Runs the examples of the documentation against an installation of this build, and builds the site.
+# Only in the release build.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -12,7 +12,7 @@ if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILE
             "CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}")
     set_tests_properties(docs.tutorials_do_what_they_say PROPERTIES LABELS docs PROCESSORS 2
                                                                     TIMEOUT 900)
-    # tools/test installs doxygen; who builds without it has no such test.
+    # tools/test installs doxygen; without it, this test is left out.
     find_program(PARTITA_DOXYGEN doxygen)
     if(PARTITA_DOXYGEN AND EXISTS /usr/share/doxygen-awesome-css)
         add_test(NAME docs.make_a_site_without_warnings_or_dead_links

@@ -1,7 +1,5 @@
-# Partita as a user meets it: examples/consumer and examples/checker built by find_package from an
-# installation of this build, and examples/consumer by add_subdirectory from the sources. The user's
-# build directory stands beside ours, as deep in the tree, and is configured as ours: what our build
-# has compiled already need not be compiled again.
+# Builds the examples with find_package, and examples/consumer also with add_subdirectory. Their
+# build directory is next to ours and has the same options, so compiled objects can be reused.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 function(partita_add_packaging_test way)

@@ -1,5 +1,5 @@
-# The page of `partita overlay` in a real browser. Chromium is large, so CI does without; who has
-# the packages of the group `page` (tools/packages.txt) tests it here.
+# Tests the page of `partita overlay` in Chromium. Skipped without the packages of the group `page`
+# (tools/packages.txt), which are too large for CI.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 if(TARGET partita_program)
     add_test(NAME page.shows_an_overlay_in_chromium

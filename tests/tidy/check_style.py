@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks what a compiler does not: the bans of the design, the folder law and the shape of files.
+"""Checks what a compiler does not: the bans of the design, the include rules and the shape of files.
 
 usage: check_style.py ROOT      prints `file:line: what is wrong; what to use`, exit 1 if any
        check_style.py --self    tries every rule on code it must find and code it must let pass
@@ -23,10 +23,10 @@ FOLDERS = TOPS + ("tests", "bench", "examples")
 CODE = (".cpp", ".hpp")
 TEXT = CODE + (".cmake", ".txt", ".json", ".py", ".sh", ".in")
 
-# Which of our rooms a room may include, besides itself and the ground floor.
+# The libraries that each library may include, in addition to itself and text.
 WORLD = {"schedules", "runtime", "sim", "faults"}
 TRIALS = WORLD | {"checkers", "trials"}
-LAW = {
+USES = {
     "text": set(),
     "schedules": set(),
     "runtime": set(),
@@ -56,14 +56,14 @@ LAW = {
        "applications", "studies"},
     "cli/program": {"applications", "cli"},
 }
-ROOMS = {room.split("/")[-1] for room in LAW} | {"cli"}
+LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 
 
-def room_of(path):
-    """The key of LAW that a file belongs to; None outside the libraries."""
+def library_of(path):
+    """The key of USES that a file belongs to; None outside the libraries."""
     parts = path.split("/")
     for length in (2, 1):
-        if "/".join(parts[:length]) in LAW:
+        if "/".join(parts[:length]) in USES:
             return "/".join(parts[:length])
     return None
 
@@ -233,7 +233,7 @@ def ban_findings(path, raw_lines, code_lines):
 
 
 def include_findings(path, raw_lines):
-    """The folder law, for ours and for third parties."""
+    """The include rules, for ours and for third parties."""
     top = path.split("/")[0]
     for number, line in enumerate(raw_lines, 1):
         match = re.match(r"\s*#\s*include\s*[<\"]([^>\"]+)[>\"]", line)
@@ -244,14 +244,14 @@ def include_findings(path, raw_lines):
         # Tests look inside their folder, and benchmarks measure what the program is made of.
         if foreign and top != "bench" and not path.startswith(f"tests/{foreign.group(1)}/"):
             yield number, f"{name} is another folder's own; include a public header"
-        room = room_of(path)
-        if room is None:
+        library = library_of(path)
+        if library is None:
             continue
         ours = re.match(r"(?:partita|cli)/(\w+)/", name)
-        own = {room.split("/")[-1], "cli" if room == "cli/commands" else "text", "text"}
-        if ours and ours.group(1) in ROOMS and ours.group(1) not in LAW[room] | own:
-            allowed = ", ".join(sorted(LAW[room] | own))
-            yield number, f"{room} must not include {name}; it may include {allowed}"
+        own = {library.split("/")[-1], "cli" if library == "cli/commands" else "text", "text"}
+        if ours and ours.group(1) in LIBRARIES and ours.group(1) not in USES[library] | own:
+            allowed = ", ".join(sorted(USES[library] | own))
+            yield number, f"{library} must not include {name}; it may include {allowed}"
         if name == "partita/partita.hpp" and top not in ("models", "cli"):
             yield number, f"{top} must not include {name}; include the headers it needs"
         for prefix, places in THIRD_PARTIES.items():
@@ -262,16 +262,16 @@ def include_findings(path, raw_lines):
                 break
 
 
-# What stands before the brace of a body: `)` and qualifiers, or the end of a member initialiser.
+# The text before the brace of a body: `)` and qualifiers, or the end of a member initialiser.
 BODY = re.compile(
     r"[)}]\s*(?:(?:const|noexcept|override|final|mutable|&&?)\s*)*(?:->\s*[\w:<>,&*\s]+)?$"
 )
-# What stands before the brace of a member initialiser: `) : x_(1), y_`.
+# The text before the brace of a member initialiser: `) : x_(1), y_`.
 INITIALISER = re.compile(r"\)[^;]*:[^;]*[\w>]\s*$")
 
 
 def function_findings(code_lines):
-    """Functions that are too long: outermost bodies only, whatever is nested in them."""
+    """Functions that are too long: outermost bodies only, including nested ones."""
     before, saved, body_depth, body_line = "", [], None, 0
     for number, line in enumerate(code_lines, 1):
         if line.lstrip().startswith("#"):
@@ -387,11 +387,11 @@ def self_cases():
     yield "string", False, "sim/src/a.cpp", 'auto s = "std::thread \\" std::async";'
     yield "after a string", True, "sim/src/a.cpp", 'f("//"); std::thread t;'
     yield "digit separator", True, "sim/src/a.cpp", "int a = 1'000; std::thread t; int b = 2'000;"
-    yield "law", True, "runtime/src/a.cpp", "#include <partita/sim/world.hpp>"
-    yield "law", False, "sim/src/a.cpp", "#include <partita/runtime/ids.hpp>"
-    yield "law", True, "corpus/src/a.cpp", "#include <partita/runtime/ids.hpp>"
-    yield "law", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
-    yield "law", True, "cli/report/a.cpp", "#include <cli/options/files.hpp>"
+    yield "include", True, "runtime/src/a.cpp", "#include <partita/sim/world.hpp>"
+    yield "include", False, "sim/src/a.cpp", "#include <partita/runtime/ids.hpp>"
+    yield "include", True, "corpus/src/a.cpp", "#include <partita/runtime/ids.hpp>"
+    yield "include", False, "tests/sim/a_test.cpp", "#include <partita/cli/program.hpp>"
+    yield "include", True, "cli/report/a.cpp", "#include <cli/options/files.hpp>"
     yield "umbrella", True, "sim/src/a.cpp", "#include <partita/partita.hpp>"
     yield "third party", True, "schedules/include/a.hpp", guard + "#include <nlohmann/json.hpp>"
     yield "third party", False, "text/src/a.cpp", "#include <nlohmann/json.hpp>"

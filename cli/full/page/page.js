@@ -174,7 +174,7 @@ function layOut() {
       node.y = 0.96 * (balls[index].y - middle.y) / far;
     });
   };
-  // Some at a time: the page can be used meanwhile.
+  // In batches, so that the page stays responsive.
   const goOn = () => {
     for (const end = performance.now() + 30; performance.now() < end;) simulation.tick();
     fit();
