@@ -9,6 +9,7 @@
 #include <cli/options/reproduction.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
@@ -32,27 +33,47 @@ bool is_plainer(const counterexample& left, const counterexample& right) {
            std::pair(fault_count(right.schedule), right.id);
 }
 
+struct open_unit : campaign_unit {};
+PARTITA_PARTIAL_MESSAGE(open_unit, command, end, note)
+
 /// The sums over the units of one search.
 struct search_sums {
+    std::string search;
     std::uint64_t units = 0;
+    std::uint64_t done = 0;
     std::uint64_t trials = 0;
     std::uint64_t failing = 0;
     std::uint64_t inconclusive = 0;
-    std::string bound;
-    std::vector<const campaign_unit*> open;  ///< incomplete units
+    std::string bound{};
+    std::vector<open_unit> open{};  ///< incomplete units
 };
+PARTITA_PARTIAL_MESSAGE(search_sums, search, units, done, trials, failing, inconclusive, open)
 
-search_sums sums_of(const campaign_results& all, std::uint64_t first, std::uint64_t end) {
-    search_sums sums;
-    for (const campaign_unit& each : all.units) {
-        if (each.number < first || each.number >= end) continue;
-        ++sums.units;
-        sums.trials += each.trials;
-        sums.failing += each.failing;
-        sums.inconclusive += each.inconclusive;
-        each.end == unit_end::complete ? void(sums.bound = each.note) : sums.open.push_back(&each);
+struct campaign_summary {
+    std::string campaign;
+    std::vector<std::string> missing;
+    std::vector<search_sums> searches;
+    std::vector<const counterexample*> found;
+};
+PARTITA_MESSAGE(campaign_summary, campaign, missing, searches, found)
+
+std::vector<search_sums> sums_of(const campaign_results& all) {
+    std::vector<search_sums> searches;
+    std::uint64_t first = 0;
+    for (const campaign_search& search : all.searches) {
+        search_sums& sums = searches.emplace_back(search_sums{search.line, search.units});
+        for (const campaign_unit& each : all.units) {
+            if (each.number < first || each.number >= first + search.units) continue;
+            ++sums.done;
+            sums.trials += each.trials;
+            sums.failing += each.failing;
+            sums.inconclusive += each.inconclusive;
+            if (each.end == unit_end::complete) sums.bound = each.note;
+            if (each.end != unit_end::complete) sums.open.push_back({each});
+        }
+        first += search.units;
     }
-    return sums;
+    return searches;
 }
 
 /// Indents all lines but the first and strips trailing newlines.
@@ -62,16 +83,6 @@ std::string indented_lines(std::string text) {
          offset = text.find('\n', offset + 1))
         text.insert(offset + 1, "        ");
     return text;
-}
-
-/// Calls `visit` with each search and its sums.
-template <typename Visitor>
-void for_each_search(const campaign_results& all, const Visitor& visit) {
-    std::uint64_t first = 0;
-    for (const campaign_search& each : all.searches) {
-        visit(each, sums_of(all, first, first + each.units));
-        first += each.units;
-    }
 }
 
 std::string shards_in_words(const campaign_results& all) {
@@ -163,15 +174,16 @@ std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
 
 std::string progress_in_words(const campaign_results& all) {
     std::string text = shards_in_words(all);
-    for_each_search(all, [&](const campaign_search& search, const search_sums& sums) {
-        text += search.line + "\n    " + grouped(sums.units) + " of " +
-                counted(search.units, "unit") + ", " + counted(sums.trials, "trial") + ", " +
-                grouped(sums.failing) + " failing";
-        if (sums.inconclusive != 0) text += ", " + grouped(sums.inconclusive) + " inconclusive";
-        text += (sums.bound.empty() ? "" : "; " + sums.bound) + "\n";
-        for (const campaign_unit* each : sums.open)
-            text += "    " + each->command + ": " + indented_lines(each->note) + "\n";
-    });
+    for (const search_sums& sums : sums_of(all)) {
+        std::string counts = grouped(sums.done) + " of " + counted(sums.units, "unit") + ", " +
+                             counted(sums.trials, "trial") + ", " + grouped(sums.failing) +
+                             " failing";
+        if (sums.inconclusive != 0) counts += ", " + grouped(sums.inconclusive) + " inconclusive";
+        if (!sums.bound.empty()) counts += "; " + sums.bound;
+        text += sums.search + "\n" + hanging("", counts, 4);
+        for (const campaign_unit& each : sums.open)
+            text += "    " + each.command + ": " + indented_lines(each.note) + "\n";
+    }
     return text;
 }
 
@@ -192,37 +204,13 @@ std::string news_in_words(const session& store, const campaign_report& report) {
 }
 
 std::string json_of(const campaign_report& report) {
-    std::vector<std::string> searches;
-    for_each_search(report.all, [&](const campaign_search& search, const search_sums& sums) {
-        std::vector<std::string> open;
-        for (const campaign_unit* each : sums.open) {
-            open.push_back(json_object{}
-                               .text("command", each->command)
-                               .text("end", to_text(each->end))
-                               .text("note", each->note)
-                               .done());
-        }
-        searches.push_back(json_object{}
-                               .text("search", search.line)
-                               .number("units", search.units)
-                               .number("done", sums.units)
-                               .number("trials", sums.trials)
-                               .number("failing", sums.failing)
-                               .number("inconclusive", sums.inconclusive)
-                               .raw("open", json_array(open))
-                               .done());
-    });
     std::vector<std::string> missing;
     for (const campaign_shard& each : missing_shards(report.all)) missing.push_back(to_text(each));
-    std::vector<std::string> found;
-    for (const counterexample* each : report.news()) found.push_back(to_json(*each));
-    return json_object{}
-               .text("campaign", report.all.campaign)
-               .raw("missing", json_texts(missing))
-               .raw("searches", json_array(searches))
-               .raw("found", json_array(found))
-               .done() +
-           "\n";
+    const campaign_summary summary{.campaign = report.all.campaign,
+                                   .missing = missing,
+                                   .searches = sums_of(report.all),
+                                   .found = report.news()};
+    return as_json(summary) + "\n";
 }
 
 }  // namespace partita::cli

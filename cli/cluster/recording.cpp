@@ -4,7 +4,9 @@
 #include <array>
 #include <utility>
 
+#include <cli/report/json_report.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/workers/messages.hpp>
 
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
@@ -64,26 +66,41 @@ void move_to_spawns(const trace& trace, const schedule& input, std::vector<time_
 
 // ---- writing -----------------------------------------------------------------------------------
 
-std::string event_json(const recorded_event& event) {
-    json_object json;
-    json.signed_number("at_ns", event.at.time_since_epoch().count())
-        .text("kind", to_text(event.kind));
-    if (!event.type.empty()) {
-        json.text("source", event.source).text("destination", event.destination);
-        json.text("channel", event.channel)
-            .text("type", event.type)
-            .number("ordinal", event.ordinal);
-        json.text("payload", to_hex(event.payload));
-    }
-    if (!event.text.empty()) json.text("text", event.text);
-    return json.done();
-}
+struct stored_message : recorded_event {
+    std::string payload = to_hex(recorded_event::payload);
+};
+PARTITA_PARTIAL_MESSAGE(stored_message, source, destination, channel, type, ordinal, payload)
 
-std::string node_json(const recorded_node& node) {
-    std::vector<std::string> events;
-    for (const recorded_event& each : node.events) events.push_back(event_json(each));
-    return json_object{}.text("node", node.name).raw("events", json_array(events)).done();
-}
+struct stored_event {
+    const recorded_event& event;
+    time_point at_ns = event.at;
+    event_kind kind = event.kind;
+    flattened<stored_message> message{
+        report_on<stored_message>(event.type.empty() ? nullptr : &event)};
+    std::optional<std::string> text = only_if(!event.text.empty(), event.text);
+};
+PARTITA_PARTIAL_MESSAGE(stored_event, at_ns, kind, message, text)
+
+struct stored_node {
+    const recorded_node& source;
+    std::string node = source.name;
+    std::vector<stored_event> events = reports_on<stored_event>(source.events);
+};
+PARTITA_PARTIAL_MESSAGE(stored_node, node, events)
+
+struct stored_recording {
+    const recording& source;
+    int partita_recording = recording_version;
+    const partita::schedule& schedule = source.schedule;
+    partita::verdict verdict = source.verdict;
+    nullable<partita::violation> violation{source.violation};
+    std::vector<time_point> step_times_ns = source.step_times;
+    time_point end_ns = source.end;
+    std::vector<recorded_response> responses = source.responses;
+    std::vector<stored_node> nodes = reports_on<stored_node>(source.nodes);
+};
+PARTITA_PARTIAL_MESSAGE(stored_recording, partita_recording, schedule, verdict, violation,
+                        step_times_ns, end_ns, responses, nodes)
 
 // ---- reading -----------------------------------------------------------------------------------
 
@@ -186,25 +203,7 @@ recording recording_of(const schedule& input, const outcome& outcome,
 }
 
 std::string to_json(const recording& recording) {
-    std::vector<std::string> times;
-    for (const time_point each : recording.step_times) {
-        times.push_back(std::to_string(each.time_since_epoch().count()));
-    }
-    std::vector<std::string> responses;
-    for (const recorded_response& each : recording.responses) {
-        responses.push_back(
-            json_object{}.text("command", each.command).text("response", each.response).done());
-    }
-    std::vector<std::string> nodes;
-    for (const recorded_node& each : recording.nodes) nodes.push_back(node_json(each));
-    json_object json;
-    json.number("partita_recording", recording_version)
-        .raw("schedule", to_json(recording.schedule));
-    json.text("verdict", to_text(recording.verdict)).raw("violation", json_of(recording.violation));
-    json.raw("step_times_ns", json_array(times));
-    json.signed_number("end_ns", recording.end.time_since_epoch().count());
-    json.raw("responses", json_array(responses));
-    return json.raw("nodes", json_array(nodes)).done() + "\n";
+    return as_json(stored_recording{recording}) + "\n";
 }
 
 bool is_recording(std::string_view text) {

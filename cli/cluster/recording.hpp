@@ -33,6 +33,7 @@ struct recorded_response {
     std::string command;
     std::string response;
 };
+PARTITA_MESSAGE(recorded_response, command, response)
 
 /// A trial on real nodes, in enough detail to replay it in simulation.
 struct recording {

@@ -11,6 +11,7 @@
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/workers/messages.hpp>
 
 #include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
@@ -233,26 +234,19 @@ std::string text_of(const compared_recordings& compared, const recording& input)
     return text + what_may_differ;
 }
 
-std::string json_text(const compared_recordings& compared, const outcome& result,
-                      const recording& input, bool with_trace) {
-    std::vector<std::string> differences;
-    for (const recording_difference& each : compared.differences) {
-        differences.push_back(json_object{}
-                                  .text("where", each.where)
-                                  .text("recorded", each.recorded)
-                                  .text("replayed", each.replayed)
-                                  .done());
-    }
-    json_object json;
-    json.text("application", input.schedule.application.name);
-    json.flag("equal", compared.differences.empty()).number("events", compared.events);
-    json.number("nodes", input.nodes.size()).raw("differences", json_array(differences));
-    json.text("verdict", to_text(result.verdict)).raw("violation", json_of(result.violation));
-    json.text("trace_hash", to_hex(result.trace_hash)).raw("history", json_of(result.history));
-    json.raw("schedule", to_json(input.schedule));
-    if (with_trace) json.raw("trace", json_of(result.trace));
-    return json.done() + "\n";
-}
+struct comparison_report : outcome_fields, compared_recordings {
+    std::size_t nodes = 0;
+    bool equal = differences.empty();
+};
+PARTITA_PARTIAL_MESSAGE(comparison_report, application, equal, events, nodes, differences, verdict,
+                        violation, trace_hash, history, schedule, trace)
+
+/// Replaces the comparison if the replay's worker died.
+struct failed_replay_report {
+    bool equal = false;
+    partita::violation violation;
+};
+PARTITA_MESSAGE(failed_replay_report, equal, violation)
 
 struct told_replay {
     std::string text;
@@ -276,7 +270,8 @@ told_replay replay_here(const application& application, const recording& input,
     reply.code = found.differences.empty() ? exit_code_of(result.verdict)
                                            : static_cast<int>(exit_code::nondeterministic);
     if (options.json) {
-        reply.text = json_text(found, result, input, options.trace);
+        const outcome_fields trial{input.schedule, result, options.trace};
+        reply.text = as_json(comparison_report{trial, found, input.nodes.size()}) + "\n";
         return reply;
     }
     reply.text = indented(input.schedule);
@@ -348,8 +343,7 @@ int replay_recording(const session& invocation, const std::string& text, const s
     const violation problem = violation_of(reply.error(), options.watchdog);
     const bool as_recorded = input.violation && input.violation->kind == problem.kind;
     if (options.json) {
-        print(json_object{}.flag("equal", as_recorded).raw("violation", json_of(problem)).done() +
-              "\n");
+        print_json(failed_replay_report{as_recorded, problem});
     } else {
         print(in_words(verdict::violated, problem));
         if (!as_recorded) print("diverged from the recording: " + verdict_text(input) + "\n");

@@ -19,6 +19,7 @@ struct recording_difference {
     std::string recorded;  ///< "(nothing)" if absent
     std::string replayed;
 };
+PARTITA_MESSAGE(recording_difference, where, recorded, replayed)
 
 struct compared_recordings {
     std::uint64_t events = 0;  ///< number of recorded events compared

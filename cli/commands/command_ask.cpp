@@ -7,6 +7,7 @@
 #include <cli/nodes/asking.hpp>
 #include <cli/options/security_arguments.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
@@ -93,16 +94,19 @@ class asker {
     std::unique_ptr<client> connected_;
 };
 
+struct reply_report {
+    std::string_view kind;
+    std::string value;
+};
+PARTITA_MESSAGE(reply_report, kind, value)
+
 void print_response(const response& reply, bool json) {
-    if (!json) return print(shown(reply) + "\n");
-    const auto kind = to_text(reply.kind);
-    print(json_object{}.text("kind", kind).text("value", reply.value).done() + "\n");
+    print((json ? as_json(reply_report{to_text(reply.kind), reply.value}) : shown(reply)) + "\n");
 }
 
 /// Prints one line, so that each input line has an output line.
 void print_refusal(const std::string& reason, bool json) {
-    print(json ? json_object{}.text("kind", "refused").text("value", reason).done() + "\n"
-               : "REFUSED " + reason + "\n");
+    print((json ? as_json(reply_report{"refused", reason}) : "REFUSED " + reason) + "\n");
 }
 
 int code_for(const response& reply) {

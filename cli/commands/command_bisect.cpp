@@ -21,46 +21,27 @@ struct bisect_arguments {
     bool json = false;
 };
 
-/// Replays a schedule in the listed programs on demand.
-class asked_programs {
-   public:
-    asked_programs(const bisect_arguments& args, stored_schedule input)
-        : args_(args), inputs_{std::move(input)} {}
-
-    /// Returns 1 if the failure reproduces, 0 if not, 4 if inconclusive.
-    int ask(std::size_t index) {
-        const std::string& program = args_.programs[index];
-        const replayed result = replay_in(program, inputs_).front();
-        std::string line = program + "  " + short_words(result) + "\n";
-        for (const std::string& edit : result.outcome.edits) line += "    " + edit + "\n";
-        if (!args_.json) print(line);
-        entries_.push_back(json_object{}
-                               .text("program", program)
-                               .text("replay", to_text(result.outcome.fit))
-                               .raw("edits", json_texts(result.outcome.edits))
-                               .text("verdict", to_text(result.outcome.report.verdict))
-                               .raw("violation", json_of(result.outcome.report.violation))
-                               .done());
-        return exit_code_of(result);
-    }
-    [[nodiscard]] const std::vector<std::string>& entries() const { return entries_; }
-
-   private:
-    const bisect_arguments& args_;
-    std::vector<stored_schedule> inputs_;
-    std::vector<std::string> entries_;
+struct program_replay : replay_fields {
+    std::string program;
 };
+PARTITA_PARTIAL_MESSAGE(program_replay, program, replay, edits, verdict, violation)
+
+struct bisect_report {
+    nullable<std::string> fixed_by;
+    std::vector<program_replay> asked;
+};
+PARTITA_MESSAGE(bisect_report, fixed_by, asked)
 
 /// Returns the last program that fails and the first that holds; any between them are inconclusive.
 /// Requires: the first fails, the last holds.
-std::pair<std::size_t, std::size_t> narrow(asked_programs& all, std::size_t count) {
+std::pair<std::size_t, std::size_t> narrow(const auto& replay_at, std::size_t count) {
     std::size_t fails = 0;
     std::size_t holds = count - 1;
     std::vector<std::size_t> between;
     for (std::size_t index = 1; index < holds; ++index) between.push_back(index);
     while (!between.empty()) {
         const auto middle = between.begin() + static_cast<std::ptrdiff_t>(between.size() / 2);
-        const int code = all.ask(*middle);
+        const int code = replay_at(*middle);
         if (code == exit_code::violated) {
             fails = *middle;
             between.erase(between.begin(), middle + 1);
@@ -79,24 +60,32 @@ int bisect(const bisect_arguments& args) {
     if (programs.size() < 2)
         throw failure("--programs: expected at least two, the oldest build first");
     const interruptions signal_guard;
-    asked_programs all(args, find_schedule(args.target, args.corpus));
-    const int first = all.ask(0);
+    const std::vector inputs{find_schedule(args.target, args.corpus)};
+    bisect_report report;
+    const auto replay_at = [&](std::size_t index) {
+        const replayed result = replay_in(programs[index], inputs).front();
+        std::string text = programs[index] + "  " + short_words(result) + "\n";
+        for (const std::string& edit : result.outcome.edits) text += "    " + edit + "\n";
+        if (!args.json) print(text);
+        report.asked.push_back({{result.outcome}, programs[index]});
+        return exit_code_of(result);
+    };
+    const int first = replay_at(0);
     if (first == exit_code::holds) {
         throw failure(programs[0] +
                       ": the failure is not there: expected the oldest build first, " +
                       "one that fails");
     }
-    const int last = all.ask(programs.size() - 1);
-    std::string fixed_by;
+    const int last = replay_at(programs.size() - 1);
     std::string line;
     if (first == exit_code::violated && last == exit_code::holds) {
-        const auto [fails, holds] = narrow(all, programs.size());
-        fixed_by = programs[holds];
-        line = "fixed by " + fixed_by + "; " + programs[fails] + " still fails";
+        const auto [fails, holds] = narrow(replay_at, programs.size());
+        report.fixed_by = {programs[holds]};
+        line = "fixed by " + programs[holds] + "; " + programs[fails] + " still fails";
         if (holds - fails > 1)
             line += ", and the " + counted(holds - fails - 1, "program") + " between cannot tell";
-        if (all.entries().size() < programs.size())
-            line += " (asked " + std::to_string(all.entries().size()) + " of " +
+        if (report.asked.size() < programs.size())
+            line += " (asked " + std::to_string(report.asked.size()) + " of " +
                     counted(programs.size(), "program") +
                     ", which is enough if the failure went away once)";
     } else {
@@ -104,14 +93,7 @@ int bisect(const bisect_arguments& args) {
             "no program found that fixes it: expected a first one that fails and a last one that "
             "holds";
     }
-    if (!args.json) print(line + "\n");
-    if (args.json) {
-        print(json_object{}
-                  .raw("fixed_by", fixed_by.empty() ? "null" : json_quoted(fixed_by))
-                  .raw("asked", json_array(all.entries()))
-                  .done() +
-              "\n");
-    }
+    print(args.json ? as_json(report) + "\n" : wrapped(line));
     return first == exit_code::inconclusive ? first : last;
 }
 

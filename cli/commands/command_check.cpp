@@ -2,6 +2,7 @@
 #include <memory>
 #include <optional>
 
+#include <cli/report/json_report.hpp>
 #include <partita/checkers/check.hpp>
 #include <partita/checkers/history_codec.hpp>
 #include <partita/checkers/initial_state.hpp>
@@ -36,26 +37,15 @@ struct check_arguments {
     std::string memory_max = "4GiB";
 };
 
-/// Joins the names, omitting duplicates.
-std::string known(const std::vector<std::string>& names) {
-    std::vector<std::string> distinct;
-    for (const std::string& each : names) {
-        if (std::find(distinct.begin(), distinct.end(), each) == distinct.end())
-            distinct.push_back(each);
-    }
-    return joined(distinct);
-}
+struct checker_report : history_checker {};
+PARTITA_PARTIAL_MESSAGE(checker_report, model, consistency, about)
 
-std::string list_of(const std::vector<history_checker>& all, bool as_json) {
+std::string list_of(const std::vector<history_checker>& all, bool json) {
+    if (json) return as_json(reports_on<checker_report>(all)) + "\n";
     std::string text;
-    std::vector<std::string> objects;
-    for (const history_checker& each : all) {
-        text += each.model + ", " + each.consistency + "\n    " + each.about + "\n";
-        json_object json;
-        json.text("model", each.model).text("consistency", each.consistency);
-        objects.push_back(json.text("about", each.about).done());
-    }
-    return as_json ? json_array(objects) + "\n" : text;
+    for (const history_checker& each : all)
+        text += each.model + ", " + each.consistency + "\n" + hanging("", each.about, 4);
+    return text;
 }
 
 const history_checker& checker_for(const check_arguments& args) {
@@ -63,18 +53,18 @@ const history_checker& checker_for(const check_arguments& args) {
     std::vector<std::string> models;
     std::vector<std::string> consistencies;
     for (const history_checker& each : all) {
-        models.push_back(each.model);
+        if (std::ranges::count(models, each.model) == 0) models.push_back(each.model);
         if (each.model != args.model) continue;
         if (!args.consistency || each.consistency == *args.consistency) return each;
         consistencies.push_back(each.consistency);
     }
-    if (!args.model) throw failure("--model: expected one of " + known(models));
+    if (!args.model) throw failure("--model: expected one of " + joined(models));
     if (consistencies.empty()) {
         throw failure("--model " + *args.model + ": unknown model, expected one of " +
-                      known(models));
+                      joined(models));
     }
     throw failure("--consistency " + *args.consistency + ": not of model " + *args.model +
-                  ", expected one of " + known(consistencies));
+                  ", expected one of " + joined(consistencies));
 }
 
 history_form form_for(const check_arguments& args, std::string_view text) {
@@ -130,6 +120,30 @@ std::size_t count_in_file(const client_history& operations) {
            static_cast<std::size_t>(std::ranges::count_if(operations, is_initial));
 }
 
+struct cited_operation {
+    std::size_t index = 0;
+    const client_history& all;
+    std::string operation = to_text(all[index]);
+    std::size_t line = all[index].line;
+    std::size_t response_line = all[index].response_line;
+};
+PARTITA_PARTIAL_MESSAGE(cited_operation, operation, line, response_line)
+
+struct check_report : check_outcome, history_checker {
+    const history_file& file;
+    std::vector<cited_operation> evidence =
+        reports_on<cited_operation>(check_outcome::evidence, file.operations);
+    std::vector<cited_operation> witness =
+        reports_on<cited_operation>(check_outcome::witness, file.operations);
+    std::size_t operations = count_in_file(file.operations);
+    std::size_t prefix_line =
+        prefix_end == client_operation::never ? 0 : line_at(file.operations, prefix_end);
+    std::string_view order = file.order;
+    std::vector<std::string> notes = file.notes;
+};
+PARTITA_PARTIAL_MESSAGE(check_report, model, consistency, verdict, kind, explanation, evidence,
+                        witness, operations, prefix_line, order, notes, steps)
+
 std::string check_in_words(const history_file& file, const check_outcome& found) {
     constexpr std::size_t evidence_max = 20;
     const client_history& operations = file.operations;
@@ -154,33 +168,6 @@ std::string check_in_words(const history_file& file, const check_outcome& found)
                 quoted(operations[found.evidence[index]]) + "\n";
     }
     return text;
-}
-
-std::string json_of_operation(const client_operation& operation) {
-    return json_object{}
-        .text("operation", to_text(operation))
-        .number("line", operation.line)
-        .number("response_line", operation.response_line)
-        .done();
-}
-
-std::string json_text(const history_file& file, const check_outcome& found,
-                      const history_checker& checker) {
-    const client_history& operations = file.operations;
-    const auto each_of = [&](const std::vector<std::size_t>& indices) {
-        std::vector<std::string> all;
-        for (const std::size_t index : indices) all.push_back(json_of_operation(operations[index]));
-        return json_array(all);
-    };
-    json_object json;
-    json.text("model", checker.model).text("consistency", checker.consistency);
-    json.text("verdict", to_text(found.verdict)).text("kind", found.kind);
-    json.text("explanation", found.explanation).raw("evidence", each_of(found.evidence));
-    json.raw("witness", each_of(found.witness)).number("operations", count_in_file(operations));
-    const bool has_prefix = found.prefix_end != client_operation::never;
-    json.number("prefix_line", has_prefix ? line_at(operations, found.prefix_end) : 0);
-    json.text("order", file.order).raw("notes", json_texts(file.notes));
-    return json.number("steps", found.steps).done() + "\n";
 }
 
 history_file load_history(const check_arguments& arguments) {
@@ -252,7 +239,7 @@ int run(const check_arguments& arguments) {
     if (!arguments.file) throw failure("FILE: expected a history");
     history_file file;
     const auto report = [&](const check_outcome& outcome) {
-        if (arguments.json) return json_text(file, outcome, checker);
+        if (arguments.json) return as_json(check_report{outcome, checker, file}) + "\n";
         std::string text = check_in_words(file, outcome);
         for (const std::string& each : file.notes) text += "note: " + each + "\n";
         return text;

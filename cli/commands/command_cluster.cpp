@@ -3,6 +3,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/workers/messages.hpp>
 
 #include <cli/cluster/cluster_venue.hpp>
 #include <cli/cluster/recording.hpp>
@@ -69,21 +70,13 @@ std::string text_of(const application& app, const cluster_run& result, const sch
            std::to_string(result.processes) + " processes\n";
 }
 
-std::string json_text(const subject& target, const cluster_run& result, bool with_trace) {
-    std::vector<std::string> unmet;
-    for (std::size_t index = 0; index < result.made.met.size(); ++index) {
-        if (!result.made.met[index]) unmet.push_back(to_text(target.base.deviations.at(index)));
-    }
-    json_object json;
-    json.text("application", target.of.name).text("verdict", to_text(result.made.verdict));
-    json.raw("violation", json_of(result.made.violation));
-    json.raw("history", json_of(result.made.history)).number("events", result.made.counters.events);
-    json.signed_number("real_time_ns", result.made.counters.virtual_time.count());
-    json.number("processes", result.processes);
-    json.raw("not_met", json_texts(unmet)).raw("schedule", to_json(target.base));
-    if (with_trace) json.raw("trace", json_of(result.made.trace));
-    return json.done() + "\n";
-}
+struct cluster_report : outcome_fields {
+    std::size_t processes = 0;
+    std::uint64_t events = result.counters.events;
+    duration real_time_ns = result.counters.virtual_time;
+};
+PARTITA_PARTIAL_MESSAGE(cluster_report, application, verdict, violation, history, events,
+                        real_time_ns, processes, not_met, schedule, trace)
 
 /// Returns the command that replays the recording, or else simulates the schedule.
 std::string again(const session& invocation, const subject& target,
@@ -144,7 +137,7 @@ int run(const session& invocation, cluster_arguments args) {
     process_runner trials(target.of, {}, {});
     value_or_throw(check_message_types(target.of, target.base, result.made, trials));
     if (args.json) {
-        print(json_text(target, result, args.trace));
+        print_json(cluster_report{{target.base, result.made, args.trace}, result.processes});
         if (compares)
             return mismatch(*target.story, result.made) ? exit_code::violated : exit_code::holds;
     } else {

@@ -171,19 +171,24 @@ exhaust_options options_of(const exhaust_arguments& args, const subject& target,
     return options;
 }
 
+struct worklist_certificate : certificate {};
+PARTITA_PARTIAL_MESSAGE(worklist_certificate, schedules, passed, failed, pruned)
+
 /// Worklist results with the corrected and the original causality check; see worklist_options.
 struct worklist_counts {
-    certificate corrected;
-    certificate original;
+    worklist_certificate corrected;
+    worklist_certificate original;
 };
+PARTITA_MESSAGE(worklist_counts, corrected, original)
 
 /// The result of a search in any space.
 struct search_result {
     certificate found;
-    std::vector<std::uint64_t> occurred;
+    std::vector<occurrence_report> sometimes;
     std::optional<nondeterminism> leak;
     std::optional<worklist_counts> both;
     std::vector<schedule> minimal;
+    std::vector<nullable<violation>> violations;  ///< one per minimal schedule
     std::vector<std::string> never_crashed;
     double seconds = 0;
     double trials_per_second = 0;
@@ -202,10 +207,7 @@ worklist_counts search_worklist(const exhaust_arguments& args, const subject& ta
         return exhaust_worklist(trials, target.base, protocol, options, show,
                                 original == args.original ? failing : nullptr);
     };
-    worklist_counts both;
-    both.corrected = count(false);
-    both.original = count(true);
-    return both;
+    return {.corrected = {count(false)}, .original = {count(true)}};
 }
 
 search_result run_search(const exhaust_arguments& args, const subject& target,
@@ -299,8 +301,10 @@ search_result search(const exhaust_arguments& args, const subject& target, const
                        counted(found.lost, "trial") + " that ended their process";
     }
     const auto declared = static_cast<std::ptrdiff_t>(target.of.occurrences.size());
-    result.occurred.assign(found.occurred.begin(), found.occurred.begin() + declared);
+    result.sometimes =
+        occurrences_of(target.of, {found.occurred.begin(), found.occurred.begin() + declared});
     for (const failing_trial& each : found.minimal_failing) {
+        result.violations.push_back({each.report.violation});
         schedule& one = result.minimal.emplace_back(describe(each.decisions));
         if (std::ranges::none_of(each.decisions, is_wait) || interruptions::came() != 0) continue;
         one = with_named_events(one, trials.run_one({&one, {}, wanted::sites}));
@@ -318,39 +322,36 @@ fault_plan bounds_of(const exhaust_arguments& args, fault_plan plan, const certi
     return plan;
 }
 
-/// The unit of the counts by number of decisions.
-std::string counted_in(const std::string& space) {
-    return space == "static" || space == "dynamic" ? "schedules" : "trials";
-}
-
-std::string json_text(const exhaust_arguments& args, const subject& target,
-                      const search_result& result, const certificate_frame& frame,
-                      const std::string& bounds, const findings& store) {
-    json_object json;
-    json.text("application", target.of.name).text("space", args.space);
-    add_counts(json, result.found, frame);
-    json.raw("bounds", bounds);
-    if (args.part) json.text("part", *args.part);
-    if (result.both) {
-        json.raw("corrected", json_of_counts(result.both->corrected));
-        json.raw("original", json_of_counts(result.both->original));
+std::vector<std::vector<std::string>> deviation_lines(const std::vector<schedule>& schedules) {
+    std::vector<std::vector<std::string>> lines;
+    for (const schedule& each : schedules) {
+        lines.emplace_back();
+        for (const deviation& one : each.deviations) lines.back().push_back(to_text(one));
     }
-    json.raw("minimal_failing", json_of_deviations(result.minimal));
-    std::vector<std::string> violations;  // one per minimal failing schedule
-    for (const failing_trial& each : result.found.minimal_failing)
-        violations.push_back(json_of(each.report.violation));
-    json.raw("violations", json_array(violations));
-    json.raw("sometimes", json_of_occurrences(target.of, result.occurred));
-    json.raw("counterexamples", json_texts(store.stored_ids()));
-    json.flag("interrupted", interruptions::came() != 0);
-    json.number("jobs", args.workers.jobs).real("seconds", result.seconds);
-    json.real("trials_per_second", result.trials_per_second);
-    if (result.leak) json.raw("nondeterminism", json_of(*result.leak));
-    return json.done() + "\n";
+    return lines;
 }
 
-std::string text_of(const subject& target, const search_result& result,
-                    const certificate_frame& frame, const findings& store) {
+struct exhaust_report : search_result {
+    const exhaust_arguments& args;
+    const certificate_frame& frame;
+    bounds_report bounds;
+    std::vector<std::string> counterexamples;
+    std::string application = args.trial.target;
+    std::string space = args.space;
+    flattened<certificate_report> counts{report_on<certificate_report>(&found, frame)};
+    std::optional<std::string> part = args.part;
+    flattened<worklist_counts> worklist{both};
+    std::vector<std::vector<std::string>> minimal_failing = deviation_lines(minimal);
+    bool interrupted = interruptions::came() != 0;
+    std::uint64_t jobs = args.workers.jobs;
+    std::optional<cli::nondeterminism> nondeterminism = leak;
+};
+PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
+                        minimal_failing, violations, sometimes, counterexamples, interrupted, jobs,
+                        seconds, trials_per_second, nondeterminism)
+
+std::string text_of(const search_result& result, const certificate_frame& frame,
+                    const findings& store) {
     std::string text = headline(result.found);
     if (!result.minimal.empty())
         text += "minimal counterexamples:\n" + in_words(store, result.minimal);
@@ -359,7 +360,7 @@ std::string text_of(const subject& target, const search_result& result,
         text += "corrected " + passed_and_failed(result.both->corrected) + "; original " +
                 passed_and_failed(result.both->original) + "\n";
     }
-    return text + in_words(target.of, result.occurred, result.found.trials);
+    return text + format_occurrences(result.sometimes, result.found.trials);
 }
 
 int exit_code_for(const search_result& result) {
@@ -413,9 +414,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     frame.searched = part + target.of.name + ", " + in_words(trials) + ", " +
                      (overlapping == 0 ? "no commands at the same time"
                                        : "up to " + grouped(overlapping) + " begun during another");
-    for (const fault_kind kind : kinds_of(bounds)) frame.faults.push_back(in_words(bounds, kind));
-    if (limits_nodes(bounds))
-        frame.faults.push_back("faulty nodes <= " + std::to_string(bounds.tolerance));
+    frame.faults = bound_lines(bounds);
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static")
         frame.faults.push_back("only where the undisturbed run offers them");
@@ -425,7 +424,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
                   in_words(trials);
     const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};
     frame.decision_name = one_kind ? "omissions" : "deviations";
-    frame.counted = counted_in(args.space);
+    frame.counted = frame.is_by_deviations() ? "schedules" : "trials";
     frame.limited = limits_nodes(plan) && plan.tolerance < trials.nodes;
     frame.is_part = args.part.has_value();
     frame.trials_per_second = result.trials_per_second;
@@ -457,10 +456,10 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
     const trial_frame scope = frame_of(target, args.plan);
     const certificate_frame frame = frame_of(args, target, result, plan, scope);
     if (args.json) {
-        print(json_text(args, target, result, frame, json_of(plan, scope), store));
+        print_json(exhaust_report{result, args, frame, {scope, plan}, store.stored_ids()});
     } else {
         print(target.note);
-        if (!result.leak) print(text_of(target, result, frame, store));
+        if (!result.leak) print(text_of(result, frame, store));
         print(result.leak
                   ? in_words(*result.leak) +
                         "replay: " + run_document(invocation, result.leak->schedule, "--twice")

@@ -75,51 +75,59 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
 verdict verdict_of(const exploration& result, const explore_arguments& args) {
     if (result.smallest) return result.smallest->report.verdict;
     if (result.outcome.report) return result.outcome.report->verdict;
-    const bool untested = args.all_occur && some_never(result.outcome.occurred);
+    const bool untested = args.all_occur && std::ranges::count(result.outcome.occurred, 0U) != 0;
     const bool open = result.outcome.inconclusive != 0 || result.outcome.interrupted || untested;
     return open ? verdict::inconclusive : verdict::holds;
 }
 
-std::string json_of_inconclusive(const session& invocation, const exploration& result) {
-    if (!result.outcome.first_inconclusive) return "null";
-    const auto& [tried, report] = *result.outcome.first_inconclusive;
-    return json_object{}
-        .raw("reason", json_of(report.violation))
-        .raw("schedule", to_json(tried))
-        .text("command", run_document(invocation, tried))
-        .done();
-}
+struct inconclusive_report {
+    const std::pair<partita::schedule, trial_report>& trial;
+    const session& invocation;
+    nullable<violation> reason{trial.second.violation};
+    const partita::schedule& schedule = trial.first;
+    std::string command = run_document(invocation, schedule);
+};
+PARTITA_PARTIAL_MESSAGE(inconclusive_report, reason, schedule, command)
 
-std::string json_text(const session& invocation, const subject& target, const exploration& result,
-                      const explore_arguments& args, const fault_plan& plan,
-                      const trial_frame& scope, const findings& store,
-                      const std::optional<nondeterminism>& leak) {
-    json_object json;
-    json.text("application", target.of.name).number("seed", *args.seed);
-    json.number("trials", result.outcome.trials).number("executions", result.outcome.executions);
-    json.text("digest", to_hex(result.outcome.digest));
-    json.number("inconclusive", result.outcome.inconclusive);
-    json.raw("first_inconclusive", json_of_inconclusive(invocation, result));
-    json.flag("interrupted", interruptions::came() != 0);
-    json.number("failing", result.outcome.found ? 1 : 0)
-        .text("verdict", to_text(verdict_of(result, args)));
-    if (result.smallest) {
-        const shrink_outcome& found = *result.smallest;
-        json.raw("violation", json_of(found.report.violation));
-        json.text("trace_hash", to_hex(found.report.trace_hash));
-        json.raw("schedule", to_json(found.smallest))
-            .raw("generated", to_json(*result.outcome.found));
-        json.number("shrink_trials", found.trials);
-    }
-    json.raw("bounds", json_of(plan, scope))
-        .raw("tested", json_of_tested(target.of, plan, result.outcome));
-    json.raw("sometimes", json_of_occurrences(target.of, result.outcome.occurred));
-    json.raw("counterexamples", json_texts(store.stored_ids())).real("seconds", result.seconds);
-    json.real("trials_per_second",
-              static_cast<double>(result.outcome.trials) / std::max(result.seconds, 1e-6));
-    if (leak) json.raw("nondeterminism", json_of(*leak));
-    return json.done() + "\n";
-}
+struct finding_report {
+    const shrink_outcome& shrunk;
+    const std::optional<partita::schedule>& generated;
+    nullable<partita::violation> violation{shrunk.report.violation};
+    std::string trace_hash = to_hex(shrunk.report.trace_hash);
+    const partita::schedule& schedule = shrunk.smallest;
+    std::uint64_t shrink_trials = shrunk.trials;
+};
+PARTITA_PARTIAL_MESSAGE(finding_report, violation, trace_hash, schedule, generated, shrink_trials)
+
+struct explore_report {
+    const session& invocation;
+    const explore_arguments& args;
+    const subject& target;
+    const exploration& result;
+    bounds_report bounds;
+    std::vector<std::string> counterexamples;
+    std::optional<cli::nondeterminism> nondeterminism;
+    std::string application = target.of.name;
+    std::uint64_t seed = *args.seed;
+    std::uint64_t trials = result.outcome.trials;
+    std::uint64_t executions = result.outcome.executions;
+    std::string digest = to_hex(result.outcome.digest);
+    std::uint64_t inconclusive = result.outcome.inconclusive;
+    nullable<inconclusive_report> first_inconclusive{
+        report_on<inconclusive_report>(result.outcome.first_inconclusive, invocation)};
+    bool interrupted = interruptions::came() != 0;
+    std::uint64_t failing = result.outcome.found ? 1 : 0;
+    partita::verdict verdict = verdict_of(result, args);
+    flattened<finding_report> finding{
+        report_on<finding_report>(result.smallest, result.outcome.found)};
+    coverage_report tested = coverage_of(target.of, bounds.plan, result.outcome);
+    std::vector<occurrence_report> sometimes = occurrences_of(target.of, result.outcome.occurred);
+    double seconds = result.seconds;
+    double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
+};
+PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
+                        first_inconclusive, interrupted, failing, verdict, finding, bounds, tested,
+                        sometimes, counterexamples, seconds, trials_per_second, nondeterminism)
 
 trial_frame frame_of(const subject& target, const explore_arguments& args) {
     const settings config = value_or_throw(settings_of(target.of, target.base.application));
@@ -131,58 +139,48 @@ trial_frame frame_of(const subject& target, const explore_arguments& args) {
             !config.is("overlay", "none"), args.plan.membership};
 }
 
-std::string inconclusive_in_words(const session& invocation, const exploration& result) {
-    if (!result.outcome.first_inconclusive) return "";
-    const auto& [tried, report] = *result.outcome.first_inconclusive;
-    const auto& reason = report.violation;
-    return "the first inconclusive trial: " +
-           (reason ? reason->kind + ": " + reason->explanation : "no reason given") + "\nit was " +
-           run_document(invocation, tried);
-}
-
 /// Names the world parameters that the search varies because the user did not set them.
 std::string varied_in_words(const application_reference& reference) {
     const bool seed = !reference.parameters.contains("seed");
     const bool latency = !reference.parameters.contains("latency");
     if (!seed && !latency) return "";
-    return std::string("; in some trials another ") + (latency ? "latency" : "") +
+    return std::string("some trials vary the ") + (latency ? "latency" : "") +
            (latency && seed ? " and " : "") + (seed ? "world seed" : "");
 }
 
-std::string text_of(const session& invocation, const exploration& result) {
-    std::string text = counted(result.outcome.trials, "trial") + ", " +
-                       counted(result.outcome.executions, "execution") + ", " +
-                       (result.smallest ? "1" : "0") + " failing";
-    if (result.outcome.inconclusive != 0)
-        text += ", " + grouped(result.outcome.inconclusive) + " inconclusive";
-    text += "\n";
-    if (interruptions::came() != 0) text += "interrupted: this is what there was by then\n";
-    if (!result.smallest) return text + inconclusive_in_words(invocation, result);
-    const shrink_outcome& found = *result.smallest;
-    text += "found with " + counted(fault_count(*result.outcome.found), "fault") + ", shrunk to " +
-            std::to_string(fault_count(found.smallest)) + " in " + counted(found.trials, "trial") +
-            ":\n" + indented(found.smallest);
-    return text + in_words(found.report.verdict, found.report.violation);
+/// Formats the verdict, then the counterexample or the first inconclusive trial.
+std::string format_result(const explore_report& report) {
+    const auto& finding = report.finding.group;
+    std::string text =
+        in_words(report.verdict, finding ? finding->violation.value_or_null : std::nullopt);
+    if (report.interrupted) text += "interrupted: the results are partial\n";
+    if (finding) {
+        text += "found with " + counted(fault_count(*finding->generated), "fault") +
+                ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
+                counted(finding->shrink_trials, "trial") + ":\n" + indented(finding->schedule);
+        const application& app = report.target.of;
+        const isolation_options isolation = isolation_of(report.args.workers);
+        if (!app.told.empty())
+            text += account_of(app, run_isolated(app, finding->schedule, isolation));
+    } else if (const auto& first = report.first_inconclusive.value_or_null) {
+        const auto& reason = first->reason.value_or_null;
+        text += wrapped("the first inconclusive trial: " +
+                        (reason ? reason->kind + ": " + reason->explanation : "no reason given"));
+        text += "replay: " + first->command;
+    }
+    return text;
 }
 
-std::string bounds_in_words(const application_reference& reference, const fault_plan& plan,
-                            const trial_frame& scope) {
-    std::vector<std::string> faults;
-    for (const fault_kind kind : kinds_of(plan)) faults.push_back(in_words(plan, kind));
-    if (limits_nodes(plan))
-        faults.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + " at once");
-    const std::string searched =
-        "at random: " + in_words(scope) +
-        (scope.overlay && !scope.membership ? ", except by faults that last" : "") +
-        varied_in_words(reference);
-    return "\n" + fields("searched", {searched}) + fields("faults", faults);
-}
-
-/// For applications that report notes as well as commands.
-std::string happened_in_words(const application& app, const exploration& result,
-                              const isolation_options& isolation) {
-    if (app.told.empty() || !result.smallest) return "";
-    return account_of(app, run_isolated(app, result.smallest->smallest, isolation));
+std::string format_search(const explore_report& report) {
+    std::string counts = counted(report.trials, "trial") + ", " +
+                         counted(report.executions, "execution") + ", " + grouped(report.failing) +
+                         " failing";
+    if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
+    const std::string scope = "at random: " + in_words(report.bounds) +
+                              (report.bounds.membership ? "" : ", except lasting ones");
+    return fields("searched", {counts, scope, varied_in_words(report.target.base.application)}) +
+           fields("faults", bound_lines(report.bounds.plan, " at once")) +
+           format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials);
 }
 
 std::string closing_line(const session& invocation, const findings& store,
@@ -200,7 +198,6 @@ int explore_with(const session& invocation, explore_arguments args) {
                      target.of, target.base.application, args.plan);
     if (args.commands != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
-    const trial_frame scope = frame_of(target, args);
     const isolation_options isolation = isolation_of(args.workers);
     findings store(target.of, isolation,
                    {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed)});
@@ -213,24 +210,24 @@ int explore_with(const session& invocation, explore_arguments args) {
     } else if (result.smallest) {
         (void)store.replace(result.smallest->smallest, result.smallest->report);
     }
+    const explore_report report{.invocation = invocation,
+                                .args = args,
+                                .target = target,
+                                .result = result,
+                                .bounds = {frame_of(target, args), plan},
+                                .counterexamples = store.stored_ids(),
+                                .nondeterminism = leak};
     if (args.json) {
-        print(json_text(invocation, target, result, args, plan, scope, store, leak));
+        print_json(report);
+    } else if (leak) {
+        print(in_words(*leak) + "replay: " + run_document(invocation, leak->schedule, "--twice"));
     } else {
-        if (!leak) {
-            print(text_of(invocation, result) + happened_in_words(target.of, result, isolation) +
-                  bounds_in_words(target.base.application, plan, scope) +
-                  tested_in_words(target.of, plan, result.outcome) +
-                  in_words(target.of, result.outcome.occurred, result.outcome.trials));
-        }
-        if (leak)
-            print(in_words(*leak) +
-                  "replay: " + run_document(invocation, leak->schedule, "--twice"));
+        print(format_result(report) + "\n" + format_search(report));
         if (!store.all().empty()) print(closing_line(invocation, store, args.corpus));
     }
     store.warn_if_unsaved();
     if (leak) return exit_code::nondeterministic;
-    return interruptions::came() != 0 ? exit_code::inconclusive
-                                      : exit_code_of(verdict_of(result, args));
+    return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(report.verdict);
 }
 
 }  // namespace

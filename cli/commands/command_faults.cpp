@@ -3,6 +3,7 @@
 #include <optional>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
@@ -18,6 +19,9 @@ struct faults_arguments {
     std::optional<std::string> application;
     bool json = false;
 };
+
+struct fault_report : fault_line {};
+PARTITA_PARTIAL_MESSAGE(fault_report, usage, kind, about)
 
 /// The built-in faults, then the application's.
 std::vector<fault_line> lines_for(const application* application) {
@@ -37,23 +41,14 @@ int print_faults(const session& invocation, const faults_arguments& args) {
         args.application ? value_or_throw(find_application(invocation, *args.application))
                          : nullptr;
     const std::vector<fault_line> all = lines_for(chosen);
-    std::vector<std::string> objects;
-    std::size_t widest = 0;
-    for (const fault_line& each : all) {
-        widest = std::max(widest, each.usage.size());
-        objects.push_back(json_object{}
-                              .text("usage", each.usage)
-                              .text("kind", each.kind)
-                              .text("about", each.about)
-                              .done());
-    }
     if (args.json) {
-        print(json_array(objects) + "\n");
+        print_json(reports_on<fault_report>(all));
         return exit_code::holds;
     }
     for (const fault_line& each : all) {
-        print(each.usage + std::string(widest + 2 - each.usage.size(), ' ') + each.about +
-              (each.kind.empty() ? "" : " (--kinds " + each.kind + ")") + "\n");
+        const std::string kind = each.kind.empty() ? "" : "(--kinds " + each.kind + ")";
+        print((kind.empty() ? each.usage : padded(each.usage, 50) + kind) + "\n" +
+              hanging("", each.about, 4));
     }
     print(
         "\nMESSAGE  n1 -> n2 commit #1\nEVENT    send|receive MESSAGE, or VERB FILE\n"

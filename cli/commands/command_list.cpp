@@ -1,6 +1,7 @@
 #include <memory>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/json.hpp>
@@ -16,9 +17,7 @@ struct list_arguments {
 };
 
 std::string line(const std::string& name, const std::string& help) {
-    constexpr std::size_t width = 20;
-    const std::string gap(name.size() < width ? width - name.size() : 1, ' ');
-    return "    " + name + gap + help + "\n";
+    return hanging("    " + name, help, 25);
 }
 
 std::string about_parameter(const parameter& declared) {
@@ -50,67 +49,54 @@ std::string declared_in_words(const application& application) {
     return text;
 }
 
-std::string declared_json(const parameter& declared) {
-    return json_object{}
-        .text("name", declared.name)
-        .text("usual", declared.usual)
-        .text("about", declared.about)
-        .raw("choices", json_texts(declared.choices))
-        .done();
+struct parameter_report : parameter {};
+PARTITA_PARTIAL_MESSAGE(parameter_report, name, usual, about, choices)
+
+struct command_report : command_definition {
+    bool random = static_cast<bool>(arguments);
+};
+PARTITA_PARTIAL_MESSAGE(command_report, name, usage, about, on_node, random)
+
+struct custom_fault_report : custom_fault {
+    bool random = static_cast<bool>(words);
+};
+PARTITA_PARTIAL_MESSAGE(custom_fault_report, name, usage, about, random)
+
+struct property_report : property {};
+PARTITA_PARTIAL_MESSAGE(property_report, name, about)
+
+struct condition_report : occurrence {};
+PARTITA_PARTIAL_MESSAGE(condition_report, name, about)
+
+struct node_counts {
+    std::uint64_t least = 0;
+    std::uint64_t most = 0;
+    std::uint64_t usual = 0;
+};
+PARTITA_MESSAGE(node_counts, least, most, usual)
+
+std::vector<std::string> rewrite_names(const application& app) {
+    std::vector<std::string> names;
+    for (const message_rewrite& each : app.rewrites) names.push_back(each.name);
+    return names;
 }
 
-std::string declared_json(const command_definition& declared) {
-    return json_object{}
-        .text("name", declared.name)
-        .text("usage", declared.usage)
-        .text("about", declared.about)
-        .flag("on_node", declared.on_node)
-        .flag("random", static_cast<bool>(declared.arguments))
-        .done();
-}
-
-std::string declared_json(const custom_fault& declared) {
-    return json_object{}
-        .text("name", declared.name)
-        .text("usage", declared.usage)
-        .text("about", declared.about)
-        .flag("random", static_cast<bool>(declared.words))
-        .done();
-}
-
-template <typename List, typename Print>
-std::string json_each(const List& list, const Print& print_one) {
-    std::vector<std::string> values;
-    for (const auto& each : list) values.push_back(print_one(each));
-    return json_array(values);
-}
-
-std::string declared_json(const application& application) {
-    const auto nodes = json_object{}
-                           .number("least", application.nodes_least)
-                           .number("most", application.nodes_most)
-                           .number("usual", application.nodes_usual)
-                           .done();
-    const auto named = [](const auto& each) {
-        return json_object{}.text("name", each.name).text("about", each.about).done();
-    };
-    const auto name_of = [](const message_rewrite& each) { return json_quoted(each.name); };
-    return json_object{}
-        .text("name", application.name)
-        .text("about", application.about)
-        .raw("nodes", nodes)
-        .raw("parameters", json_each(application.parameters,
-                                     [](const auto& each) { return declared_json(each); }))
-        .raw("commands",
-             json_each(application.commands, [](const auto& each) { return declared_json(each); }))
-        .raw("properties", json_each(application.properties, named))
-        .raw("sometimes", json_each(application.occurrences, named))
-        .raw("custom_faults", json_each(application.custom_faults,
-                                        [](const auto& each) { return declared_json(each); }))
-        .raw("rewrites", json_each(application.rewrites, name_of))
-        .flag("worklist", application.annotations != nullptr)
-        .done();
-}
+struct application_report {
+    const application* app = nullptr;
+    std::string name = app->name;
+    std::string about = app->about;
+    node_counts nodes{app->nodes_least, app->nodes_most, app->nodes_usual};
+    std::vector<parameter_report> parameters = reports_on<parameter_report>(app->parameters);
+    std::vector<command_report> commands = reports_on<command_report>(app->commands);
+    std::vector<property_report> properties = reports_on<property_report>(app->properties);
+    std::vector<condition_report> sometimes = reports_on<condition_report>(app->occurrences);
+    std::vector<custom_fault_report> custom_faults =
+        reports_on<custom_fault_report>(app->custom_faults);
+    std::vector<std::string> rewrites = rewrite_names(*app);
+    bool worklist = app->annotations != nullptr;
+};
+PARTITA_PARTIAL_MESSAGE(application_report, name, about, nodes, parameters, commands, properties,
+                        sometimes, custom_faults, rewrites, worklist)
 
 int list(const session& invocation, const list_arguments& args) {
     std::vector<const application*> chosen;
@@ -120,15 +106,14 @@ int list(const session& invocation, const list_arguments& args) {
         for (const application& each : invocation.applications) chosen.push_back(&each);
     }
     if (args.json) {
-        print(json_each(chosen, [](const application* each) { return declared_json(*each); }) +
-              "\n");
+        print_json(reports_on<application_report>(chosen));
         return exit_code::holds;
     }
     if (chosen.size() == 1) {
         print(declared_in_words(*chosen.front()));
         return exit_code::holds;
     }
-    for (const application* each : chosen) print(line(each->name, each->about).substr(4));
+    for (const application* each : chosen) print(hanging(each->name, each->about, 20));
     print("\n" + invocation.program + " list NAME: its commands, properties and parameters\n");
     return exit_code::holds;
 }

@@ -87,20 +87,16 @@ std::string line_of(const regression& regression) {
     return line + "\n" + details_of(regression.done.outcome);
 }
 
-std::string entry_json(const regression& regression) {
-    json_object json;
-    if (!regression.program.empty()) json.text("program", regression.program);
-    if (regression.from.finding) json.text("id", regression.from.finding->id);
-    json.text("name", regression.name)
-        .text("application", regression.from.schedule.application.name);
-    json.text("replay", to_text(regression.done.outcome.fit))
-        .raw("edits", json_texts(regression.done.outcome.edits))
-        .number("neighbours", regression.done.outcome.neighbours);
-    json.text("verdict", to_text(regression.done.outcome.report.verdict));
-    json.raw("violation", json_of(regression.done.outcome.report.violation));
-    json.text("status", to_text(status_of(regression.done)));
-    return json.done();
-}
+struct regression_report : replay_fields {
+    const regression& entry;
+    std::optional<std::string> program = only_if(!entry.program.empty(), entry.program);
+    const std::string* id = entry.from.finding ? &entry.from.finding->id : nullptr;
+    std::string name = entry.name;
+    std::string application = entry.from.schedule.application.name;
+    counterexample_status status = status_of(entry.done);
+};
+PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
+                        neighbours, verdict, violation, status)
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
@@ -243,9 +239,9 @@ int regress(const session& invocation, const regress_arguments& args) {
         write_file(*args.junit, junit_report(cases));
     }
     if (args.json) {
-        std::vector<std::string> entries;
-        for (const regression& each : all) entries.push_back(entry_json(each));
-        print(json_array(entries) + "\n");
+        std::vector<regression_report> reports;
+        for (const regression& each : all) reports.push_back({{each.done.outcome}, each});
+        print_json(reports);
     } else {
         print_text(invocation, all, corpus_file);
     }

@@ -39,26 +39,23 @@ struct told {
     std::optional<nondeterminism> leak;
 };
 
-std::string json_text(const told& answer, bool with_trace) {
-    const replay_outcome& result = answer.done.outcome;
-    json_object json;
-    if (answer.from.finding) json.text("id", answer.from.finding->id);
-    json.text("application", answer.from.schedule.application.name);
-    json.text("replay", to_text(result.fit)).raw("edits", json_texts(result.edits));
-    json.text("verdict", to_text(result.report.verdict))
-        .raw("violation", json_of(result.report.violation));
-    json.text("trace_hash", to_hex(result.report.trace_hash));
-    if (answer.from.finding) {
-        json.text("stored_trace_hash", to_hex(answer.from.finding->trace_hash));
-        json.flag("same_trace", answer.from.finding->trace_hash == result.report.trace_hash);
-    }
-    json.number("neighbours", result.neighbours)
-        .number("trials", result.trials)
-        .raw("schedule", to_json(result.replayed));
-    if (answer.leak) json.raw("nondeterminism", json_of(*answer.leak));
-    if (with_trace && answer.whole) json.raw("trace", json_of(answer.whole->trace));
-    return json.done() + "\n";
-}
+struct replay_report : replay_fields {
+    const told& answer;
+    bool with_trace = false;
+    const std::optional<counterexample>& stored = answer.from.finding;
+    const std::string* id = stored ? &stored->id : nullptr;
+    std::string application = answer.from.schedule.application.name;
+    std::string trace_hash = to_hex(report.trace_hash);
+    std::optional<std::string> stored_trace_hash =
+        stored ? std::optional(to_hex(stored->trace_hash)) : std::nullopt;
+    std::optional<bool> same_trace = only_if(stored.has_value(), stored_trace_hash == trace_hash);
+    const partita::schedule& schedule = answer.done.outcome.replayed;
+    std::optional<cli::nondeterminism> nondeterminism = answer.leak;
+    const partita::trace* trace = with_trace && answer.whole ? &answer.whole->trace : nullptr;
+};
+PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
+                        trace_hash, stored_trace_hash, same_trace, neighbours, trials, schedule,
+                        nondeterminism, trace)
 
 std::string text_of(const told& answer, const replay_arguments& args) {
     std::string text = indented(answer.done.outcome.replayed);
@@ -132,7 +129,8 @@ int replay_one(const session& invocation, const replay_arguments& args) {
     told result = args.here.wanted() ? replay_here(invocation, input, trial, args.here)
                                      : told{input, trial, {}, {}};
     if (!args.here.wanted()) look_closer(result, isolation);
-    print(args.json ? json_text(result, args.trace) : text_of(result, args));
+    const replay_report report{{trial.outcome}, result, args.trace};
+    print(args.json ? as_json(report) + "\n" : text_of(result, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(trial);
     if (code != exit_code::holds && !args.json)
         print(replay_line(invocation, args.target, args.corpus));

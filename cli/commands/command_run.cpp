@@ -33,24 +33,14 @@ struct run_arguments {
     bool no_color = false;
 };
 
-std::string json_text(const subject& target, const outcome& result,
-                      const std::optional<nondeterminism>& leak, bool with_trace) {
-    std::vector<std::string> unmet;
-    for (std::size_t index = 0; index < result.met.size(); ++index) {
-        if (!result.met[index]) unmet.push_back(to_text(target.base.deviations.at(index)));
-    }
-    json_object json;
-    json.text("application", target.of.name).text("verdict", to_text(result.verdict));
-    json.raw("violation", json_of(result.violation)).text("trace_hash", to_hex(result.trace_hash));
-    json.raw("history", json_of(result.history)).number("events", result.counters.events);
-    json.signed_number("virtual_time_ns", result.counters.virtual_time.count());
-    json.raw("not_met", json_texts(unmet)).raw("schedule", to_json(target.base));
-    if (target.story && target.story->has_expectations())
-        json.flag("as_expected", !mismatch(*target.story, result));
-    if (leak) json.raw("nondeterminism", json_of(*leak));
-    if (with_trace) json.raw("trace", json_of(result.trace));
-    return json.done() + "\n";
-}
+struct run_report : outcome_fields {
+    std::optional<bool> as_expected;
+    std::optional<cli::nondeterminism> nondeterminism;
+    std::uint64_t events = result.counters.events;
+    duration virtual_time_ns = result.counters.virtual_time;
+};
+PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history, events,
+                        virtual_time_ns, not_met, schedule, as_expected, nondeterminism, trace)
 
 /// The outcome of a trial without its trace.
 struct course {
@@ -141,9 +131,10 @@ int run(const session& invocation, const run_arguments& args) {
     }
     int code = exit_code_of(result.verdict);
     if (compares) code = mismatch(*target.story, result) ? exit_code::violated : exit_code::holds;
+    const auto as_expected = only_if(compares, code == exit_code::holds);
     if (leak) code = exit_code::nondeterministic;
     if (args.json) {
-        print(json_text(target, result, leak, args.trace));
+        print_json(run_report{{target.base, result, args.trace}, as_expected, leak});
         return code;
     }
     print(target.note);

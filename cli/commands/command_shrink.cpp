@@ -44,20 +44,19 @@ std::string text_of(const schedule& before, const replayed& replay, const shrink
            in_words(result.report.verdict, result.report.violation);
 }
 
-std::string json_text(const schedule& before, const replayed& replay, const shrink_outcome& result,
-                      const std::string& id) {
-    json_object json;
-    json.raw("before", to_json(before)).raw("after", to_json(result.smallest));
-    json.number("faults_before", fault_count(before))
-        .number("faults_after", fault_count(result.smallest));
-    json.number("trials", result.trials).flag("minimal", result.minimal);
-    json.text("verdict", to_text(result.report.verdict))
-        .raw("violation", json_of(result.report.violation));
-    json.text("trace_hash", to_hex(result.report.trace_hash));
-    json.raw("edits", json_texts(replay.outcome.edits));
-    if (!id.empty()) json.text("id", id);
-    return json.done() + "\n";
-}
+struct shrink_report : shrink_outcome {
+    const schedule& before;
+    std::vector<std::string> edits;
+    std::optional<std::string> id{};  ///< if saved
+    schedule after = smallest;
+    std::size_t faults_before = fault_count(before);
+    std::size_t faults_after = fault_count(after);
+    partita::verdict verdict = report.verdict;
+    nullable<partita::violation> violation{report.violation};
+    std::string trace_hash = to_hex(report.trace_hash);
+};
+PARTITA_PARTIAL_MESSAGE(shrink_report, before, after, faults_before, faults_after, trials, minimal,
+                        verdict, violation, trace_hash, edits, id)
 
 int shrink_one(const session& invocation, const shrink_arguments& args) {
     const stored_schedule input = find_schedule(args.target, args.corpus);
@@ -79,17 +78,17 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     options.last_resort = less_in_other_worlds;
     process_runner trials(*baseline.of, {}, isolation);
     const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
-    std::string id;
+    shrink_report report{result, before, baseline.outcome.edits};
     std::string name;
     findings store(*baseline.of, isolation, {args.corpus, args.save, 1, "shrink", {}});
     if (args.save) {
         const counterexample& saved = store.add(result.smallest, result.report);
         store.warn_if_unsaved();
         name = store.name_of(saved).value_or("");
-        if (!name.empty()) id = saved.id;
+        if (!name.empty()) report.id = saved.id;
     }
     if (args.json) {
-        print(json_text(before, baseline, result, id));
+        print_json(report);
     } else {
         print(text_of(before, baseline, result));
         print(name.empty() ? "replay: " + run_document(invocation, result.smallest)

@@ -43,7 +43,7 @@ int show_trace(const session& invocation, const trace_arguments& args) {
     const subject target = find_subject(invocation, args);
     const outcome result = run_isolated(target.of, target.base, isolation_of(args.workers));
     if (args.json) {
-        print(json_of(result.trace) + "\n");
+        print_json(result.trace);
     } else if (args.lines) {
         print(lines_of(result.trace));
     } else {

@@ -4,6 +4,7 @@
 #include <array>
 #include <filesystem>
 
+#include <cli/report/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 
@@ -23,6 +24,25 @@ namespace {
 
 namespace fs = std::filesystem;
 
+struct add_report {
+    bool added = false;
+    std::optional<std::string> id;
+    partita::verdict verdict = partita::verdict::holds;
+};
+PARTITA_MESSAGE(add_report, added, id, verdict)
+
+struct import_report {
+    std::size_t read = 0;
+    std::vector<std::string> added;
+};
+PARTITA_MESSAGE(import_report, read, added)
+
+/// Prints either the report as JSON or the text. Returns the exit code for success.
+int finish(const corpus_action& action, const auto& report, const std::string& text) {
+    print(action.json ? as_json(report) + "\n" : text);
+    return exit_code::holds;
+}
+
 corpus open(const corpus_action& action, corpus::access mode) {
     return value_or_throw(corpus::open(action.file, mode));
 }
@@ -38,7 +58,6 @@ std::string line_of(const corpus& store, const counterexample& each) {
 }
 
 void check(const corpus_filter& filter) {
-    const auto is_digit = [](char character) { return character >= '0' && character <= '9'; };
     const std::string day = filter.before.value_or("2026-12-01").substr(0, 10);
     const bool is_day = day.size() == 10 && day[4] == '-' && day[7] == '-' &&
                         std::count_if(day.begin(), day.end(), is_digit) == 8;
@@ -68,14 +87,8 @@ std::vector<counterexample> chosen(const corpus& store, const corpus_filter& fil
 
 /// Sanitises the application's name, which may contain any character.
 std::string file_name_of(const counterexample& counterexample) {
-    std::string name = counterexample.schedule.application.name;
-    for (char& character : name) {
-        const bool plain =
-            (character >= '0' && character <= '9') || (character >= 'a' && character <= 'z') ||
-            (character >= 'A' && character <= 'Z') || character == '-' || character == '_';
-        if (!plain) character = '_';
-    }
-    return name + "-" + counterexample.id.substr(0, 12) + ".schedule";
+    return as_identifier(counterexample.schedule.application.name, '-') + "-" +
+           counterexample.id.substr(0, 12) + ".schedule";
 }
 
 void make_directory(const fs::path& directory) {
@@ -99,12 +112,7 @@ std::vector<counterexample> readable(const corpus& store, std::size_t* damaged) 
 int list_corpus(const corpus_action& action, const corpus_filter& filter) {
     const corpus store = open(action, corpus::access::read);
     const std::vector<counterexample> all = chosen(store, filter);
-    if (action.json) {
-        std::vector<std::string> entries;
-        for (const counterexample& each : all) entries.push_back(to_json(each));
-        print(json_array(entries) + "\n");
-        return exit_code::holds;
-    }
+    if (action.json) return finish(action, all, "");
     for (const counterexample& each : all) print(line_of(store, each));
     if (all.empty()) print("no counterexamples\n");
     return exit_code::holds;
@@ -112,8 +120,7 @@ int list_corpus(const corpus_action& action, const corpus_filter& filter) {
 
 int show_entry(const corpus_action& action, const std::string& id) {
     const counterexample found = value_or_throw(open(action, corpus::access::read).find(id));
-    print(action.json ? to_json(found) + "\n" : to_text(found));
-    return exit_code::holds;
+    return finish(action, found, to_text(found));
 }
 
 int export_entries(const corpus_action& action, const std::string& id,
@@ -126,13 +133,9 @@ int export_entries(const corpus_action& action, const std::string& id,
         const fs::path file = fs::path(directory) / file_name_of(each);
         write_file(file, to_text(each));
         written.push_back(file.string());
+        if (!action.json) print(written.back() + "\n");
     }
-    if (action.json) {
-        print(json_object{}.raw("files", json_texts(written)).done() + "\n");
-    } else {
-        for (const std::string& file : written) print(file + "\n");
-    }
-    return exit_code::holds;
+    return finish(action, keyed<std::vector<std::string>>{{"files", written}}, "");
 }
 
 int add_file(const session& invocation, const corpus_action& action, const std::string& file,
@@ -145,29 +148,16 @@ int add_file(const session& invocation, const corpus_action& action, const std::
     process_runner trials(app, {}, isolation);
     value_or_throw(check_message_types(app, input, result, trials));
     if (!action.json) print(note_on_steps(app, read));
-    if (result.verdict == verdict::holds || !result.violation) {
-        print(action.json
-                  ? json_object{}.flag("added", false).text("verdict", "holds").done() + "\n"
-                  : "holds: nothing to keep\n");
-        return exit_code::holds;
-    }
+    if (result.verdict == verdict::holds || !result.violation)
+        return finish(action, add_report{}, "holds: nothing to save\n");
     const counterexample found = make_counterexample(input, result.verdict, *result.violation,
                                                      result.trace_hash, provenance_of("scenario"));
     corpus store = open(action, corpus::access::write);
     const bool fresh = value_or_throw(store.add(found));
-    if (action.json) {
-        print(json_object{}
-                  .flag("added", fresh)
-                  .text("id", found.id)
-                  .text("verdict", to_text(result.verdict))
-                  .done() +
-              "\n");
-    } else {
-        print(in_words(app, result, input) + (fresh ? "added " : "already there: ") +
-              short_id(store, found.id) + "\n" +
-              replay_line(invocation, short_id(store, found.id), action.file));
-    }
-    return exit_code::holds;
+    const std::string name = short_id(store, found.id);
+    return finish(action, add_report{fresh, found.id, result.verdict},
+                  in_words(app, result, input) + (fresh ? "added " : "already saved: ") + name +
+                      "\n" + replay_line(invocation, name, action.file));
 }
 
 int remove_entries(const corpus_action& action, const std::string& id,
@@ -188,9 +178,8 @@ int remove_entries(const corpus_action& action, const std::string& id,
         value_or_throw(store.remove(each));
         if (!action.json) print("removed " + each + "\n");
     }
-    if (action.json) print(json_object{}.raw("removed", json_texts(ids)).done() + "\n");
-    if (ids.empty() && !action.json) print("no such counterexamples\n");
-    return exit_code::holds;
+    return finish(action, keyed<std::vector<std::string>>{{"removed", ids}},
+                  ids.empty() ? "no such counterexamples\n" : "");
 }
 
 int import_files(const corpus_action& action, const std::vector<std::string>& files) {
@@ -202,21 +191,15 @@ int import_files(const corpus_action& action, const std::vector<std::string>& fi
     for (const counterexample& each : read) {
         if (value_or_throw(store.add(each))) fresh.push_back(each.id);
     }
-    if (action.json) {
-        print(json_object{}.number("read", read.size()).raw("added", json_texts(fresh)).done() +
-              "\n");
-    } else {
-        print(std::to_string(fresh.size()) + " of " + std::to_string(read.size()) + " were new\n");
-    }
-    return exit_code::holds;
+    return finish(action, import_report{read.size(), fresh},
+                  grouped(fresh.size()) + " of " + grouped(read.size()) + " were new\n");
 }
 
 int merge_corpus(const corpus_action& action, const std::string& other) {
     corpus store = open(action, corpus::access::write);
     const std::size_t fresh = value_or_throw(store.merge(other));
-    print(action.json ? json_object{}.number("added", fresh).done() + "\n"
-                      : counted(fresh, "new counterexample") + "\n");
-    return exit_code::holds;
+    return finish(action, keyed<std::size_t>{{"added", fresh}},
+                  counted(fresh, "new counterexample") + "\n");
 }
 
 }  // namespace partita::cli

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include <cli/report/json_report.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 
@@ -13,20 +14,30 @@ namespace {
 
 using node_set = std::set<node_id>;
 
-std::vector<std::string> names_of(const node_set& nodes) {
-    std::vector<std::string> names;
-    for (const node_id each : nodes) names.push_back(each.name());
-    return names;
-}
+struct view_report {
+    const member_view& view;
+    node_id node = view.node;
+    std::string address = view.address;
+    node_set members{view.members.begin(), view.members.end()};
+    node_set connected{view.connected.begin(), view.connected.end()};
+};
+PARTITA_PARTIAL_MESSAGE(view_report, node, address, members, connected)
+
+struct graph_report {
+    const cluster_view& cluster;
+    const std::vector<graph_finding>& findings;
+    std::vector<view_report> nodes = reports_on<view_report>(cluster.views);
+    node_set silent{cluster.silent.begin(), cluster.silent.end()};
+};
+PARTITA_PARTIAL_MESSAGE(graph_report, nodes, silent, findings)
 
 /// An abbreviated list: `n2 n3 n4 n5 n6 n7 n8 n9 and 91 more`.
 std::string some_of(const node_set& nodes) {
     constexpr std::size_t most = 8;
-    std::vector<std::string> names = names_of(nodes);
-    const std::size_t count = names.size();
-    if (count <= most) return joined(names, " ");
-    names.resize(most);
-    return joined(names, " ") + " and " + std::to_string(count - most) + " more";
+    if (nodes.size() <= most) return joined_names(nodes, &node_id::name, " ");
+    const node_set first(nodes.begin(), std::next(nodes.begin(), most));
+    return joined_names(first, &node_id::name, " ") + " and " +
+           std::to_string(nodes.size() - most) + " more";
 }
 
 /// Connections between the nodes that answered, directed from sender to receiver.
@@ -237,31 +248,7 @@ std::string graph_dot(const cluster_view& cluster) {
 }
 
 std::string graph_json(const cluster_view& cluster, const std::vector<graph_finding>& findings) {
-    const auto names = [](const std::vector<node_id>& nodes) {
-        return json_texts(names_of({nodes.begin(), nodes.end()}));
-    };
-    std::vector<std::string> nodes;
-    for (const member_view& each : cluster.views) {
-        nodes.push_back(json_object{}
-                            .text("node", each.node.name())
-                            .text("address", each.address)
-                            .raw("members", names(each.members))
-                            .raw("connected", names(each.connected))
-                            .done());
-    }
-    std::vector<std::string> found;
-    for (const graph_finding& each : findings) {
-        found.push_back(json_object{}
-                            .text("kind", each.kind)
-                            .text("node", each.node)
-                            .text("explanation", each.explanation)
-                            .done());
-    }
-    return json_object{}
-        .raw("nodes", json_array(nodes))
-        .raw("silent", names(cluster.silent))
-        .raw("findings", json_array(found))
-        .done();
+    return as_json(graph_report{cluster, findings});
 }
 
 }  // namespace partita::cli

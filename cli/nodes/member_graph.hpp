@@ -36,6 +36,7 @@ struct graph_finding {
     std::string node;         ///< for `apart`, the first node of the component
     std::string explanation;  ///< a line
 };
+PARTITA_MESSAGE(graph_finding, kind, node, explanation)
 /// Returns no findings if all nodes answer, the graph is connected, both ends know each connection,
 /// and every view that should be complete is.
 [[nodiscard]] std::vector<graph_finding> findings_in(const cluster_view&);

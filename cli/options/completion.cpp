@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <cli/report/layout.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {
@@ -39,18 +40,6 @@ std::string words_at(const place& position, const names& applications) {
     }
     for (const command_tree::flag& flag : position.tree->flags) add(flag.name);
     return words;
-}
-
-/// Derives a shell function name from a file name, which may contain anything.
-std::string function_name(const std::string& program) {
-    std::string name = "_" + program;
-    for (char& character : name) {
-        const bool plain = (character >= '0' && character <= '9') ||
-                           (character >= 'a' && character <= 'z') ||
-                           (character >= 'A' && character <= 'Z');
-        if (!plain) character = '_';
-    }
-    return name;
 }
 
 /// `case` branches that follow the words typed so far to a place.
@@ -108,7 +97,7 @@ std::string fish_condition(const place& position) {
 std::string bash_completion(const std::string& program, const command_tree& tree,
                             const names& applications) {
     const auto all = places_in(tree);
-    const std::string function = function_name(program);
+    const std::string function = as_identifier("_" + program);
     return function +
            "() {\n"
            "    local current=\"${COMP_WORDS[COMP_CWORD]}\" place=\"\" candidates=\"\" at\n"
@@ -133,7 +122,7 @@ std::string bash_completion(const std::string& program, const command_tree& tree
 std::string zsh_completion(const std::string& program, const command_tree& tree,
                            const names& applications) {
     const auto all = places_in(tree);
-    const std::string function = function_name(program);
+    const std::string function = as_identifier("_" + program);
     return "#compdef " + shell_line({program}) + "\n" + function +
            "() {\n"
            "    local place=\"\" candidates=\"\" at\n"

@@ -208,23 +208,24 @@ std::string in_words(const trial_frame& frame) {
     return text;
 }
 
-std::string json_of(const fault_plan& plan, const trial_frame& frame) {
-    json_object kinds;
+keyed<kind_bounds> bounds_by_kind(const fault_plan& plan) {
+    keyed<kind_bounds> kinds;
     for (const fault_kind kind : kinds_of(plan)) {
-        json_object one;
-        plan.most_of(kind) == fault_plan::unbounded ? one.raw("most", "null")
-                                                    : one.number("most", plan.most_of(kind));
+        const auto most = only_if(plan.most_of(kind) != fault_plan::unbounded, plan.most_of(kind));
         std::vector<std::string> sizes;
         for (const duration each : plan.sizes_of(kind)) sizes.push_back(partita::in_words(each));
         if (plan.reverses(kind)) sizes = {"until an event"};
-        if (!sizes.empty()) one.raw("sizes", json_texts(sizes));
-        kinds.raw(to_text(kind), one.done());
+        kinds.emplace_back(to_text(kind), kind_bounds{{most}, only_if(!sizes.empty(), sizes)});
     }
-    json_object json;
-    json.raw("kinds", kinds.done()).number("nodes", frame.nodes).text("commands", frame.commands);
-    plan.tolerance == fault_plan::unbounded ? json.raw("tolerance", "null")
-                                            : json.number("tolerance", plan.tolerance);
-    return json.flag("membership", !frame.overlay || frame.membership).done();
+    return kinds;
+}
+
+std::vector<std::string> bound_lines(const fault_plan& plan, const std::string& qualifier) {
+    std::vector<std::string> lines;
+    for (const fault_kind kind : kinds_of(plan)) lines.push_back(in_words(plan, kind));
+    if (limits_nodes(plan))
+        lines.push_back("faulty nodes <= " + std::to_string(plan.tolerance) + qualifier);
+    return lines;
 }
 
 bool names(const plan_options& options, fault_kind kind) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include <cli/report/json_report.hpp>
 #include <partita/faults/plan.hpp>
 
 #include <cli/options/declaration.hpp>
@@ -54,8 +55,26 @@ struct trial_frame {
 };
 /// `3 nodes, 1 command`.
 [[nodiscard]] std::string in_words(const trial_frame&);
-/// All bounds of a search, as an object.
-[[nodiscard]] std::string json_of(const fault_plan&, const trial_frame&);
+struct kind_bounds {
+    nullable<std::uint32_t> most;  ///< null if unbounded
+    std::optional<std::vector<std::string>> sizes;
+};
+PARTITA_MESSAGE(kind_bounds, most, sizes)
+[[nodiscard]] keyed<kind_bounds> bounds_by_kind(const fault_plan&);
+
+/// All bounds of a search.
+struct bounds_report : trial_frame {
+    const fault_plan& plan;
+    keyed<kind_bounds> kinds = bounds_by_kind(plan);
+    nullable<std::uint32_t> tolerance{
+        only_if(plan.tolerance != fault_plan::unbounded, plan.tolerance)};
+    bool membership = !overlay || trial_frame::membership;
+};
+PARTITA_PARTIAL_MESSAGE(bounds_report, kinds, nodes, commands, tolerance, membership)
+
+/// One line per fault kind, then one for the bound on faulty nodes, which ends in `qualifier`.
+[[nodiscard]] std::vector<std::string> bound_lines(const fault_plan&,
+                                                   const std::string& qualifier = "");
 /// The kinds that a plan allows.
 [[nodiscard]] std::vector<fault_kind> kinds_of(const fault_plan&);
 

@@ -13,8 +13,7 @@ replayed stale(const stored_schedule& input, std::string reason) {
     result.outcome.fit = replay_fit::stale;
     result.outcome.replayed = input.schedule;
     result.outcome.report.verdict = verdict::inconclusive;
-    result.outcome.edits = {reason};
-    result.why_stale = std::move(reason);
+    result.outcome.edits = {std::move(reason)};
     return result;
 }
 

@@ -3,7 +3,9 @@
 #include <optional>
 #include <string>
 
+#include <cli/report/json_report.hpp>
 #include <partita/schedules/replay.hpp>
+#include <partita/workers/messages.hpp>
 
 #include <cli/options/schedule_source.hpp>
 #include <cli/report/session.hpp>
@@ -16,7 +18,6 @@ struct replayed {
     std::optional<application> of;  ///< empty if the program lacks the application
     replay_outcome outcome;
     std::string note;        ///< see note_on_steps()
-    std::string why_stale;   ///< set if it needs something the program no longer has
     bool otherwise = false;  ///< it fails with a different violation
 
     /// Whether it is not stale and has any violation.
@@ -24,6 +25,13 @@ struct replayed {
         return outcome.fit != replay_fit::stale && outcome.report.verdict == verdict::violated;
     }
     [[nodiscard]] bool is_stale() const { return outcome.fit == replay_fit::stale; }
+};
+
+/// The base of the reports on a replay.
+struct replay_fields : replay_outcome {
+    replay_fit replay = fit;
+    partita::verdict verdict = report.verdict;
+    nullable<partita::violation> violation{report.violation};
 };
 
 /// Replays a schedule against the property it was stored for. If it names something the program

@@ -1,5 +1,6 @@
 #include <cli/options/reproduction.hpp>
 
+#include <cli/report/json_report.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/trial_options.hpp>
@@ -42,13 +43,13 @@ std::string in_words(const nondeterminism& leak) {
            "\n  other: " + leak.where.second + "\nin the schedule\n" + indented(leak.schedule);
 }
 
-std::string json_of(const nondeterminism& leak) {
-    return json_object{}
-        .number("event", leak.where.event)
-        .text("first", leak.where.first)
-        .text("second", leak.where.second)
-        .raw("schedule", to_json(leak.schedule))
-        .done();
+struct divergence_report : divergence {
+    const partita::schedule& schedule;
+};
+PARTITA_PARTIAL_MESSAGE(divergence_report, event, first, second, schedule)
+
+std::string to_json(const nondeterminism& leak) {
+    return as_json(divergence_report{leak.where, leak.schedule});
 }
 
 }  // namespace partita::cli

@@ -5,6 +5,7 @@
 
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/schedule.hpp>
+#include <partita/workers/messages.hpp>
 
 #include <cli/report/session.hpp>
 #include <partita/workers/isolation.hpp>
@@ -27,6 +28,6 @@ namespace partita::cli {
 
 /// Explains exit code 3: the schedule, and where its two runs diverge.
 [[nodiscard]] std::string in_words(const nondeterminism&);
-[[nodiscard]] std::string json_of(const nondeterminism&);
+[[nodiscard]] std::string to_json(const nondeterminism&);
 
 }  // namespace partita::cli

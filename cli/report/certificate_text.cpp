@@ -10,10 +10,6 @@
 namespace partita::cli {
 namespace {
 
-std::string bound_of(const certificate& result, const certificate_frame& frame) {
-    return result.bound.empty() ? frame.bound : frame.bound + "; " + result.bound;
-}
-
 std::string right(const std::string& text, std::size_t width) {
     return std::string(width - std::min(width, text.size()), ' ') + text;
 }
@@ -35,16 +31,6 @@ std::string table_by_decisions(const certificate& result, const certificate_fram
         text += "\n";
     }
     return text;
-}
-
-/// Formats one field; empty if `text` is empty.
-std::string field(const std::string& name, const std::string& text) {
-    constexpr std::size_t indent = 11;
-    return text.empty() ? "" : hanging(name, text, indent);
-}
-
-bool goes_by_deviations(const certificate_frame& frame) {
-    return frame.space == "dynamic" || frame.space == "static";
 }
 
 std::string explored(const certificate& result, const certificate_frame& frame) {
@@ -74,7 +60,7 @@ std::string explored(const certificate& result, const certificate_frame& frame) 
 std::string next_bound(const certificate& result, const certificate_frame& frame) {
     const std::size_t next = std::size_t{result.deviations_completed} + 1;
     const std::uint64_t tried = count_at(result.by_decisions, next);
-    if (!goes_by_deviations(frame) || (result.deviations_next == 0 && tried == 0)) return "";
+    if (!frame.is_by_deviations() || (result.deviations_next == 0 && tried == 0)) return "";
     std::string text = counted(next, "deviation") + ": ";
     // Longer waits add schedules beyond the estimate.
     if (result.deviations_next <= tried)
@@ -89,18 +75,17 @@ std::string next_bound(const certificate& result, const certificate_frame& frame
 }
 
 /// Lists what the reductions skipped.
-std::string left_out(const certificate& result) {
-    std::string text;
+std::vector<std::string> left_out(const certificate& result) {
+    std::vector<std::string> lines;
     const auto add = [&](std::uint64_t count, const char* noun, const char* reason) {
-        if (count != 0)
-            text += field(text.empty() ? "left out" : "", counted(count, noun) + reason);
+        if (count != 0) lines.push_back(counted(count, noun) + reason);
     };
     add(result.symmetric, "schedule", " that alike nodes make equal to another");
     add(result.commuting, "order", " that made no difference");
     add(result.unobservable, "fault", " without an observable effect");
     add(result.uncontested, "wait", " at nodes with one sender");
     add(result.vain, "trial", " in which a wait led to no new order");
-    return text;
+    return lines;
 }
 
 std::string longest_trial(const certificate& result) {
@@ -112,30 +97,6 @@ std::string longest_trial(const certificate& result) {
 }
 
 }  // namespace
-
-std::string hanging(std::string name, const std::string& text, std::size_t indent) {
-    constexpr std::size_t columns = 80;
-    std::string lines;
-    std::string line = std::move(name);
-    line.resize(std::max(indent, line.size() + 2), ' ');
-    bool is_first = true;
-    for (const std::string& word : words_in(text)) {
-        if (!is_first && line.size() + 1 + word.size() > columns) {
-            lines += line + "\n";
-            line.assign(indent, ' ');
-            is_first = true;
-        }
-        line += (is_first ? "" : " ") + word;
-        is_first = false;
-    }
-    return lines + line + "\n";
-}
-
-std::string fields(const std::string& name, const std::vector<std::string>& lines) {
-    std::string text;
-    for (const std::string& each : lines) text += field(text.empty() ? name : "", each);
-    return text;
-}
 
 std::string passed_and_failed(const certificate& result) {
     return std::to_string(result.passed) + " passed, " + std::to_string(result.failed) + " failed";
@@ -152,49 +113,17 @@ std::string headline(const certificate& result) {
 }
 
 std::string in_words(const certificate& result, const certificate_frame& frame) {
-    std::string text = field("searched", frame.searched);
+    std::string text = fields("searched", {frame.searched});
     text += fields("faults", frame.faults);
-    text += field("not tried", frame.not_tried);
-    text += field("coverage", explored(result, frame));
-    text += field("next", next_bound(result, frame));
-    text += left_out(result);
-    text += field("trials",
-                  "up to " + longest_trial(result) + "; settle_max " + to_text(frame.settle_max));
-    text +=
-        field("no crash", frame.never_crashed.empty() ? "" : "at " + joined(frame.never_crashed));
+    text += fields("not tried", {frame.not_tried});
+    text += fields("coverage", {explored(result, frame)});
+    text += fields("next", {next_bound(result, frame)});
+    text += fields("left out", left_out(result));
+    text += fields(
+        "trials", {"up to " + longest_trial(result) + "; settle_max " + to_text(frame.settle_max)});
+    if (!frame.never_crashed.empty())
+        text += fields("no crash", {"at " + joined(frame.never_crashed)});
     return text + table_by_decisions(result, frame);
-}
-
-void add_counts(json_object& json, const certificate& result, const certificate_frame& frame) {
-    json.number("schedules", result.schedules).number("executions", result.executions);
-    json.number("failing", result.failing).number("minimal", result.minimal);
-    json.number("passed", result.passed).number("failed", result.failed);
-    json.number("pruned", result.pruned).number("inconclusive", result.inconclusive);
-    json.number("symmetric", result.symmetric).number("commuting", result.commuting);
-    json.number("unobservable", result.unobservable).number("vain", result.vain);
-    json.number("uncontested", result.uncontested).text("not_tried", frame.not_tried);
-    json.number("trials", result.trials)
-        .flag("complete", result.complete && !frame.limited)
-        .text("bound", bound_of(result, frame));
-    if (goes_by_deviations(frame)) {
-        json.number("deviations_completed", result.deviations_completed);
-        json.number("deviations_next", result.deviations_next);
-    }
-    json.signed_number("virtual_time_max_ns", result.virtual_time_max.count());
-    json.number("overlapping_max", result.overlapping_max);
-    json.raw("never_crashed", json_texts(frame.never_crashed));
-    json.raw("by_omissions", json_numbers(result.by_decisions));
-    json.raw("failing_by_omissions", json_numbers(result.failing_by_decisions));
-    json.raw("minimal_by_omissions", json_numbers(result.minimal_by_decisions));
-}
-
-std::string json_of_counts(const certificate& result) {
-    return json_object{}
-        .number("schedules", result.schedules)
-        .number("passed", result.passed)
-        .number("failed", result.failed)
-        .number("pruned", result.pruned)
-        .done();
 }
 
 }  // namespace partita::cli

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include <cli/report/json_report.hpp>
 #include <partita/schedules/search.hpp>
 
 #include <partita/text/json.hpp>
@@ -23,10 +24,31 @@ struct certificate_frame {
     double trials_per_second = 0;             ///< 0: not known
     std::vector<std::string> never_crashed;   ///< kinds of events: `receive commit`
     std::chrono::nanoseconds settle_max{0};
+
+    /// Whether the search tries schedules in order of their number of deviations.
+    [[nodiscard]] bool is_by_deviations() const { return space == "dynamic" || space == "static"; }
 };
 
-/// Formats `name  text`, wrapped at 80 columns with a hanging indent.
-[[nodiscard]] std::string hanging(std::string name, const std::string& text, std::size_t indent);
+struct certificate_report : certificate {
+    const certificate_frame& frame;
+    std::string not_tried = frame.not_tried;
+    bool complete = certificate::complete && !frame.limited;
+    std::string bound = frame.bound + (certificate::bound.empty() ? "" : "; ") + certificate::bound;
+    std::optional<std::uint32_t> deviations_completed =
+        only_if(frame.is_by_deviations(), certificate::deviations_completed);
+    std::optional<std::uint64_t> deviations_next =
+        only_if(frame.is_by_deviations(), certificate::deviations_next);
+    duration virtual_time_max_ns = virtual_time_max;
+    std::vector<std::string> never_crashed = frame.never_crashed;
+    std::vector<std::uint64_t> by_omissions = by_decisions;
+    std::vector<std::uint64_t> failing_by_omissions = failing_by_decisions;
+    std::vector<std::uint64_t> minimal_by_omissions = minimal_by_decisions;
+};
+PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, minimal, passed, failed,
+                        pruned, inconclusive, symmetric, commuting, unobservable, vain, uncontested,
+                        not_tried, trials, complete, bound, deviations_completed, deviations_next,
+                        virtual_time_max_ns, overlapping_max, never_crashed, by_omissions,
+                        failing_by_omissions, minimal_by_omissions)
 
 /// `violated: 4,096 schedules, 53 executions, 56 failing, 3 minimal`.
 [[nodiscard]] std::string headline(const certificate&);
@@ -35,12 +57,5 @@ struct certificate_frame {
 [[nodiscard]] std::string in_words(const certificate&, const certificate_frame&);
 /// `6 passed, 1 failed`.
 [[nodiscard]] std::string passed_and_failed(const certificate&);
-
-/// Adds the counts as members of the object.
-void add_counts(json_object&, const certificate&, const certificate_frame&);
-/// The short form: passed, failed, pruned, schedules.
-[[nodiscard]] std::string json_of_counts(const certificate&);
-/// Formats certificate lines and labels the first with `name`. Skips empty lines.
-[[nodiscard]] std::string fields(const std::string& name, const std::vector<std::string>& lines);
 
 }  // namespace partita::cli

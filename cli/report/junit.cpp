@@ -7,6 +7,7 @@
 
 #include <pugixml.hpp>
 
+#include <cli/report/layout.hpp>
 #include <partita/text/utf8.hpp>
 
 namespace partita::cli {
@@ -35,17 +36,11 @@ void set(pugi::xml_node element, const char* name, const std::string& value) {
     element.append_attribute(name) = characters_of(value).c_str();
 }
 
-void set_time(pugi::xml_node element, double seconds) {
-    char digits[32];
-    std::snprintf(digits, sizeof digits, "%.3f", seconds);
-    set(element, "time", digits);
-}
-
 void add_case(pugi::xml_node suite, const junit_case& test) {
     pugi::xml_node element = suite.append_child("testcase");
     set(element, "name", test.name);
     set(element, "classname", test.application);
-    set_time(element, test.seconds);
+    set(element, "time", with_decimals(test.seconds, 3));
     if (test.ended == junit_case::result::passed) return;
     const bool failed = test.ended == junit_case::result::failed;
     pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
@@ -55,8 +50,7 @@ void add_case(pugi::xml_node suite, const junit_case& test) {
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {
     const auto count = [&](junit_case::result ended) {
-        return std::to_string(std::count_if(
-            all.begin(), all.end(), [&](const junit_case& each) { return each.ended == ended; }));
+        return std::to_string(std::ranges::count(all, ended, &junit_case::ended));
     };
     double seconds = 0;
     for (const junit_case& each : all) seconds += each.seconds;
@@ -64,7 +58,7 @@ void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {
     set(element, "failures", count(junit_case::result::failed));
     set(element, "errors", "0");
     set(element, "skipped", count(junit_case::result::skipped));
-    set_time(element, seconds);
+    set(element, "time", with_decimals(seconds, 3));
 }
 
 }  // namespace

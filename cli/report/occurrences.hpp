@@ -9,13 +9,15 @@
 /// Reports in how many trials each `sometimes` condition occurred.
 namespace partita::cli {
 
-/// One line per condition: `sometimes read-repaired: in 1,204 of 10,000 trials` or `sometimes
-/// handed-over: NEVER in 10,000 trials (about)`.
-[[nodiscard]] std::string in_words(const application&, const std::vector<std::uint64_t>& occurred,
-                                   std::uint64_t trials);
-/// `[{"name": .., "about": .., "trials": ..}]`.
-[[nodiscard]] std::string json_of_occurrences(const application&,
-                                              const std::vector<std::uint64_t>& occurred);
-[[nodiscard]] bool some_never(const std::vector<std::uint64_t>& occurred);
+struct occurrence_report : occurrence {
+    std::uint64_t trials = 0;
+};
+PARTITA_PARTIAL_MESSAGE(occurrence_report, name, about, trials)
+
+[[nodiscard]] std::vector<occurrence_report> occurrences_of(
+    const application&, const std::vector<std::uint64_t>& counts);
+/// One line per condition: `sometimes read-repaired: in 1,204 of 10,000 trials`.
+[[nodiscard]] std::string format_occurrences(const std::vector<occurrence_report>&,
+                                             std::uint64_t trials);
 
 }  // namespace partita::cli

@@ -27,32 +27,6 @@ std::string milliseconds(duration time) {
     return digits;
 }
 
-std::string event_json(const trace& trace, const traced_event& event) {
-    json_object json;
-    json.number("id", event.id.value);
-    json.signed_number("at_ns", event.at.time_since_epoch().count());
-    json.text("node", event.node.name()).text("kind", to_text(event.kind));
-    json.number("cause", event.cause.value);
-    if (event.type != nullptr) {
-        json.text("type", event.type->name).text("message", trace.message_text(event));
-        json.text("source", event.source.node.name());
-        json.text("destination", event.destination.node.name());
-        if (!event.channel.name.empty()) json.text("channel", event.channel.name);
-        if (event.ordinal != 0) json.number("ordinal", event.ordinal);
-    }
-    if (event.text_size != 0) json.text("text", trace.text(event));
-    return json.done();
-}
-
-std::string operation_json(const operation& operation) {
-    return json_object{}
-        .text("command", to_text(operation.command))
-        .text("response", to_text(operation.response))
-        .signed_number("invoked_ns", operation.invoked.time_since_epoch().count())
-        .signed_number("responded_ns", operation.responded.time_since_epoch().count())
-        .done();
-}
-
 /// The event that decided the verdict.
 std::uint64_t decisive_event(const outcome& outcome) {
     std::uint64_t position = 0;
@@ -191,25 +165,12 @@ std::string indented(const schedule& input) {
     return text;
 }
 
-std::string json_of(const std::optional<violation>& problem) {
-    if (!problem) return "null";
-    return json_object{}
-        .text("property", problem->property)
-        .text("kind", problem->kind)
-        .text("explanation", problem->explanation)
-        .done();
-}
-
-std::string json_of(const history& all) {
-    std::vector<std::string> operations;
-    for (const operation& each : all) operations.push_back(operation_json(each));
-    return json_array(operations);
-}
-
-std::string json_of(const trace& trace) {
-    std::vector<std::string> events;
-    for (const traced_event& each : trace.events()) events.push_back(event_json(trace, each));
-    return json_array(events);
+std::vector<std::string> unmet_deviations(const outcome& result, const schedule& input) {
+    std::vector<std::string> lines;
+    for (std::size_t index = 0; index < result.met.size(); ++index) {
+        if (!result.met[index]) lines.push_back(to_text(input.deviations.at(index)));
+    }
+    return lines;
 }
 
 std::string table_of(const application& application, const schedule& input, const outcome& result,

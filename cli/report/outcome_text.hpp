@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include <cli/report/json_report.hpp>
 #include <partita/sim/trace_table.hpp>
 #include <partita/trials/run.hpp>
 
@@ -22,11 +23,21 @@ namespace partita::cli {
 /// The schedule in its text form, indented.
 [[nodiscard]] std::string indented(const schedule&);
 
-/// `null`, or the violation as an object.
-[[nodiscard]] std::string json_of(const std::optional<violation>&);
-[[nodiscard]] std::string json_of(const history&);
-/// The events of a trace as an array.
-[[nodiscard]] std::string json_of(const trace&);
+[[nodiscard]] std::vector<std::string> unmet_deviations(const outcome&, const schedule&);
+
+/// The base of the reports on one trial.
+struct outcome_fields {
+    const partita::schedule& schedule;
+    const outcome& result;
+    bool with_trace = false;
+    std::string application = schedule.application.name;
+    partita::verdict verdict = result.verdict;
+    nullable<partita::violation> violation{result.violation};
+    std::string trace_hash = to_hex(result.trace_hash);
+    const partita::history& history = result.history;
+    std::vector<std::string> not_met = unmet_deviations(result, schedule);
+    const partita::trace* trace = with_trace ? &result.trace : nullptr;
+};
 
 /// Formats the trace as a table and marks the events that explain the verdict. Unless `all` is set,
 /// the table ends where the verdict became certain.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/json.hpp>
 
@@ -22,16 +23,25 @@ std::string bar(const progress& status) {
     return "[" + std::string(filled, '#') + std::string(bar_width - filled, ' ') + "] ";
 }
 
-double rate_of(const progress& status, double seconds) {
-    return seconds > 0 ? static_cast<double>(status.trials) / seconds : 0;
-}
+/// The fields that only a search in order of deviations reports.
+struct depth_report : progress {};
+PARTITA_PARTIAL_MESSAGE(depth_report, deviations_completed, deviations_next, deviations_next_tried)
 
-std::optional<double> seconds_left(const progress& status, double seconds) {
-    const double rate = rate_of(status, seconds);
-    if (!status.trials_total || rate <= 0 || *status.trials_total < status.trials)
-        return std::nullopt;
-    return static_cast<double>(*status.trials_total - status.trials) / rate;
-}
+struct progress_report : progress {
+    double seconds = 0;
+    double trials_per_second = seconds > 0 ? static_cast<double>(trials) / seconds : 0;
+    flattened<depth_report> depth{
+        report_on<depth_report>(deviations_next + deviations_completed != 0 ? this : nullptr)};
+    std::optional<double> seconds_left =
+        only_if(trials_per_second > 0 && trials_total >= trials,
+                seconds_for(trials_total.value_or(trials) - trials));
+
+    [[nodiscard]] double seconds_for(std::uint64_t count) const {
+        return static_cast<double>(count) / trials_per_second;
+    }
+};
+PARTITA_PARTIAL_MESSAGE(progress_report, trials, failing, decisions, seconds, trials_per_second,
+                        depth, trials_total, seconds_left)
 
 constexpr double long_search = 10;  // seconds
 constexpr std::uint64_t trials_for_rate = 100;
@@ -53,16 +63,19 @@ std::string about(double seconds) {
     return grouped(static_cast<std::uint64_t>(seconds * 1'000 + 0.5)) + " ms";
 }
 
-std::string completed_line(const progress& status, double seconds) {
+/// `2 deviations: all tried after 12 s, 3 failing; 3 deviations: about 45,000 schedules, 2 min`.
+static std::string completed_line(const progress_report& status) {
     std::string line = counted(status.deviations_completed, "deviation") + ": all tried after " +
-                       about(seconds) + ", " + grouped(status.failing) + " failing";
+                       about(status.seconds) + ", " + grouped(status.failing) + " failing";
     if (status.deviations_next == 0) return line;
-    const double next = static_cast<double>(status.deviations_next) / rate_of(status, seconds);
     return line + "; " + counted(status.deviations_completed + 1, "deviation") + ": about " +
-           grouped(status.deviations_next) + " schedules, " + about(next);
+           grouped(status.deviations_next) + " schedules, " +
+           about(status.seconds_for(status.deviations_next));
 }
 
-std::string progress_line(const progress& status, double seconds, std::size_t columns_max) {
+/// `[##### ] 45,000 of 262,144 trials, 12 failing, depth 3, 81,000/s, 3 s left`. The depth is the
+/// number of decisions in the current schedules.
+static std::string progress_line(const progress_report& status, std::size_t columns_max) {
     std::string line = status.trials_total ? bar(status) : "";
     line += grouped(status.trials);
     if (status.trials_total) line += " of " + grouped(*status.trials_total);
@@ -73,26 +86,11 @@ std::string progress_line(const progress& status, double seconds, std::size_t co
                             static_cast<double>(status.deviations_next);
         line += " (" + std::to_string(static_cast<int>(100 * part)) + " %)";
     }
-    line += ", " + grouped(static_cast<std::uint64_t>(rate_of(status, seconds))) + "/s";
-    if (const auto left = seconds_left(status, seconds))
+    line += ", " + grouped(static_cast<std::uint64_t>(status.trials_per_second)) + "/s";
+    if (const auto left = status.seconds_left)
         line += ", " + grouped(static_cast<std::uint64_t>(*left + 0.5)) + " s left";
     line.resize(std::min(line.size(), columns_max));
     return line;
-}
-
-std::string progress_json(const progress& status, double seconds) {
-    json_object json;
-    json.number("trials", status.trials).number("failing", status.failing);
-    json.number("decisions", status.decisions).real("seconds", seconds);
-    json.real("trials_per_second", rate_of(status, seconds));
-    if (status.deviations_next != 0 || status.deviations_completed != 0) {
-        json.number("deviations_completed", status.deviations_completed);
-        json.number("deviations_next", status.deviations_next);
-        json.number("deviations_next_tried", status.deviations_next_tried);
-    }
-    if (status.trials_total) json.number("trials_total", *status.trials_total);
-    if (const auto left = seconds_left(status, seconds)) json.real("seconds_left", *left);
-    return json.done();
 }
 
 // A short search needs no progress line, but a JSON consumer needs to see that it started.
@@ -110,21 +108,22 @@ progress_bar::~progress_bar() {
 void progress_bar::show_completed(const progress& status) {
     completed_ = status.deviations_completed;
     if (as_json_) due_ = begin_;
-    const double now = seconds();
-    const double next = static_cast<double>(status.deviations_next) / rate_of(status, now);
-    if (!as_line_ || status.trials < trials_for_rate || now + next < long_search) return;
+    const progress_report report{status, seconds()};
+    const double end = report.seconds + report.seconds_for(status.deviations_next);
+    if (!as_line_ || status.trials < trials_for_rate || end < long_search) return;
     if (std::exchange(drawn_, false)) std::cerr << "\r\x1b[K" << std::flush;
-    complain(completed_line(status, now));
+    complain(completed_line(report));
 }
 
 void progress_bar::show(const progress& status) {
     if (status.deviations_completed > completed_) show_completed(status);
     if (!wanted_ || clock::now() < due_) return;
     due_ = clock::now() + refresh;
-    if (as_json_) return complain(progress_json(status, seconds()));
+    const progress_report report{status, seconds()};
+    if (as_json_) return complain(as_json(report));
     drawn_ = true;
-    std::cerr << '\r' << progress_line(status, seconds(), columns_of(STDERR_FILENO, 80) - 1)
-              << "\x1b[K" << std::flush;
+    std::cerr << '\r' << progress_line(report, columns_of(STDERR_FILENO, 80) - 1) << "\x1b[K"
+              << std::flush;
 }
 
 double progress_bar::seconds() const {

@@ -47,15 +47,4 @@ class progress_bar {
 /// Rounds an estimate: `45 ms`, `12 s`, `3 min`, `7 h`, `20 days`.
 [[nodiscard]] std::string about(double seconds);
 
-/// `[##### ] 45,000 of 262,144 trials, 12 failing, depth 3, 81,000/s, 3 s left`, truncated to
-/// `columns_max`. The depth is the number of decisions in the current schedules; `depth 3 (12 %)`
-/// shows how much of that depth is done.
-[[nodiscard]] std::string progress_line(const progress&, double seconds, std::size_t columns_max);
-/// `2 deviations: all tried after 12 s, 3 failing; 3 deviations: about 45,000 schedules, 2 min`.
-[[nodiscard]] std::string completed_line(const progress&, double seconds);
-/// Returns an object with trials, failing, decisions, seconds and trials_per_second. A known total
-/// adds trials_total and seconds_left. A search ordered by deviations adds deviations_completed,
-/// deviations_next and deviations_next_tried.
-[[nodiscard]] std::string progress_json(const progress&, double seconds);
-
 }  // namespace partita::cli

@@ -59,10 +59,20 @@ std::optional<nondeterminism> leak_in(const application& application, const expl
 
 namespace {
 
-constexpr std::array<std::string_view, 3> endings{"ok", "failed", "unknown"};
-constexpr std::array<std::string_view, 8> effects{"lost",    "late",     "doubled", "altered",
-                                                  "crashes", "restarts", "pauses",  "disk faults"};
-constexpr std::size_t of_messages = 4;  // the first effects concern messages
+struct effect_names {
+    const char* key;
+    const char* singular;
+    const char* plural;
+};
+/// In the order of trial_tally::effect.
+constexpr effect_names effects[] = {{"lost", "lost message", "lost messages"},
+                                    {"late", "delayed message", "delayed messages"},
+                                    {"doubled", "duplicated message", "duplicated messages"},
+                                    {"altered", "corrupted message", "corrupted messages"},
+                                    {"crashes", "crash", "crashes"},
+                                    {"restarts", "restart", "restarts"},
+                                    {"pauses", "pause", "pauses"},
+                                    {"disk_faults", "disk fault", "disk faults"}};
 
 constexpr std::uint32_t bit_of(event_kind kind) { return 1U << static_cast<unsigned>(kind); }
 
@@ -132,76 +142,55 @@ bool is_saturated(const explore_outcome& result, const std::vector<std::string>&
            result.last_fresh <= result.trials - result.trials / 10;
 }
 
-std::string joined_counts(std::span<const std::string_view> names,
-                          std::span<const std::uint64_t> counts) {
-    std::string text;
-    for (std::size_t index = 0; index < names.size(); ++index) {
-        if (counts[index] == 0) continue;
-        text +=
-            (text.empty() ? "" : ", ") + grouped(counts[index]) + " " + std::string(names[index]);
-    }
-    return text;
-}
-
 }  // namespace
 
-std::string tested_in_words(const application& application, const fault_plan& plan,
+coverage_report coverage_of(const application& app, const fault_plan& plan,
                             const explore_outcome& result) {
-    const std::vector<std::string> gaps = gaps_of(application, plan, result);
-    std::vector<std::string> commands;
-    std::uint64_t succeeded = 0;
+    coverage_report report;
     for (std::size_t index = 0; index < result.commands.size(); ++index) {
-        const std::string counts = joined_counts(endings, result.commands[index]);
-        succeeded += result.commands[index][0];
-        if (!counts.empty()) commands.push_back(application.commands[index].name + " " + counts);
+        const auto [ok, failed, unknown] = result.commands[index];
+        report.commands.push_back(
+            {app.commands[index].name, {{"ok", ok}, {"failed", failed}, {"unknown", unknown}}});
     }
-    if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
-    const std::span<const std::uint64_t> all(result.effects);
-    const std::string messages =
-        joined_counts(std::span(effects).first(of_messages), all.first(of_messages));
-    const std::string nodes =
-        joined_counts(std::span(effects).subspan(of_messages), all.subspan(of_messages));
-    const std::string trials =
-        "up to " + to_text(std::chrono::ceil<std::chrono::seconds>(result.most.time)) +
-        " of virtual time, " + counted(result.most.clients, "command") + " at a time";
-    const std::string coverage = counted(result.behaviours, "behaviour") +
-                                 ", the last new one in trial " + grouped(result.last_fresh) +
-                                 (is_saturated(result, gaps) ? ": saturated" : ": not saturated");
-    return fields("commands", commands) +
-           fields("injected",
-                  {messages.empty() ? "" : "messages " + messages,
-                   messages.empty() && nodes.empty() ? "nothing into messages, nodes or disks"
-                                                     : nodes}) +
-           fields("trials", {trials}) + fields("coverage", {coverage}) + fields("not tried", gaps);
+    for (std::size_t index = 0; index < std::size(effects); ++index)
+        report.faults.emplace_back(effects[index].key, result.effects[index]);
+    report.behaviours = result.behaviours;
+    report.last_new_behaviour = result.last_fresh;
+    report.virtual_ms_max = result.most.time / std::chrono::milliseconds(1);
+    report.clients_max = result.most.clients;
+    report.not_tried = gaps_of(app, plan, result);
+    report.saturated = is_saturated(result, report.not_tried);
+    return report;
 }
 
-std::string json_of_tested(const application& application, const fault_plan& plan,
-                           const explore_outcome& result) {
-    const std::vector<std::string> gaps = gaps_of(application, plan, result);
-    json_object commands;
-    for (std::size_t index = 0; index < result.commands.size(); ++index) {
-        json_object one;
-        for (std::size_t kind = 0; kind < endings.size(); ++kind)
-            one.number(endings[kind], result.commands[index][kind]);
-        commands.raw(application.commands[index].name, one.done());
+std::string format_coverage(const coverage_report& report) {
+    using namespace std::chrono;
+    std::vector<std::string> commands;
+    std::uint64_t succeeded = 0;
+    for (const auto& [name, responses] : report.commands) {
+        std::vector<std::string> counts;
+        for (const auto& [kind, count] : responses)
+            if (count != 0) counts.push_back(grouped(count) + " " + kind);
+        succeeded += responses.front().second;
+        if (!counts.empty()) commands.push_back(name + " " + joined(counts));
     }
-    json_object faults;
-    for (std::size_t index = 0; index < effects.size(); ++index) {
-        std::string key(effects[index]);
-        std::replace(key.begin(), key.end(), ' ', '_');
-        faults.number(key, result.effects[index]);
+    if (!commands.empty() && succeeded == 0) commands.emplace_back("NONE SUCCEEDED");
+    std::vector<std::string> injected;
+    for (std::size_t index = 0; index < std::size(effects); ++index) {
+        const std::uint64_t count = report.faults[index].second;
+        const char* const noun = count == 1 ? effects[index].singular : effects[index].plural;
+        if (count != 0) injected.push_back(grouped(count) + " " + noun);
     }
-    return json_object{}
-        .raw("commands", commands.done())
-        .raw("faults", faults.done())
-        .number("behaviours", result.behaviours)
-        .number("last_new_behaviour", result.last_fresh)
-        .flag("saturated", is_saturated(result, gaps))
-        .number("virtual_ms_max",
-                static_cast<std::uint64_t>(result.most.time / std::chrono::milliseconds(1)))
-        .number("clients_max", result.most.clients)
-        .raw("not_tried", json_texts(gaps))
-        .done();
+    if (injected.empty()) injected = {"no message, node or disk faults"};
+    const std::string trials = "up to " + to_text(ceil<seconds>(report.virtual_ms_max * 1ms)) +
+                               " of virtual time, " + counted(report.clients_max, "command") +
+                               " at a time";
+    const std::string coverage =
+        counted(report.behaviours, "behaviour") + ", the last new one in trial " +
+        grouped(report.last_new_behaviour) + (report.saturated ? ": saturated" : ": not saturated");
+    return fields("commands", commands) + fields("injected", {joined(injected)}) +
+           fields("trials", {trials}) + fields("coverage", {coverage}) +
+           fields("not tried", report.not_tried);
 }
 
 }  // namespace partita::cli

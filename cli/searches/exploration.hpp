@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include <cli/report/json_report.hpp>
 #include <partita/faults/plan.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/application.hpp>
@@ -39,11 +40,22 @@ struct exploration_request {
 [[nodiscard]] std::optional<nondeterminism> leak_in(const application&, const exploration&,
                                                     const isolation_options&);
 
-/// Summarises the coverage of a search: command outcomes, fault effects, new behaviours,
-/// saturation, and what the plan allows but no trial did.
-[[nodiscard]] std::string tested_in_words(const application&, const fault_plan&,
+/// What a random search tested.
+struct coverage_report {
+    keyed<keyed<std::uint64_t>> commands;  ///< responses by command and kind
+    keyed<std::uint64_t> faults;           ///< by effect
+    std::uint64_t behaviours = 0;
+    std::uint64_t last_new_behaviour = 0;  ///< a trial number
+    bool saturated = false;
+    std::int64_t virtual_ms_max = 0;
+    std::uint64_t clients_max = 0;
+    std::vector<std::string> not_tried;  ///< allowed by the plan, but in no trial
+};
+PARTITA_MESSAGE(coverage_report, commands, faults, behaviours, last_new_behaviour, saturated,
+                virtual_ms_max, clients_max, not_tried)
+
+[[nodiscard]] coverage_report coverage_of(const application&, const fault_plan&,
                                           const explore_outcome&);
-[[nodiscard]] std::string json_of_tested(const application&, const fault_plan&,
-                                         const explore_outcome&);
+[[nodiscard]] std::string format_coverage(const coverage_report&);
 
 }  // namespace partita::cli

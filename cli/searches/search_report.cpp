@@ -70,16 +70,6 @@ std::vector<std::string> events_without_crash(const vocabulary& words,
     return {kinds.begin(), kinds.end()};
 }
 
-std::string json_of_deviations(const std::vector<schedule>& schedules) {
-    std::vector<std::string> arrays;
-    for (const schedule& each : schedules) {
-        std::vector<std::string> lines;
-        for (const deviation& one : each.deviations) lines.push_back(to_text(one));
-        arrays.push_back(json_texts(lines));
-    }
-    return json_array(arrays);
-}
-
 void limit_to_sites(fault_plan& plan, const certificate& found) {
     const auto kinds = kinds_of(plan);
     if (kinds.size() != 1) return;

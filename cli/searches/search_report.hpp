@@ -22,9 +22,6 @@ namespace partita::cli {
 [[nodiscard]] std::vector<std::string> events_without_crash(const vocabulary&,
                                                             const std::vector<decision>& tried);
 
-/// An array with an array of lines for each schedule.
-[[nodiscard]] std::string json_of_deviations(const std::vector<schedule>&);
-
 /// Bounds the one kind of a plan by the most decisions that a complete search tried.
 void limit_to_sites(fault_plan&, const certificate&);
 

@@ -8,6 +8,7 @@
 #include <cli/options/files.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <overlay_page.hpp>
@@ -41,47 +42,68 @@ struct snapshot {
     overlay_study::broadcast_result broadcast;
 };
 
-template <typename Numbers>
-std::string numbers_as_json(const Numbers& numbers) {
-    std::string text = "[";
-    for (const auto each : numbers) text += (text.size() > 1 ? "," : "") + std::to_string(each);
-    return text + "]";
-}
+// The data that page.js reads.
+
+struct overlay_shape {
+    std::vector<std::uint64_t> degrees;  ///< a histogram
+    std::vector<std::uint64_t> paths;    ///< a histogram of lengths
+    std::uint64_t largest = 0;           ///< size of the largest connected component
+    double clustering = 0;               ///< percent
+    double symmetry = 0;                 ///< percent
+};
+PARTITA_MESSAGE(overlay_shape, degrees, paths, largest, clustering, symmetry)
+
+struct snapshot_report {
+    const snapshot& state;
+    overlay_shape shape;
+    std::string label = state.label;
+    double at = std::chrono::duration<double>(state.at.time_since_epoch()).count();
+    std::uint64_t messages = state.broadcast.messages;
+    std::vector<std::int64_t> parents{};
+    std::vector<std::span<const view_graph::place>> views{};  ///< of the drawn nodes
+};
+PARTITA_PARTIAL_MESSAGE(snapshot_report, label, at, messages, shape, parents, views)
+
+struct overlay_report {
+    const settings& config;
+    std::string application;
+    std::string overlay;
+    std::string latency = config.value("latency");
+    std::string seed = config.value("seed");
+    std::size_t healthy = 0;
+    std::vector<view_graph::place> drawn{};
+    std::vector<snapshot_report> snapshots{};
+};
+PARTITA_PARTIAL_MESSAGE(overlay_report, application, overlay, latency, seed, healthy, drawn,
+                        snapshots)
 
 void count(std::vector<std::uint64_t>& histogram, std::size_t value) {
     if (histogram.size() <= value) histogram.resize(value + 1);
     ++histogram[value];
 }
 
-/// Histograms of node degrees and path lengths.
-std::string shape_as_json(const snapshot& now, random_source random) {
+overlay_shape shape_of(const snapshot& now, random_source random) {
     constexpr int sources = 30;
     std::vector<view_graph::place> there;
-    std::vector<std::uint64_t> degrees;
+    overlay_shape shape;
     for (view_graph::place each = 0; each < now.there.size(); ++each) {
         if (!now.there[each]) continue;
         there.push_back(each);
-        count(degrees, now.views.view(each).size());
+        count(shape.degrees, now.views.view(each).size());
     }
     const view_graph both = now.views.undirected();
-    std::vector<std::uint64_t> paths;
-    std::uint64_t largest = 0;  // connected component
     for (int left = sources; left > 0; --left) {
         std::uint64_t reached = 0;
         for (const std::uint32_t steps : both.distances(there[random.below(there.size())])) {
             if (steps == view_graph::unreached) continue;
             ++reached;
-            if (steps > 0) count(paths, steps);
+            if (steps > 0) count(shape.paths, steps);
         }
-        largest = std::max(largest, reached);
+        shape.largest = std::max(shape.largest, reached);
     }
-    return json_object{}
-        .raw("degrees", numbers_as_json(degrees))
-        .raw("paths", numbers_as_json(paths))
-        .number("largest", largest)
-        .real("clustering", both.clustering() * 100)
-        .real("symmetry", now.views.symmetry() * 100)
-        .done();
+    shape.clustering = both.clustering() * 100;
+    shape.symmetry = now.views.symmetry() * 100;
+    return shape;
 }
 
 /// Samples nodes with their ancestors, so that the drawn broadcast tree is connected.
@@ -104,27 +126,18 @@ std::vector<view_graph::place> drawn_of(const snapshot& state, random_source ran
     return drawn;
 }
 
-std::string as_json(const snapshot& now, const std::vector<view_graph::place>& drawn,
-                    random_source random) {
+snapshot_report describe_snapshot(const snapshot& now, const std::vector<view_graph::place>& drawn,
+                                  random_source random) {
     constexpr std::int64_t not_reached = -1;
     constexpr std::int64_t not_there = -2;
-    std::vector<std::int64_t> parents;
+    snapshot_report report{now, shape_of(now, random)};
     for (std::size_t each = 0; each < now.there.size(); ++each) {
         const view_graph::place parent = now.broadcast.parents[each];
         const std::int64_t none = now.there[each] ? not_reached : not_there;
-        parents.push_back(parent == view_graph::unreached ? none : std::int64_t{parent});
+        report.parents.push_back(parent == view_graph::unreached ? none : std::int64_t{parent});
     }
-    std::vector<std::string> views;
-    for (const view_graph::place each : drawn)
-        views.push_back(numbers_as_json(now.views.view(each)));
-    return json_object{}
-        .text("label", now.label)
-        .real("at", std::chrono::duration<double>(now.at.time_since_epoch()).count())
-        .number("messages", now.broadcast.messages)
-        .raw("shape", shape_as_json(now, random))
-        .raw("parents", numbers_as_json(parents))
-        .raw("views", json_array(views))
-        .done();
+    for (const view_graph::place each : drawn) report.views.emplace_back(now.views.view(each));
+    return report;
 }
 
 /// Takes snapshots during joins, in steady state and after the crash.
@@ -250,22 +263,13 @@ int draw(session invocation, const overlay_arguments& args) {
     const std::vector<snapshot> all = observed.take();
     if (const auto& end = study.nodes().end())
         throw failure("the run ended early, at " + end->node.name() + ": " + end->text);
-    const std::vector<view_graph::place> drawn = drawn_of(all[observed.healthy()], study.random());
-    std::vector<std::string> snapshots;
-    for (const snapshot& each : all) snapshots.push_back(as_json(each, drawn, study.random()));
-    std::string page;
-    for (const std::string_view each : overlay_page_head) page += each;
-    page += json_object{}
-                .text("application", target.of.name)
-                .text("overlay", name)
-                .text("latency", config.value("latency"))
-                .text("seed", config.value("seed"))
-                .number("healthy", observed.healthy())
-                .raw("drawn", numbers_as_json(drawn))
-                .raw("snapshots", json_array(snapshots))
-                .done();
-    for (const std::string_view each : overlay_page_tail) page += each;
-    write_file(args.out, page);
+    overlay_report report{config, target.of.name, name};
+    report.healthy = observed.healthy();
+    report.drawn = drawn_of(all[report.healthy], study.random());
+    for (const snapshot& each : all)
+        report.snapshots.push_back(describe_snapshot(each, report.drawn, study.random()));
+    write_file(args.out,
+               joined(overlay_page_head, "") + as_json(report) + joined(overlay_page_tail, ""));
     print(args.out + ": " + name + ", " + config.value("nodes") + " nodes, " +
           std::to_string(all.size()) + " snapshots\n");
     return exit_code::holds;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/studies/tables.hpp>
@@ -24,36 +25,31 @@ struct tables_arguments {
     bool json = false;
 };
 
-std::string in_digits(double value, int digits) {
-    char text[64];
-    (void)std::snprintf(text, sizeof text, "%.*f", digits, value);
-    return text;
-}
+struct row_report {
+    study_row row;
+    std::string what = row.what;
+    std::string published = row.published;
+    std::string least = with_decimals(row.least, row.digits);
+    std::string most = with_decimals(row.most, row.digits);
+    std::string ours = with_decimals(row.ours, row.digits);
+    bool holds = row.holds();
+};
+PARTITA_PARTIAL_MESSAGE(row_report, what, published, least, most, ours, holds)
 
-std::string band_of(const study_row& row) {
-    if (row.least == row.most) return in_digits(row.least, 0);
-    return in_digits(row.least, row.digits) + " .. " + in_digits(row.most, row.digits);
-}
+struct table_report {
+    std::string_view table;
+    std::string_view source;
+    std::vector<row_report> rows;
+};
+PARTITA_MESSAGE(table_report, table, source, rows)
 
-std::string printed_row(const study_row& row) {
-    const auto padded = [](std::string text, std::size_t width) {
-        if (text.size() < width) text.resize(width, ' ');
-        return text + "  ";
-    };
-    return "  " + padded(row.what, 38) + padded(row.published.empty() ? "-" : row.published, 10) +
-           padded(band_of(row), 20) + padded(in_digits(row.ours, row.digits), 10) +
-           (row.holds() ? "holds" : "MISSED") + "\n";
-}
-
-std::string row_as_json(const study_row& row) {
-    return json_object{}
-        .text("what", row.what)
-        .text("published", row.published)
-        .text("least", in_digits(row.least, row.digits))
-        .text("most", in_digits(row.most, row.digits))
-        .text("ours", in_digits(row.ours, row.digits))
-        .flag("holds", row.holds())
-        .done();
+std::string format_row(const row_report& report) {
+    const bool is_exact = report.row.least == report.row.most;
+    const std::string band =
+        is_exact ? with_decimals(report.row.least, 0) : report.least + " .. " + report.most;
+    return "  " + padded(report.what, 36) +
+           padded(report.published.empty() ? "-" : report.published, 9) + padded(band, 18) +
+           padded(report.ours, 9) + (report.holds ? "holds\n" : "MISSED\n");
 }
 
 std::vector<const published_table*> chosen(const std::vector<std::string>& names) {
@@ -74,31 +70,25 @@ std::vector<const published_table*> chosen(const std::vector<std::string>& names
 
 int print_tables(const tables_arguments& args) {
     std::size_t missed = 0;
-    std::vector<std::string> objects;
+    std::vector<table_report> tables;
     for (const published_table* const each : chosen(args.names)) {
         if (!args.json) {
-            const std::string part = args.scale == 100
-                                         ? ""
-                                         : "  here " + std::to_string(args.scale) +
-                                               " % of the nodes; the bands are for all of them\n";
-            print(std::string(each->name) + ": " + std::string(each->about) + "\n  (" +
-                  std::string(each->source) + ")\n" + part);
+            print(wrapped(std::string(each->name) + ": " + std::string(each->about), 2));
+            print(wrapped("  (" + std::string(each->source) + ")"));
+            if (args.scale != 100)
+                print("  using " + grouped(args.scale) + " % of the nodes; the bands assume all\n");
         }
-        std::vector<std::string> rows;
+        std::vector<row_report> rows;
         if (!args.list)
             each->make(
                 {args.seed, static_cast<double>(args.scale) / 100, [&](const study_row& row) {
                      missed += row.holds() ? 0 : 1;
-                     rows.push_back(row_as_json(row));
-                     if (!args.json) print(printed_row(row));
+                     rows.push_back({row});
+                     if (!args.json) print(format_row(rows.back()));
                  }});
-        objects.push_back(json_object{}
-                              .text("table", each->name)
-                              .text("source", each->source)
-                              .raw("rows", json_array(rows))
-                              .done());
+        tables.push_back({each->name, each->source, std::move(rows)});
     }
-    if (args.json) print(json_array(objects) + "\n");
+    if (args.json) print_json(tables);
     return missed == 0 ? exit_code::holds : exit_code::violated;
 }
 

@@ -45,19 +45,54 @@ std::string text_of(const hunt& hunt) {
     return head + (result.smallest ? "a bound was hit after " : "NOT FOUND in ") + trials + "\n";
 }
 
-struct summary {
+struct bug_report : planted_bug {
+    const hunt& search;
+    bool found = search.found();
+    std::size_t known_size = search.known();
+};
+PARTITA_PARTIAL_MESSAGE(bug_report, id, name, about, provenance, found, known_size)
+
+struct shrunk_report : shrunk_fields {
+    const hunt& search;
+    std::optional<double> shrink_ratio =
+        search.bug != nullptr ? std::optional(search.ratio()) : std::nullopt;
+};
+PARTITA_PARTIAL_MESSAGE(shrunk_report, size, shrink_ratio, verdict, violation, schedule)
+
+struct hunt_report : exploration {
+    const hunt& search;
+    std::string application = search.line;
+    std::uint64_t trials = outcome.trials;
+    flattened<bug_report> bug{report_on<bug_report>(search.bug, search)};
+    std::optional<bool> silent = only_if(search.bug == nullptr, !smallest && !leak);
+    std::optional<cli::nondeterminism> nondeterminism = leak;
+    flattened<shrunk_report> shrunk{
+        report_on<shrunk_report>(report_on<shrunk_fields>(search.done.smallest), search)};
+};
+PARTITA_PARTIAL_MESSAGE(hunt_report, application, trials, bug, silent, nondeterminism, shrunk,
+                        seconds, shrink_seconds)
+
+struct zoo_report {
+    std::uint64_t seed = 0;
+    std::uint64_t trials_max = 0;
     std::size_t total = 0;
     std::size_t found = 0;
     std::size_t false_alarms = 0;
     std::size_t leaks = 0;      ///< searches that detected nondeterminism
     std::size_t cut_short = 0;  ///< searches of correct variants that a bound ended
-    double median_ratio = 0;
+    double median_shrink_ratio = 0;
+    bool interrupted = interruptions::came() != 0;
+    std::vector<hunt_report> bugs{};
+    std::vector<hunt_report> correct{};
 };
+PARTITA_PARTIAL_MESSAGE(zoo_report, found, total, median_shrink_ratio, false_alarms, cut_short,
+                        interrupted, seed, trials_max, bugs, correct)
 
-summary sum_of(const std::vector<hunt>& all) {
-    summary result;
+zoo_report sum_of(const std::vector<hunt>& all, const zoo_arguments& args) {
+    zoo_report result{.seed = args.seed, .trials_max = args.trials_max()};
     std::vector<double> ratios;
     for (const hunt& each : all) {
+        (each.bug != nullptr ? result.bugs : result.correct).push_back({each.done, each});
         result.leaks += each.done.leak ? 1 : 0;
         if (each.bug == nullptr) {
             result.false_alarms += each.found() ? 1 : 0;
@@ -72,52 +107,17 @@ summary sum_of(const std::vector<hunt>& all) {
     std::sort(ratios.begin(), ratios.end());
     if (!ratios.empty()) {
         const std::size_t half = ratios.size() / 2;
-        result.median_ratio =
+        result.median_shrink_ratio =
             ratios.size() % 2 == 1 ? ratios[half] : (ratios[half - 1] + ratios[half]) / 2;
     }
     return result;
 }
 
-std::string json_entry(const hunt& hunt) {
-    json_object json;
-    json.text("application", hunt.line).number("trials", hunt.done.outcome.trials);
-    if (hunt.bug != nullptr) {
-        json.text("id", hunt.bug->id).text("name", hunt.bug->name).text("about", hunt.bug->about);
-        json.text("provenance", hunt.bug->provenance).flag("found", hunt.found());
-        json.number("known_size", hunt.known());
-    } else {
-        json.flag("silent", !hunt.done.smallest && !hunt.done.leak);
-    }
-    if (hunt.done.leak) json.raw("nondeterminism", json_of(*hunt.done.leak));
-    if (hunt.done.smallest) {
-        json.number("size", hunt.size());
-        if (hunt.bug != nullptr) json.real("shrink_ratio", hunt.ratio());
-        json.text("verdict", to_text(hunt.done.smallest->report.verdict));
-        json.raw("violation", json_of(hunt.done.smallest->report.violation));
-        json.text("schedule", to_text(hunt.done.smallest->smallest));
-    }
-    json.real("seconds", hunt.done.seconds).real("shrink_seconds", hunt.done.shrink_seconds);
-    return json.done();
-}
-
-std::string json_text(const std::vector<hunt>& all, const zoo_arguments& args) {
-    std::vector<std::string> bugs;
-    std::vector<std::string> correct;
-    for (const hunt& each : all) (each.bug != nullptr ? bugs : correct).push_back(json_entry(each));
-    const summary sum = sum_of(all);
-    json_object json;
-    json.number("found", sum.found).number("total", sum.total);
-    json.real("median_shrink_ratio", sum.median_ratio).number("false_alarms", sum.false_alarms);
-    json.number("cut_short", sum.cut_short).flag("interrupted", interruptions::came() != 0);
-    json.number("seed", args.seed).number("trials_max", args.trials_max());
-    json.raw("bugs", json_array(bugs)).raw("correct", json_array(correct));
-    return json.done() + "\n";
-}
-
-std::string closing_words(const summary& sum) {
+std::string closing_words(const zoo_report& sum) {
     std::string text = "found " + std::to_string(sum.found) + " of " + std::to_string(sum.total);
     if (sum.found != 0) {
-        text += ", shrunk to " + tenths(sum.median_ratio) + " times the known minimum (median)";
+        text +=
+            ", shrunk to " + tenths(sum.median_shrink_ratio) + " times the known minimum (median)";
     }
     text += "; false alarms: " + std::to_string(sum.false_alarms);
     if (sum.cut_short != 0) text += "; cut short by a bound: " + std::to_string(sum.cut_short);
@@ -143,12 +143,12 @@ int hunt_all(const zoo_arguments& args) {
         all.push_back(std::move(each));
         if (interrupted) break;
     }
-    const summary sum = sum_of(all);
-    if (interruptions::came() != 0 && !args.json) {
+    const zoo_report sum = sum_of(all, args);
+    if (sum.interrupted && !args.json) {
         print("interrupted: " + std::to_string(all.size()) + " of " +
               counted(wanted.size(), "hunt") + " done\n");
     }
-    print(args.json ? json_text(all, args) : closing_words(sum));
+    print(args.json ? as_json(sum) + "\n" : closing_words(sum));
     if (interruptions::came() != 0) return exit_code::inconclusive;
     if (sum.leaks != 0) return exit_code::nondeterministic;
     if (sum.false_alarms != 0) return exit_code::violated;

@@ -64,15 +64,4 @@ exploration run(const hunt& target, const zoo_arguments& args) {
         isolation_of(args.workers));
 }
 
-std::string padded(std::string_view text, std::size_t columns) {
-    std::string result(text);
-    result.resize(std::max(text.size() + 1, columns), ' ');
-    return result;
-}
-
-std::string tenths(double value) {
-    const auto scaled = static_cast<std::uint64_t>(value * 10 + 0.5);
-    return std::to_string(scaled / 10) + "." + std::to_string(scaled % 10);
-}
-
 }  // namespace partita::cli

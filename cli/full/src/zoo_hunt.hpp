@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include <cli/report/json_report.hpp>
 #include <partita/applications/zoo.hpp>
 
 #include <cli/options/trial_options.hpp>
@@ -61,9 +62,15 @@ struct hunt {
 
 [[nodiscard]] exploration run(const hunt&, const zoo_arguments&);
 
-/// Pads with at least one space.
-[[nodiscard]] std::string padded(std::string_view text, std::size_t columns);
-/// Formats with one decimal place.
-[[nodiscard]] std::string tenths(double value);
+[[nodiscard]] inline std::string tenths(double value) { return with_decimals(value, 1); }
+
+/// The base of the reports on a hunt that found a schedule.
+struct shrunk_fields {
+    const shrink_outcome& shrunk;
+    std::size_t size = size_of(shrunk.smallest);
+    partita::verdict verdict = shrunk.report.verdict;
+    nullable<partita::violation> violation{shrunk.report.violation};
+    std::string schedule = to_text(shrunk.smallest);
+};
 
 }  // namespace partita::cli

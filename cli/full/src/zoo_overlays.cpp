@@ -97,26 +97,34 @@ std::string details_of(const hunt& hunt) {
 
 // ---- JSON output -------------------------------------------------------------------------------
 
-std::string json_of(const hunt& hunt, const std::string& overlay) {
-    json_object json;
-    json.text("overlay", overlay).text("ending", word_of(ending_of(hunt)));
-    json.number("trials", hunt.done.outcome.trials).real("seconds", hunt.done.seconds);
-    if (hunt.done.smallest) {
-        json.text("schedule", to_text(hunt.done.smallest->smallest));
-        json.raw("violation", cli::json_of(hunt.done.smallest->report.violation));
-    }
-    return json.done();
-}
+struct cell_finding : shrunk_fields {};
+PARTITA_PARTIAL_MESSAGE(cell_finding, schedule, violation)
 
-std::string json_of(const table_row& row) {
-    std::vector<std::string> cells;
-    const std::vector<std::string> overlays = overlay_names();
-    for (std::size_t index = 0; index < row.cells.size(); ++index)
-        cells.push_back(json_of(row.cells[index], overlays[index]));
-    json_object json;
-    json.text("application", row.line).raw("overlays", json_array(cells));
-    return json.done();
-}
+struct cell_report {
+    const hunt& search;
+    std::string overlay = search.line.substr(search.line.rfind('=') + 1);
+    std::string_view ending = word_of(ending_of(search));
+    std::uint64_t trials = search.done.outcome.trials;
+    double seconds = search.done.seconds;
+    flattened<cell_finding> finding{
+        report_on<cell_finding>(report_on<shrunk_fields>(search.done.smallest))};
+};
+PARTITA_PARTIAL_MESSAGE(cell_report, overlay, ending, trials, seconds, finding)
+
+struct overlays_row {
+    std::string application;
+    std::vector<cell_report> overlays;
+};
+PARTITA_MESSAGE(overlays_row, application, overlays)
+
+struct overlays_report {
+    std::uint64_t seed = 0;
+    std::uint64_t trials_max = 0;
+    std::size_t false_alarms = 0;
+    bool interrupted = false;
+    std::vector<overlays_row> rows{};
+};
+PARTITA_MESSAGE(overlays_report, seed, trials_max, false_alarms, interrupted, rows)
 
 }  // namespace
 
@@ -127,7 +135,7 @@ int hunt_under_overlays(const zoo_arguments& args) {
     if (!args.json) print(heading(args, name_columns));
     std::array<std::size_t, 6> counts{};
     std::string details;
-    std::vector<std::string> objects;
+    overlays_report report{.seed = args.seed, .trials_max = args.trials_max()};
     const interruptions signal_guard;
     for (table_row& row : rows) {
         for (hunt& each : row.cells) {
@@ -137,22 +145,19 @@ int hunt_under_overlays(const zoo_arguments& args) {
             details += details_of(each);
         }
         if (interruptions::came() != 0) break;
-        args.json ? objects.push_back(json_of(row)) : print(text_of(row, name_columns));
+        report.rows.push_back({row.line, reports_on<cell_report>(row.cells)});
+        if (!args.json) print(text_of(row, name_columns));
     }
     const auto count = [&](ending kind) { return counts.at(static_cast<std::size_t>(kind)); };
-    const bool interrupted = interruptions::came() != 0;
-    if (args.json) {
-        json_object json;
-        json.number("seed", args.seed).number("trials_max", args.trials_max());
-        json.number("false_alarms", count(ending::alarm)).flag("interrupted", interrupted);
-        print(json.raw("rows", json_array(objects)).done() + "\n");
-    } else {
-        print(details + (interrupted ? "interrupted; " : "") +
-              "false alarms: " + std::to_string(count(ending::alarm)) + "\n");
-    }
+    report.interrupted = interruptions::came() != 0;
+    report.false_alarms = count(ending::alarm);
+    if (report.interrupted) details += "interrupted; ";
+    details += "false alarms: " + grouped(report.false_alarms);
+    print((args.json ? as_json(report) : details) + "\n");
     if (count(ending::leak) != 0) return exit_code::nondeterministic;
     if (count(ending::alarm) != 0) return exit_code::violated;
-    const bool all_done = !interrupted && count(ending::missed) + count(ending::cut_short) == 0;
+    const bool all_done =
+        !report.interrupted && count(ending::missed) + count(ending::cut_short) == 0;
     return all_done ? exit_code::holds : exit_code::inconclusive;
 }
 

@@ -1,0 +1,98 @@
+#include <partita/testing/regression_suite.hpp>
+#include <partita/testing/scenario_suite.hpp>
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+
+#include <cli/options/files.hpp>
+#include <cli/options/replaying.hpp>
+#include <cli/report/layout.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <partita/trials/scenario.hpp>
+
+#include <cli/options/schedule_source.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/session.hpp>
+#include <partita/workers/isolation.hpp>
+
+namespace partita {
+namespace cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::vector<fs::path> scenario_files_in(const fs::path& directory) {
+    std::error_code status;
+    std::vector<fs::path> found;
+    for (fs::recursive_directory_iterator each(directory, status), end; !status && each != end;
+         each.increment(status)) {
+        if (each->path().extension() == ".scenario") found.push_back(each->path());
+    }
+    if (status) throw failure(directory.string() + ": " + status.message());
+    if (found.empty()) throw failure(directory.string() + ": expected files *.scenario");
+    std::sort(found.begin(), found.end());
+    return found;
+}
+
+std::string play_file(const session& invocation, const std::string& file) {
+    stored_schedule read = read_schedule(file);
+    if (!read.story || !read.story->has_expectations()) return file + ": expected a line ----";
+    const application& app = application_of(invocation, read);
+    check_file(app, read);
+    read.story->note_formats = app.told;
+    const outcome result = run_isolated(app, meant_by(app, read), {});
+    const auto difference = mismatch(*read.story, result);
+    if (!difference) return {};
+    return file + ":" + std::to_string(difference->line) + ": not as expected\n" +
+           difference->message + "\n";
+}
+
+std::string replay_file(const session& invocation, const std::string& file) {
+    const replayed result = replay_stored(invocation, read_schedule(file), {});
+    if (exit_code_of(result) == exit_code::holds) return {};
+    return in_words(result) +
+           in_words(result.outcome.report.verdict, result.outcome.report.violation) +
+           to_text(result.outcome.replayed) + "replay: " + invocation.program + " replay " + file +
+           " --trace\n";
+}
+
+/// Returns one test per file, or one failing test if the files cannot be listed.
+std::vector<file_test> file_tests(const std::string& directory,
+                                  std::vector<application> applications, auto list_files,
+                                  auto run_file) try {
+    const auto invocation =
+        std::make_shared<session>(session{"partita", std::move(applications), {}});
+    std::vector<file_test> tests;
+    for (const fs::path& file : list_files(directory)) {
+        const auto body = [invocation, file, run_file]() -> std::string {
+            try {
+                return run_file(*invocation, file);
+            } catch (const failure& error) {
+                return error.what();
+            }
+        };
+        const fs::path name = file.lexically_relative(directory).replace_extension();
+        tests.push_back({as_identifier(name), file, body});
+    }
+    return tests;
+} catch (const failure& error) {
+    return {{"directory", directory, [message = std::string(error.what())] { return message; }}};
+}
+
+}  // namespace
+}  // namespace cli
+
+std::vector<file_test> scenario_tests(const std::string& directory,
+                                      std::vector<application> applications) {
+    return cli::file_tests(directory, std::move(applications), cli::scenario_files_in,
+                           cli::play_file);
+}
+
+std::vector<file_test> regression_tests(const std::string& directory,
+                                        std::vector<application> applications) {
+    return cli::file_tests(directory, std::move(applications), cli::schedule_files_in,
+                           cli::replay_file);
+}
+
+}  // namespace partita
