@@ -25,9 +25,7 @@ constexpr std::array kept_kinds{event_kind::send,   event_kind::deliver, event_k
                                 event_kind::invoke, event_kind::respond, event_kind::rewrite,
                                 event_kind::delay,  event_kind::failure, event_kind::arrive};
 
-bool is_kept(event_kind kind) {
-    return std::find(kept_kinds.begin(), kept_kinds.end(), kind) != kept_kinds.end();
-}
+bool is_kept(event_kind kind) { return std::ranges::count(kept_kinds, kind) != 0; }
 
 recorded_event recorded(const trace& trace, const traced_event& event) {
     recorded_event result;
@@ -141,19 +139,6 @@ recorded_node node_in(const json_reader& reader) {
     return result;
 }
 
-verdict verdict_in(const json_reader& reader) {
-    for (const verdict each : {verdict::holds, verdict::violated, verdict::inconclusive}) {
-        if (to_text(each) == reader.text()) return each;
-    }
-    reader.expected("holds, violated or inconclusive");
-}
-
-std::optional<violation> violation_in(const json_reader& reader) {
-    if (reader.is_null()) return std::nullopt;
-    return violation{reader["property"].text(), reader["kind"].text(),
-                     reader["explanation"].text()};
-}
-
 recording recording_in(const json_reader& reader) {
     const json_reader version = reader["partita_recording"];
     constexpr int oldest_version = 2;
@@ -181,6 +166,19 @@ recording recording_in(const json_reader& reader) {
 }
 
 }  // namespace
+
+verdict verdict_in(const json_reader& reader) {
+    for (const verdict each : {verdict::holds, verdict::violated, verdict::inconclusive}) {
+        if (to_text(each) == reader.text()) return each;
+    }
+    reader.expected("holds, violated or inconclusive");
+}
+
+std::optional<violation> violation_in(const json_reader& reader) {
+    if (reader.is_null()) return std::nullopt;
+    return violation{reader["property"].text(), reader["kind"].text(),
+                     reader["explanation"].text()};
+}
 
 recording recording_of(const schedule& input, const outcome& outcome,
                        const std::vector<node_id>& nodes, std::vector<time_point> step_times,

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/text/json.hpp>
 #include <partita/trials/run.hpp>
 
 namespace partita::cli {
@@ -59,6 +60,9 @@ struct recording {
 ///      "nodes":[{"node":"n1","events":[{"at_ns":..,"kind":"send","source":"n1",
 ///        "destination":"n2","channel":"","type":"prepare","ordinal":1,"payload":"2a00"}]}]}
 [[nodiscard]] std::string to_json(const recording&);
+/// These also read the JSON reports of other builds. They throw json_refusal.
+[[nodiscard]] verdict verdict_in(const json_reader&);
+[[nodiscard]] std::optional<violation> violation_in(const json_reader&);
 /// Whether `text` looks like a recording. Does not validate it.
 [[nodiscard]] bool is_recording(std::string_view text);
 /// Throws failure: `rec.json:3:7: not JSON: ...` or `rec.json: $.nodes[1].events[3].kind: ...`.

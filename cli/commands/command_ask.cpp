@@ -164,7 +164,7 @@ void add_ask(declaration& parser, session& invocation) {
     command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
     args->security.declare(command);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] { invocation.chosen = [args] { return ask(*args); }; });
+    command.runs(invocation, args, ask);
 }
 
 }  // namespace partita::cli

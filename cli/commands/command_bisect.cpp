@@ -110,7 +110,7 @@ void add_bisect(declaration& parser, session& invocation) {
                   args->programs);
     declare_corpus(command, args->corpus);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] { invocation.chosen = [args] { return bisect(*args); }; });
+    command.runs(invocation, args, bisect);
 }
 
 }  // namespace partita::cli

@@ -230,7 +230,7 @@ void add_hints(const check_arguments& arguments, const history_checker& checker,
         "if the history does not begin with an empty system, use --initial unknown");
 }
 
-int run(const check_arguments& arguments) {
+int check_history_file(const check_arguments& arguments) {
     if (arguments.list) {
         print(list_of(history_checkers(), arguments.json));
         return exit_code::holds;
@@ -296,7 +296,7 @@ void add_check(declaration& parser, session& invocation) {
     command.toggle("--verbose", "Print the detected format, encoding and order", args->verbose);
     command.toggle("--list", "Print all models and levels", args->list);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] { invocation.chosen = [args] { return run(*args); }; });
+    command.runs(invocation, args, check_history_file);
 }
 
 }  // namespace partita::cli

@@ -107,7 +107,7 @@ cluster_run run_to_end(const subject& target, const cluster_arguments& args) {
     return run_cluster(target, args);
 }
 
-int run(const session& invocation, cluster_arguments args) {
+int cluster_command(const session& invocation, cluster_arguments args) {
     args.trial.set.insert(args.trial.set.end(), args.parameters.begin(), args.parameters.end());
     const subject target = subject_of(invocation, args.trial);
     if (target.of.script) {
@@ -167,9 +167,7 @@ void add_cluster(declaration& parser, session& invocation) {
     command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
     command.toggle("--json", "Print JSON", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return run(invocation, *args); };
-    });
+    command.runs(invocation, args, cluster_command);
 }
 
 }  // namespace partita::cli

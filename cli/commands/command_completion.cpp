@@ -25,9 +25,7 @@ void add_completion(declaration& parser, session& invocation) {
     declaration command = parser.sub("completion", "Print a completion script for a shell",
                                      "source <(" + invocation.program + " completion bash)");
     command.choice({"SHELL", "", "bash, zsh or fish", true}, {"bash", "zsh", "fish"}, *shell);
-    command.chosen([&invocation, shell] {
-        invocation.chosen = [&invocation, shell] { return complete(invocation, *shell); };
-    });
+    command.runs(invocation, shell, complete);
 }
 
 }  // namespace partita::cli

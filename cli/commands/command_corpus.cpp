@@ -13,32 +13,26 @@
 namespace partita::cli {
 namespace {
 
-struct corpus_arguments {
+struct corpus_arguments : corpus_action {
     std::vector<std::string> targets;
     std::string target;
     corpus_filter filter;
     worker_options workers;
-    std::string corpus;
     std::optional<std::string> out;
     bool all = false;
-    bool json = false;
 };
 using given_arguments = std::shared_ptr<corpus_arguments>;
 
 /// Declares one action of `corpus` with the common options.
 declaration action(declaration& parser, session& invocation, const given_arguments& args,
                    const std::string& name, const std::string& help, const std::string& example,
-                   const std::function<int(const session&, const corpus_arguments&)>& handler) {
+                   const auto& handler) {
     declaration command = parser.sub(name, help, invocation.program + " corpus " + example);
-    declare_corpus(command, args->corpus);
+    declare_corpus(command, args->file);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args, handler] {
-        invocation.chosen = [&invocation, args, handler] { return handler(invocation, *args); };
-    });
+    command.runs(invocation, args, handler);
     return command;
 }
-
-corpus_action with(const corpus_arguments& args) { return {args.corpus, args.json}; }
 
 void declare(declaration& parser, corpus_filter& filter) {
     parser.word({"--application", "NAME", "Only entries of this application"}, filter.application);
@@ -51,26 +45,23 @@ void declare(declaration& parser, corpus_filter& filter) {
 
 void add_readers(declaration& parser, session& invocation) {
     auto args = std::make_shared<corpus_arguments>();
-    declaration command = action(parser, invocation, args, "list", "List counterexamples",
-                                 "list --json", [](const session&, const corpus_arguments& it) {
-                                     return list_corpus(with(it), it.filter);
-                                 });
+    declaration command =
+        action(parser, invocation, args, "list", "List counterexamples", "list --json",
+               [](const corpus_arguments& it) { return list_corpus(it, it.filter); });
     declare(command, args->filter);
 
     args = std::make_shared<corpus_arguments>();
-    action(
-        parser, invocation, args, "show", "Print one counterexample in export format", "show 3f9c",
-        [](const session&, const corpus_arguments& it) { return show_entry(with(it), it.target); })
+    action(parser, invocation, args, "show", "Print one counterexample in export format",
+           "show 3f9c", [](const corpus_arguments& it) { return show_entry(it, it.target); })
         .word({"ID", "", "Id prefix, at least four digits", true}, args->target);
 
     args = std::make_shared<corpus_arguments>();
-    command =
-        action(parser, invocation, args, "export", "Write each counterexample to a text file",
-               "export --all --out regressions", [](const session&, const corpus_arguments& read) {
-                   if (read.all != read.target.empty())
-                       throw failure("corpus export: expected an ID or --all");
-                   return export_entries(with(read), read.target, *read.out);
-               });
+    command = action(parser, invocation, args, "export", "Write each counterexample to a text file",
+                     "export --all --out regressions", [](const corpus_arguments& read) {
+                         if (read.all != read.target.empty())
+                             throw failure("corpus export: expected an ID or --all");
+                         return export_entries(read, read.target, *read.out);
+                     });
     command.word({"ID", "", "Id prefix, at least four digits"}, args->target);
     command.toggle("--all", "Export all counterexamples", args->all);
     command.word({"--out", "DIR", "Output directory; created if missing", true}, args->out);
@@ -81,32 +72,27 @@ void add_writers(declaration& parser, session& invocation) {
     declaration command =
         action(parser, invocation, args, "add", "Run a schedule and keep it if it does not hold",
                "add lost.schedule", [](const session& program, const corpus_arguments& it) {
-                   return add_file(program, with(it), it.target, isolation_of(it.workers));
+                   return add_file(program, it, it.target, isolation_of(it.workers));
                });
     command.word({"FILE", "", "A schedule file", true}, args->target);
     declare(command, args->workers, false);
 
     args = std::make_shared<corpus_arguments>();
-    command = action(parser, invocation, args, "remove", "Remove counterexamples by id or filter",
-                     "remove 3f9c", [](const session&, const corpus_arguments& it) {
-                         return remove_entries(with(it), it.target, it.filter);
-                     });
+    command = action(
+        parser, invocation, args, "remove", "Remove counterexamples by id or filter", "remove 3f9c",
+        [](const corpus_arguments& it) { return remove_entries(it, it.target, it.filter); });
     command.word({"ID", "", "Id prefix, at least four digits"}, args->target);
     declare(command, args->filter);
 
     args = std::make_shared<corpus_arguments>();
     action(parser, invocation, args, "import", "Add exported files",
            "import regressions/*.schedule",
-           [](const session&, const corpus_arguments& it) {
-               return import_files(with(it), it.targets);
-           })
+           [](const corpus_arguments& it) { return import_files(it, it.targets); })
         .words({"FILE", "", "Files written by corpus export", true}, args->targets);
 
     args = std::make_shared<corpus_arguments>();
     action(parser, invocation, args, "merge", "Add all entries of another corpus", "merge other.db",
-           [](const session&, const corpus_arguments& it) {
-               return merge_corpus(with(it), it.target);
-           })
+           [](const corpus_arguments& it) { return merge_corpus(it, it.target); })
         .word({"FILE", "", "The other corpus", true}, args->target);
 }
 

@@ -477,9 +477,7 @@ void add_exhaust(declaration& parser, session& invocation) {
         parser.sub("exhaust", "Try every fault within a bound",
                    invocation.program + " exhaust lampson-2pc --nodes 4 --omissions 2");
     declare_all(command, *args);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return exhaust(invocation, *args); };
-    });
+    command.runs(invocation, args, exhaust);
 }
 
 }  // namespace partita::cli

@@ -238,9 +238,7 @@ void add_explore(declaration& parser, session& invocation) {
         "explore", "Try random workloads and faults",
         invocation.program + " explore lampson-2pc --kinds omission --seed 1 --trials 10000");
     declare_all(command, *args);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return explore_with(invocation, *args); };
-    });
+    command.runs(invocation, args, explore_with);
 }
 
 }  // namespace partita::cli

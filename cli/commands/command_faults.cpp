@@ -65,9 +65,7 @@ void add_faults(declaration& parser, session& invocation) {
                                      invocation.program + " faults kv");
     command.word({"APP", "", "Include this application's custom faults"}, args->application);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return print_faults(invocation, *args); };
-    });
+    command.runs(invocation, args, print_faults);
 }
 
 }  // namespace partita::cli

@@ -126,9 +126,7 @@ void add_list(declaration& parser, session& invocation) {
                                      invocation.program + " list skeen-3pc");
     command.word({"APP", "", "Only this application"}, args->application);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return list(invocation, *args); };
-    });
+    command.runs(invocation, args, list);
 }
 
 }  // namespace partita::cli

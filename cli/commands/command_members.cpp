@@ -115,8 +115,7 @@ void add_members(declaration& parser, session& invocation) {
     command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
     args->security.declare(command);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen(
-        [&invocation, args] { invocation.chosen = [args] { return show_members(*args); }; });
+    command.runs(invocation, args, show_members);
 }
 
 }  // namespace partita::cli

@@ -76,8 +76,7 @@ void add_new(declaration& parser, session& invocation) {
                    invocation.program + " new my-app");
     command.word({"DIR", "", "The directory to create; its name is the application's", true},
                  *path);
-    command.chosen(
-        [&invocation, path] { invocation.chosen = [path] { return create_project(*path); }; });
+    command.runs(invocation, path, create_project);
 }
 
 }  // namespace partita::cli

@@ -344,12 +344,12 @@ int be_node(const session& invocation, node_arguments args) {
     if (args.metrics) metrics.emplace(*args.metrics, *here, watch);
     await_end(signals, *here, watch, args.health);
     agent.reset();
-    const bool is_well = disk.why().empty();
-    if (is_well) drain(*here, open, args.drain.value_or(std::chrono::seconds(5)));
+    const bool is_disk_ok = disk.why().empty();
+    if (is_disk_ok) drain(*here, open, args.drain.value_or(std::chrono::seconds(5)));
     metrics.reset();
     here.reset();
     if (args.trace) write_file(*args.trace, watch.text());
-    if (!is_well) throw failure(args.name + " ends: its disk refused: " + disk.why());
+    if (!is_disk_ok) throw failure(args.name + " ends: its disk refused: " + disk.why());
     return exit_code::holds;
 }
 
@@ -415,9 +415,7 @@ void add_node(declaration& parser, session& invocation) {
         "node", "Run one node of an application on real sockets, until SIGTERM",
         invocation.program + " node --app lampson-2pc --name n1 --listen 127.0.0.1:9001");
     declare(command, *args);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return be_node(invocation, *args); };
-    });
+    command.runs(invocation, args, be_node);
 }
 
 }  // namespace partita::cli

@@ -39,18 +39,11 @@ struct regress_arguments {
 /// A counterexample and its replay.
 struct regression {
     stored_schedule from;
-    std::string name;     ///< argument for `replay`: id prefix or file
-    std::string program;  ///< the replaying program; empty for this one
-    replayed done;
+    std::string name;       ///< argument for `replay`: id prefix or file
+    std::string program{};  ///< the replaying program; empty for this one
+    replayed done{};
     double seconds = 0;
 };
-
-std::vector<regression> read_one(const std::string& target, const std::string& corpus_file) {
-    std::vector<regression> all(1);
-    all[0].name = target;
-    all[0].from = find_schedule(target, corpus_file);
-    return all;
-}
 
 std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
     std::vector<regression> all;
@@ -68,12 +61,8 @@ std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
 
 std::vector<regression> read_directory(const std::string& directory) {
     std::vector<regression> all;
-    for (const auto& file : schedule_files_in(directory)) {
-        regression entry;
-        entry.name = file.string();
-        entry.from = read_schedule(file);
-        all.push_back(std::move(entry));
-    }
+    for (const auto& file : schedule_files_in(directory))
+        all.push_back({read_schedule(file), file.string()});
     return all;
 }
 
@@ -163,12 +152,11 @@ void replay_all_in(const std::vector<std::string>& programs, std::vector<regress
     all = std::move(done);
 }
 
+int entry_code(const regression& entry) { return exit_code_of(entry.done); }
+
 int exit_code_for(const std::vector<regression>& all) {
-    const auto any = [&](auto is) { return std::any_of(all.begin(), all.end(), is); };
-    if (any([](const regression& each) { return each.done.reproduces(); }))
-        return exit_code::violated;
-    if (any([](const regression& each) { return exit_code_of(each.done) != exit_code::holds; })) {
-        return exit_code::inconclusive;
+    for (const int code : {exit_code::violated, exit_code::inconclusive}) {
+        if (std::ranges::count(all, code, entry_code) != 0) return code;
     }
     return exit_code::holds;
 }
@@ -176,22 +164,15 @@ int exit_code_for(const std::vector<regression>& all) {
 void print_text(const session& invocation, const std::vector<regression>& all,
                 const std::string& corpus_file) {
     for (const regression& each : all) print(line_of(each));
-    const auto count = [&](auto is) {
-        return std::to_string(std::count_if(all.begin(), all.end(), is));
+    const auto count = [&](int code) {
+        return std::to_string(std::ranges::count(all, code, entry_code));
     };
+    const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::done);
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
-          ": " + count([](const regression& each) { return each.done.reproduces(); }) +
-          " reproduce, " + count([](const regression& each) {
-              return exit_code_of(each.done) == exit_code::holds;
-          }) +
-          " fixed, " + count([](const regression& each) { return each.done.is_stale(); }) +
-          " stale\n");
-    for (const regression& each : all) {
-        if (exit_code_of(each.done) != exit_code_for(all)) continue;
-        if (exit_code_for(all) != exit_code::holds)
-            print(replay_line(invocation, each, corpus_file));
-        return;
-    }
+          ": " + count(exit_code::violated) + " reproduce, " + count(exit_code::holds) +
+          " fixed, " + std::to_string(stale) + " stale\n");
+    if (const int code = exit_code_for(all); code != exit_code::holds)
+        print(replay_line(invocation, *std::ranges::find(all, code, entry_code), corpus_file));
 }
 
 /// Stores the statuses and returns the number of updated trace hashes. A hash is updated only if
@@ -221,13 +202,13 @@ int regress(const session& invocation, const regress_arguments& args) {
         store = value_or_throw(corpus::open(corpus_file, corpus::access::read));
     }
     std::size_t damaged = 0;
-    std::vector<regression> all = args.target ? read_one(*args.target, corpus_file)
-                                  : store     ? read_corpus(*store, damaged)
-                                              : read_directory(*args.from);
+    std::vector<regression> all;
+    if (args.target) all.push_back({find_schedule(*args.target, corpus_file), *args.target});
+    if (!args.target) all = store ? read_corpus(*store, damaged) : read_directory(*args.from);
     const interruptions signal_guard;
     std::vector<regression> left_out;
-    elsewhere ? replay_all_in(args.programs, all)
-              : void(left_out = replay_all(invocation, all, args));
+    if (elsewhere) replay_all_in(args.programs, all);
+    if (!elsewhere) left_out = replay_all(invocation, all, args);
     if (args.junit) {
         std::vector<junit_case> cases;
         for (const regression& each : all)
@@ -281,9 +262,7 @@ void add_regress(declaration& parser, session& invocation) {
     declare(command, args->workers, false);
     declare_progress(command, args->progress);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return regress(invocation, *args); };
-    });
+    command.runs(invocation, args, regress);
 }
 
 }  // namespace partita::cli

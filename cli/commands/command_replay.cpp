@@ -34,9 +34,9 @@ struct replay_arguments {
 /// A replay and its final trial, run again with a full trace.
 struct told {
     const stored_schedule& from;
-    const replayed& done;
-    std::optional<outcome> whole;
-    std::optional<nondeterminism> leak;
+    replayed done{};
+    std::optional<outcome> whole{};
+    std::optional<nondeterminism> leak{};
 };
 
 struct replay_report : replay_fields {
@@ -77,16 +77,6 @@ std::string text_of(const told& answer, const replay_arguments& args) {
     return answer.leak ? text + in_words(*answer.leak) : text;
 }
 
-void look_closer(told& answer, const isolation_options& isolation) {
-    if (!answer.done.of) return;
-    answer.whole = run_isolated(*answer.done.of, answer.done.outcome.replayed, isolation);
-    if (answer.whole->violation && answer.whole->violation->property == "no failures") return;
-    if (auto difference =
-            isolated_determinism(*answer.done.of, answer.done.outcome.replayed, isolation)) {
-        answer.leak = nondeterminism{answer.done.outcome.replayed, std::move(*difference)};
-    }
-}
-
 /// Returns the text of the file if it is a recording.
 std::optional<std::string> recording_in(const std::string& target) {
     std::error_code ignored;
@@ -96,8 +86,9 @@ std::optional<std::string> recording_in(const std::string& target) {
 }
 
 /// Runs the schedule once, without repairs.
-told replay_here(const session& invocation, const stored_schedule& input, replayed& result,
+told replay_here(const session& invocation, const stored_schedule& input,
                  const here_options& options) {
+    replayed result;
     const application& app =
         *value_or_throw(find_application(invocation, input.schedule.application.name));
     value_or_throw(check_schedule(app, input.schedule));
@@ -115,6 +106,17 @@ told replay_here(const session& invocation, const stored_schedule& input, replay
     return {input, result, std::move(trial), {}};
 }
 
+told replay_isolated(const session& invocation, const stored_schedule& input,
+                     const isolation_options& isolation) {
+    told answer{input, replay_stored(invocation, input, isolation)};
+    if (const auto& app = answer.done.of) {
+        const schedule& repaired = answer.done.outcome.replayed;
+        answer.whole = run_isolated(*app, repaired, isolation);
+        answer.leak = find_nondeterminism(*app, repaired, *answer.whole, isolation);
+    }
+    return answer;
+}
+
 int replay_one(const session& invocation, const replay_arguments& args) {
     if (const auto text = recording_in(args.target)) {
         if (args.here.wanted()) throw failure("--here, --until: expected a schedule, no recording");
@@ -123,15 +125,12 @@ int replay_one(const session& invocation, const replay_arguments& args) {
                                 {watchdog, args.trace, args.json, args.no_color});
     }
     const stored_schedule input = find_schedule(args.target, args.corpus);
-    const isolation_options isolation = isolation_of(args.workers);
-    replayed trial;
-    if (!args.here.wanted()) trial = replay_stored(invocation, input, isolation);
-    told result = args.here.wanted() ? replay_here(invocation, input, trial, args.here)
-                                     : told{input, trial, {}, {}};
-    if (!args.here.wanted()) look_closer(result, isolation);
-    const replay_report report{{trial.outcome}, result, args.trace};
+    const told result = args.here.wanted()
+                            ? replay_here(invocation, input, args.here)
+                            : replay_isolated(invocation, input, isolation_of(args.workers));
+    const replay_report report{{result.done.outcome}, result, args.trace};
     print(args.json ? as_json(report) + "\n" : text_of(result, args));
-    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(trial);
+    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.done);
     if (code != exit_code::holds && !args.json)
         print(replay_line(invocation, args.target, args.corpus));
     return code;
@@ -155,9 +154,7 @@ void add_replay(declaration& parser, session& invocation) {
     declare_all_events(command, args->all);
     command.toggle("--json", "Print JSON", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return replay_one(invocation, *args); };
-    });
+    command.runs(invocation, args, replay_one);
 }
 
 }  // namespace partita::cli

@@ -94,15 +94,6 @@ outcome trial_of(const subject& target, const run_arguments& args) {
     return result;
 }
 
-/// Skips a trial whose worker died: two more runs would only waste time.
-std::optional<nondeterminism> leak_in(const subject& target, const outcome& result,
-                                      const isolation_options& isolation) {
-    if (result.violation && result.violation->property == "no failures") return std::nullopt;
-    auto difference = isolated_determinism(target.of, target.base, isolation);
-    if (!difference) return std::nullopt;
-    return nondeterminism{target.base, std::move(*difference)};
-}
-
 int rewrite(const scenario& story, const outcome& result,
             const std::optional<nondeterminism>& leak) {
     if (leak) {
@@ -115,7 +106,7 @@ int rewrite(const scenario& story, const outcome& result,
     return exit_code::holds;
 }
 
-int run(const session& invocation, const run_arguments& args) {
+int run_command(const session& invocation, const run_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
     const bool compares = target.story && target.story->has_expectations();
     const outcome result = trial_of(target, args);
@@ -123,7 +114,7 @@ int run(const session& invocation, const run_arguments& args) {
         throw failure(result.violation->explanation);
     std::optional<nondeterminism> leak;
     if ((compares && !args.here.wanted()) || args.twice || args.rewrite)
-        leak = leak_in(target, result, isolation_of(args.workers));
+        leak = find_nondeterminism(target.of, target.base, result, isolation_of(args.workers));
     if (args.rewrite) {
         if (!target.story || !is_unaltered(args.trial))
             throw failure("--rewrite: expected a scenario file, and no options");
@@ -176,9 +167,7 @@ void add_run(declaration& parser, session& invocation) {
     declare_all_events(command, args->all);
     command.toggle("--json", "Print JSON", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return run(invocation, *args); };
-    });
+    command.runs(invocation, args, run_command);
 }
 
 }  // namespace partita::cli

@@ -112,9 +112,7 @@ void add_shrink(declaration& parser, session& invocation) {
     declare(command, args->workers, false);
     declare_corpus(command, args->corpus);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return shrink_one(invocation, *args); };
-    });
+    command.runs(invocation, args, shrink_one);
 }
 
 }  // namespace partita::cli

@@ -67,8 +67,7 @@ void add_switch(declaration& parser, session& invocation) {
                      24h, args->wait);
     command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
     args->security.declare(command);
-    command.chosen(
-        [&invocation, args] { invocation.chosen = [args] { return switch_cluster(*args); }; });
+    command.runs(invocation, args, switch_cluster);
 }
 
 }  // namespace partita::cli

@@ -33,19 +33,14 @@ subject find_subject(const session& invocation, const trace_arguments& args) {
     return {*app, input.schedule, {}};
 }
 
-std::string lines_of(const trace& trace) {
-    std::string text;
-    for (const traced_event& each : trace.events()) text += trace.line(each) + "\n";
-    return text;
-}
-
 int show_trace(const session& invocation, const trace_arguments& args) {
     const subject target = find_subject(invocation, args);
     const outcome result = run_isolated(target.of, target.base, isolation_of(args.workers));
     if (args.json) {
         print_json(result.trace);
     } else if (args.lines) {
-        print(lines_of(result.trace));
+        for (const traced_event& each : result.trace.events())
+            print(result.trace.line(each) + "\n");
     } else {
         table_options options = table_for_output(args.no_color);
         options.all = args.all;
@@ -69,9 +64,7 @@ void add_trace(declaration& parser, session& invocation) {
     declare_all_events(command, args->all);
     command.toggle("--json", "Print JSON: an array of events", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return show_trace(invocation, *args); };
-    });
+    command.runs(invocation, args, show_trace);
 }
 
 }  // namespace partita::cli

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include <cli/cluster/cluster_directory.hpp>
+#include <cli/cluster/recording.hpp>
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/text/json.hpp>
@@ -14,29 +15,22 @@
 namespace partita::cli {
 namespace {
 
-/// Returns the choice whose name is the JSON value.
-template <typename Value>
-Value one_of_these(const json_reader& reader, std::initializer_list<Value> choices) {
-    const auto found = std::find_if(choices.begin(), choices.end(),
-                                    [&](Value each) { return to_text(each) == reader.text(); });
-    if (found == choices.end()) reader.refuse("unknown word");
-    return *found;
+replay_fit fit_in(const json_reader& reader) {
+    for (const replay_fit each : {replay_fit::exact, replay_fit::repaired, replay_fit::stale}) {
+        if (to_text(each) == reader.text()) return each;
+    }
+    reader.expected("exact, repaired or stale");
 }
 
 replayed answer_in(const json_reader& entry) {
     replayed result;
-    result.outcome.fit =
-        one_of_these(entry["replay"], {replay_fit::exact, replay_fit::repaired, replay_fit::stale});
+    result.outcome.fit = fit_in(entry["replay"]);
     for (const json_reader& each : entry["edits"].items())
         result.outcome.edits.push_back(each.text());
     if (entry.has("neighbours"))  // older programs do not try any
         result.outcome.neighbours = static_cast<std::size_t>(entry["neighbours"].count());
-    result.outcome.report.verdict =
-        one_of_these(entry["verdict"], {verdict::holds, verdict::violated, verdict::inconclusive});
-    if (const json_reader reader = entry["violation"]; !reader.is_null()) {
-        result.outcome.report.violation = {reader["property"].text(), reader["kind"].text(),
-                                           reader["explanation"].text()};
-    }
+    result.outcome.report.verdict = verdict_in(entry["verdict"]);
+    result.outcome.report.violation = violation_in(entry["violation"]);
     return result;
 }
 

@@ -27,10 +27,8 @@ void say(const answer_function& answer, const Answer& value) {
 std::string objection_to(const application& app, const command& request,
                          const command_definition* definition, node_id here) {
     if (definition == nullptr) {
-        std::vector<std::string> names;
-        for (const command_definition& each : app.commands) names.push_back(each.name);
         return "application " + app.name + " has no command '" + request.name +
-               "': expected one of " + joined(names);
+               "': expected one of " + joined_names(app.commands, &command_definition::name);
     }
     const std::size_t count = request.arguments.size();
     if (count < definition->arguments_least || count > definition->arguments_most)

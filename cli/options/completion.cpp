@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <cli/report/layout.hpp>
+#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {
@@ -29,36 +30,30 @@ std::vector<place> places_in(const command_tree& tree) {
 
 /// Returns the completion candidates.
 std::string words_at(const place& position, const names& applications) {
-    std::string words;
-    const auto add = [&](const std::string& word) {
-        words.append(words.empty() ? "" : " ").append(word);
-    };
-    for (const command_tree& sub : position.tree->subs) add(sub.name);
-    if (position.tree->name == "completion") add("bash zsh fish");
-    if (position.tree->takes_application) {
-        for (const std::string& name : applications) add(name);
-    }
-    for (const command_tree::flag& flag : position.tree->flags) add(flag.name);
-    return words;
+    names words;
+    for (const command_tree& sub : position.tree->subs) words.push_back(sub.name);
+    if (position.tree->name == "completion") words.emplace_back("bash zsh fish");
+    if (position.tree->takes_application) words.push_back(joined(applications, " "));
+    for (const command_tree::flag& flag : position.tree->flags) words.push_back(flag.name);
+    return joined(words, " ");
 }
 
-/// `case` branches that follow the words typed so far to a place.
-std::string path_patterns(const std::vector<place>& all) {
-    std::string patterns;
-    for (const place& each : all) {
-        if (!each.path.empty())
-            patterns.append(patterns.empty() ? "" : "|").append("\"" + each.path + "\"");
+/// Returns the code that bash and zsh share. It finishes the loop over the typed words, in which
+/// `word` is the current one, and sets `candidates`.
+std::string candidate_selection(const std::string& word, const command_tree& tree,
+                                const names& applications) {
+    names patterns;
+    std::string branches;
+    for (const place& each : places_in(tree)) {
+        const std::string path = "\"" + each.path + "\"";
+        if (!each.path.empty()) patterns.push_back(path);
+        branches +=
+            "        " + path + ") candidates=\"" + words_at(each, applications) + "\" ;;\n";
     }
-    return patterns;
-}
-
-std::string branches(const std::vector<place>& all, const names& applications) {
-    std::string text;
-    for (const place& each : all) {
-        text += "        \"" + each.path + "\") candidates=\"" + words_at(each, applications) +
-                "\" ;;\n";
-    }
-    return text;
+    const std::string next = "\"$place " + word + "\"";
+    return "        case " + next + " in\n            " + joined(patterns, "|") +
+           ") place=" + next + " ;;\n        esac\n    done\n    case \"$place\" in\n" + branches +
+           "    esac\n";
 }
 
 /// Single-quotes text for fish, whose escapes differ from other shells.
@@ -71,46 +66,26 @@ std::string fish_quoted(const std::string& text) {
     return quoted + "'";
 }
 
-std::string subs_of(const command_tree& tree) {
-    std::string all;
-    for (const command_tree& sub : tree.subs) all += " " + sub.name;
-    return all;
-}
-
 /// Returns the fish condition under which this sub-command is being typed.
 std::string fish_condition(const place& position) {
-    std::string condition;
-    std::string rest = position.path;
-    while (!rest.empty()) {
-        const std::size_t end = std::min(rest.find(' ', 1), rest.size());
-        condition += (condition.empty() ? "" : "; and ") +
-                     ("__fish_seen_subcommand_from" + rest.substr(0, end));
-        rest.erase(0, end);
-    }
-    if (position.tree->subs.empty()) return condition;
-    return condition + (condition.empty() ? "" : "; and ") + "not __fish_seen_subcommand_from" +
-           subs_of(*position.tree);
+    const std::string test = "__fish_seen_subcommand_from ";
+    names conditions;
+    for (const std::string& word : words_in(position.path)) conditions.push_back(test + word);
+    if (const auto& subs = position.tree->subs; !subs.empty())
+        conditions.push_back("not " + test + joined_names(subs, &command_tree::name, " "));
+    return joined(conditions, "; and ");
 }
 
 }  // namespace
 
 std::string bash_completion(const std::string& program, const command_tree& tree,
                             const names& applications) {
-    const auto all = places_in(tree);
     const std::string function = as_identifier("_" + program);
     return function +
            "() {\n"
            "    local current=\"${COMP_WORDS[COMP_CWORD]}\" place=\"\" candidates=\"\" at\n"
-           "    for ((at = 1; at < COMP_CWORD; ++at)); do\n"
-           "        case \"$place ${COMP_WORDS[at]}\" in\n"
-           "            " +
-           path_patterns(all) +
-           ") place=\"$place ${COMP_WORDS[at]}\" ;;\n"
-           "        esac\n"
-           "    done\n"
-           "    case \"$place\" in\n" +
-           branches(all, applications) +
-           "    esac\n"
+           "    for ((at = 1; at < COMP_CWORD; ++at)); do\n" +
+           candidate_selection("${COMP_WORDS[at]}", tree, applications) +
            "    COMPREPLY=($(compgen -W \"$candidates\" -- \"$current\"))\n"
            "    if [[ ${#COMPREPLY[@]} -eq 0 ]]; then COMPREPLY=($(compgen -f -- \"$current\")); "
            "fi\n"
@@ -121,21 +96,12 @@ std::string bash_completion(const std::string& program, const command_tree& tree
 
 std::string zsh_completion(const std::string& program, const command_tree& tree,
                            const names& applications) {
-    const auto all = places_in(tree);
     const std::string function = as_identifier("_" + program);
     return "#compdef " + shell_line({program}) + "\n" + function +
            "() {\n"
            "    local place=\"\" candidates=\"\" at\n"
-           "    for ((at = 2; at < CURRENT; ++at)); do\n"
-           "        case \"$place ${words[at]}\" in\n"
-           "            " +
-           path_patterns(all) +
-           ") place=\"$place ${words[at]}\" ;;\n"
-           "        esac\n"
-           "    done\n"
-           "    case \"$place\" in\n" +
-           branches(all, applications) +
-           "    esac\n"
+           "    for ((at = 2; at < CURRENT; ++at)); do\n" +
+           candidate_selection("${words[at]}", tree, applications) +
            "    compadd -- ${=candidates}\n"
            "    _files\n"
            "}\n"

@@ -33,6 +33,17 @@ class declaration {
     void needs_sub();
     /// Called when the command line names this sub-command.
     void chosen(std::function<void()>);
+    /// If this sub-command is named, the session runs `action([invocation,] *arguments)`.
+    void runs(auto& invocation, auto arguments, auto action) {
+        const auto call = [&invocation, arguments, action] {
+            if constexpr (std::is_invocable_v<decltype(action), decltype(*arguments)>) {
+                return action(*arguments);
+            } else {
+                return action(invocation, *arguments);
+            }
+        };
+        chosen([&invocation, call] { invocation.chosen = call; });
+    }
 
     struct value {
         std::string name;  ///< `--nodes`, or `APP` for a positional argument

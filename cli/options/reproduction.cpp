@@ -37,6 +37,15 @@ std::string run_document(const session& invocation, const schedule& whole,
     return shell_line({invocation.program, "run", "-", flag}) + " <<'.'\n" + to_text(whole) + ".\n";
 }
 
+std::optional<nondeterminism> find_nondeterminism(const application& app, const schedule& input,
+                                                  const trial_report& report,
+                                                  const isolation_options& isolation) {
+    if (report.violation && report.violation->property == "no failures") return std::nullopt;
+    auto difference = isolated_determinism(app, input, isolation);
+    if (!difference) return std::nullopt;
+    return nondeterminism{input, std::move(*difference)};
+}
+
 std::string in_words(const nondeterminism& leak) {
     return "nondeterministic: two runs of one schedule differ, first at event " +
            std::to_string(leak.where.event) + "\n  one: " + leak.where.first +

@@ -26,6 +26,11 @@ namespace partita::cli {
 [[nodiscard]] std::string run_document(const session&, const schedule&,
                                        const std::string& flag = "--trace");
 
+/// Runs the schedule twice more and compares the runs. Skips a trial whose worker died, which
+/// leaves no complete trace.
+[[nodiscard]] std::optional<nondeterminism> find_nondeterminism(const application&, const schedule&,
+                                                                const trial_report&,
+                                                                const isolation_options&);
 /// Explains exit code 3: the schedule, and where its two runs diverge.
 [[nodiscard]] std::string in_words(const nondeterminism&);
 [[nodiscard]] std::string to_json(const nondeterminism&);

@@ -34,7 +34,7 @@ time_point steady_now() {
         std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch()));
 }
 
-bool colour_wanted(bool no_colour) {
+static bool colour_wanted(bool no_colour) {
     // https://no-color.org: any value but an empty one.
     const char* const value = std::getenv("NO_COLOR");
     return !no_colour && (value == nullptr || *value == '\0') && ::isatty(STDOUT_FILENO) == 1;

@@ -16,8 +16,6 @@ void complain(const std::string& line);
 /// The clock of sockets and timers: the same for all processes of a machine.
 [[nodiscard]] time_point steady_now();
 
-/// Whether standard output is a terminal and colour is not disabled.
-[[nodiscard]] bool colour_wanted(bool no_colour);
 /// Uses the terminal's width or, without one, enough for five nodes.
 [[nodiscard]] table_options table_for_output(bool no_colour);
 [[nodiscard]] bool errors_on_terminal();

@@ -4,6 +4,7 @@
 #include <array>
 #include <span>
 
+#include <cli/options/reproduction.hpp>
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/duration.hpp>
 #include <partita/text/json.hpp>
@@ -48,11 +49,8 @@ exploration explore_isolated(const exploration_request& request,
 std::optional<nondeterminism> leak_in(const application& application, const exploration& result,
                                       const isolation_options& isolation) {
     if (result.leak || !result.smallest || interruptions::came() != 0) return result.leak;
-    const auto& problem = result.smallest->report.violation;
-    if (problem && problem->property == "no failures") return std::nullopt;
-    auto difference = isolated_determinism(application, result.smallest->smallest, isolation);
-    if (!difference) return std::nullopt;
-    return nondeterminism{result.smallest->smallest, std::move(*difference)};
+    const shrink_outcome& shrunk = *result.smallest;
+    return find_nondeterminism(application, shrunk.smallest, shrunk.report, isolation);
 }
 
 // ---- coverage ----------------------------------------------------------------------------------

@@ -297,9 +297,7 @@ void add_overlay(declaration& parser, session& invocation) {
     command.number({"--crash", "PERCENT", "Share of nodes that crash together after the cycles"},
                    {0, 99}, args->crash);
     command.word({"--out", "FILE", "Output file (overlay.html)"}, args->out);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [&invocation, args] { return draw(invocation, *args); };
-    });
+    command.runs(invocation, args, draw);
 }
 
 }  // namespace partita::cli

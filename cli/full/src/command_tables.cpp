@@ -104,8 +104,7 @@ void add_tables(declaration& parser, session& invocation) {
                    {1, 100}, args->scale);
     command.toggle("--list", "Only list the tables", args->list);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen(
-        [&invocation, args] { invocation.chosen = [args] { return print_tables(*args); }; });
+    command.runs(invocation, args, print_tables);
 }
 
 }  // namespace partita::cli

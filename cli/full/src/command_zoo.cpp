@@ -156,7 +156,7 @@ int hunt_all(const zoo_arguments& args) {
     return all_done ? exit_code::holds : exit_code::inconclusive;
 }
 
-int list(const zoo_arguments& args) {
+int list_bugs(const zoo_arguments& args) {
     for (const hunt& each : hunts_of(args.names)) {
         if (each.bug == nullptr) continue;
         std::string text = padded(each.bug->id, 6) + each.line + "\n      ";
@@ -203,12 +203,10 @@ void add_zoo(declaration& parser, session& invocation) {
     command.toggle("--list", "Print the catalogue", args->list);
     command.toggle("--show", "Print the smallest known schedules", args->show);
     command.toggle("--json", "Print JSON", args->json);
-    command.chosen([&invocation, args] {
-        invocation.chosen = [args] {
-            if (args->list) return list(*args);
-            if (args->show) return show(*args);
-            return args->overlays ? hunt_under_overlays(*args) : hunt_all(*args);
-        };
+    command.runs(invocation, args, [](const zoo_arguments& it) {
+        if (it.list) return list_bugs(it);
+        if (it.show) return show(it);
+        return it.overlays ? hunt_under_overlays(it) : hunt_all(it);
     });
 }
 
