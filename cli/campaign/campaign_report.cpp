@@ -87,7 +87,7 @@ std::string indented_lines(std::string text) {
 
 std::string shards_in_words(const campaign_results& all) {
     const auto missing = missing_shards(all);
-    if (missing.empty()) return "all shards are in\n";
+    if (missing.empty()) return "all shards are present\n";
     const auto listed = std::span(missing).first(std::min(missing.size(), shown_max));
     return std::to_string(all.shards.size()) + " of " + counted(all.shards[0].count, "shard") +
            ", missing " +
@@ -194,9 +194,11 @@ std::string news_in_words(const session& store, const campaign_report& report) {
     std::string text = "found " + grouped(found.size()) + " " + qualifier +
                        (found.size() == 1 ? "signature:\n" : "signatures:\n");
     for (const counterexample* each : std::span(found).first(std::min(found.size(), shown_max))) {
-        text += "  " + shortest_id(file_with(report, each->id), each->id) + "  " +
-                each->schedule.application.name + "  " + each->violation.property + ": " +
-                each->violation.kind + ": " + each->violation.explanation + "\n";
+        const violation& problem = each->violation;
+        text += hanging("  " + shortest_id(file_with(report, each->id), each->id),
+                        each->schedule.application.name + "  " + problem.property + ": " +
+                            problem.kind + ": " + problem.explanation,
+                        8);
     }
     if (found.size() > shown_max) text += "  and " + grouped(found.size() - shown_max) + " more\n";
     const std::string& file = file_with(report, found.front()->id);

@@ -15,7 +15,7 @@ temporary_directory::temporary_directory() {
     if (status) parent = "/tmp";
     std::string pattern = (parent / "partita-cluster-XXXXXX").string();
     if (::mkdtemp(pattern.data()) == nullptr) {
-        throw failure(pattern + ": cannot be made: " + std::generic_category().message(errno));
+        throw failure(pattern + ": cannot be created: " + std::generic_category().message(errno));
     }
     path_ = pattern;
 }

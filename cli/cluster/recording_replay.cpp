@@ -24,9 +24,6 @@
 namespace partita::cli {
 namespace {
 
-constexpr const char* what_may_differ =
-    "what may differ: what the application has of threads, clocks and randomness of its own\n";
-
 // ---- recorded network --------------------------------------------------------------------------
 
 using identity = std::tuple<node_id, node_id, std::uint64_t /*channel*/, std::uint64_t /*type*/,
@@ -175,10 +172,7 @@ std::string event_text(const recorded_event& event) {
     if (!event.channel.empty()) text += " on " + event.channel;
     text += " " + content_text(event);
     if (event.ordinal != 0) text += " #" + std::to_string(event.ordinal);
-    const auto micros = event.at.time_since_epoch().count() / 1'000;
-    std::string digits = std::to_string(micros % 1'000);
-    digits.insert(0, 3 - digits.size(), '0');
-    return text + " at " + std::to_string(micros / 1'000) + "." + digits + " ms";
+    return text + " at " + format_ms(event.at.time_since_epoch());
 }
 
 constexpr const char* nothing = "(nothing)";
@@ -231,7 +225,7 @@ std::string text_of(const compared_recordings& compared, const recording& input)
         text += each.where + ":\n    recorded: " + each.recorded +
                 "\n    replayed: " + each.replayed + "\n";
     }
-    return text + what_may_differ;
+    return text + "possible cause: the application uses its own threads, clocks or randomness\n";
 }
 
 struct comparison_report : outcome_fields, compared_recordings {
@@ -274,11 +268,9 @@ told_replay replay_here(const application& application, const recording& input,
         reply.text = as_json(comparison_report{trial, found, input.nodes.size()}) + "\n";
         return reply;
     }
-    reply.text = indented(input.schedule);
-    if (options.trace) {
-        reply.text += table_of(application, input.schedule, result, table);
-    }
-    reply.text += in_words(application, result, input.schedule) + text_of(found, input);
+    std::string details = indented(input.schedule);
+    if (options.trace) details += table_of(application, input.schedule, result, table);
+    reply.text = format_trial(application, result, input.schedule, details) + text_of(found, input);
     return reply;
 }
 

@@ -72,9 +72,7 @@ int bisect(const bisect_arguments& args) {
     };
     const int first = replay_at(0);
     if (first == exit_code::holds) {
-        throw failure(programs[0] +
-                      ": the failure is not there: expected the oldest build first, " +
-                      "one that fails");
+        throw failure(programs[0] + ": the failure does not occur; the first build must fail");
     }
     const int last = replay_at(programs.size() - 1);
     std::string line;
@@ -83,15 +81,13 @@ int bisect(const bisect_arguments& args) {
         report.fixed_by = {programs[holds]};
         line = "fixed by " + programs[holds] + "; " + programs[fails] + " still fails";
         if (holds - fails > 1)
-            line += ", and the " + counted(holds - fails - 1, "program") + " between cannot tell";
+            line += "; inconclusive between them: " + counted(holds - fails - 1, "program");
         if (report.asked.size() < programs.size())
-            line += " (asked " + std::to_string(report.asked.size()) + " of " +
+            line += " (ran " + std::to_string(report.asked.size()) + " of " +
                     counted(programs.size(), "program") +
-                    ", which is enough if the failure went away once)";
+                    ", assuming that the failure was fixed only once)";
     } else {
-        line =
-            "no program found that fixes it: expected a first one that fails and a last one that "
-            "holds";
+        line = "no fix found: the first program must fail and the last must pass";
     }
     print(args.json ? as_json(report) + "\n" : wrapped(line));
     return first == exit_code::inconclusive ? first : last;

@@ -63,7 +63,7 @@ const history_checker& checker_for(const check_arguments& args) {
         throw failure("--model " + *args.model + ": unknown model, expected one of " +
                       joined(models));
     }
-    throw failure("--consistency " + *args.consistency + ": not of model " + *args.model +
+    throw failure("--consistency " + *args.consistency + ": not supported by model " + *args.model +
                   ", expected one of " + joined(consistencies));
 }
 
@@ -152,7 +152,7 @@ std::string check_in_words(const history_file& file, const check_outcome& found)
         return text + std::to_string(count_in_file(operations)) + " operations, " +
                std::to_string(found.steps) + " steps\n";
     }
-    text += "kind: " + found.kind + "\nbecause: " + found.explanation + "\n";
+    text += "kind: " + found.kind + "\n" + wrapped("because: " + found.explanation);
     if (found.prefix_end != client_operation::never) {
         text += "shortest illegal prefix: up to line " +
                 std::to_string(line_at(operations, found.prefix_end));
@@ -162,9 +162,9 @@ std::string check_in_words(const history_file& file, const check_outcome& found)
     for (std::size_t index = 0; index < found.evidence.size(); ++index) {
         if (index == 1 && found.evidence.size() > evidence_max + 1) {
             index = found.evidence.size() - evidence_max;
-            text += "beside:       " + counted(index - 1, "more operation") + " (see --json)\n";
+            text += "related:      " + counted(index - 1, "more operation") + " (see --json)\n";
         }
-        text += (index == 0 ? "does not fit: " : "beside:       ") +
+        text += (index == 0 ? "does not fit: " : "related:      ") +
                 quoted(operations[found.evidence[index]]) + "\n";
     }
     return text;
@@ -189,8 +189,7 @@ history_file load_history(const check_arguments& arguments) {
     if (file.operations.empty())
         throw failure(name + ": no operation: expected events with process, type, f and value");
     if (std::ranges::count(file.operations, response_kind::ok, &client_operation::outcome) == 0)
-        file.notes.emplace_back(
-            "no operation has the outcome ok, so there is nothing to contradict");
+        file.notes.emplace_back("no operation has the outcome ok, so the check proves nothing");
     return file;
 }
 
@@ -241,7 +240,7 @@ int check_history_file(const check_arguments& arguments) {
     const auto report = [&](const check_outcome& outcome) {
         if (arguments.json) return as_json(check_report{outcome, checker, file}) + "\n";
         std::string text = check_in_words(file, outcome);
-        for (const std::string& each : file.notes) text += "note: " + each + "\n";
+        for (const std::string& each : file.notes) text += wrapped("note: " + each);
         return text;
     };
     const auto begin_phase = [&](const std::string& activity) {

@@ -40,6 +40,7 @@ struct cluster_run {
 };
 
 cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
+    const interruptions signal_guard;
     const std::optional<std::string>& record = args.record;
     cluster_run result;
     cluster_venue cluster(target.of, target.base, args.watchdog.value_or(std::chrono::seconds(10)));
@@ -58,16 +59,6 @@ cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
         write_file(*record, text);
     }
     return result;
-}
-
-/// Formats it like a simulated trial, but with real time in the last line.
-std::string text_of(const application& app, const cluster_run& result, const schedule& input) {
-    std::string text = in_words(app, result.made, input);
-    text.erase(text.rfind('\n', text.size() - 2) + 1);
-    const auto time = result.made.counters.virtual_time;
-    return text + std::to_string(result.made.counters.events) + " events in " +
-           std::to_string(time.count() / 1'000'000) + " ms of real time, " +
-           std::to_string(result.processes) + " processes\n";
 }
 
 struct cluster_report : outcome_fields {
@@ -96,31 +87,25 @@ void warn_of_unsupported_faults(const schedule& input) {
     for (const deviation& each : input.deviations) {
         if (is_site_of(site_place::disk, each.site.text())) lines.push_back(to_text(each));
         if (depends_on_other_node(each))
-            complain("'" + to_text(each) + "': a real node does not see the events of another");
+            complain("'" + to_text(each) + "': a real node cannot observe another node's events");
     }
     for (const std::string& line : lines)
         complain("'" + line + "' has no effect: real nodes use the disk of this machine");
-}
-
-cluster_run run_to_end(const subject& target, const cluster_arguments& args) {
-    const interruptions signal_guard;
-    return run_cluster(target, args);
 }
 
 int cluster_command(const session& invocation, cluster_arguments args) {
     args.trial.set.insert(args.trial.set.end(), args.parameters.begin(), args.parameters.end());
     const subject target = subject_of(invocation, args.trial);
     if (target.of.script) {
-        throw failure(
-            target.of.name +
-            " has a script: it may ask what happened in the middle, which real nodes tell "
-            "when they end");
+        throw failure(target.of.name +
+                      " has a script, which may read the trace during the trial; real nodes report "
+                      "their traces only at the end");
     }
     for (const step& each : target.base.steps) {
         if (std::holds_alternative<check_step>(each)) {
             throw failure("'" + to_text(each) +
-                          "': real nodes tell what happened when they end, so a cluster checks "
-                          "properties at the end only");
+                          "': a cluster checks properties at the end only, when the nodes report "
+                          "their traces");
         }
     }
     const bool compares = target.story && target.story->has_expectations();
@@ -132,7 +117,7 @@ int cluster_command(const session& invocation, cluster_arguments args) {
         throw failure("'show notes': the notes of real nodes have no fixed order; use run");
     warn_of_unsupported_faults(target.base);
     if (args.record) write_file(*args.record, "");
-    const cluster_run result = run_to_end(target, args);
+    const cluster_run result = run_cluster(target, args);
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(target.of, {}, {});
     value_or_throw(check_message_types(target.of, target.base, result.made, trials));
@@ -141,11 +126,13 @@ int cluster_command(const session& invocation, cluster_arguments args) {
         if (compares)
             return mismatch(*target.story, result.made) ? exit_code::violated : exit_code::holds;
     } else {
-        if (args.trace) {
-            print(table_of(target.of, target.base, result.made, table_for_output(args.no_color)));
-        }
+        const table_options table = table_for_output(args.no_color);
+        const std::string events =
+            args.trace ? table_of(target.of, target.base, result.made, table) : "";
+        print(compares
+                  ? events
+                  : format_trial(target.of, result.made, target.base, events, result.processes));
         if (compares) return tell(*target.story, result.made);
-        print(text_of(target.of, result, target.base));
         if (result.made.verdict != verdict::holds) print(again(invocation, target, args.record));
     }
     return exit_code_of(result.made.verdict);

@@ -112,8 +112,8 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
     });
     if (args.reduce && of_nodes) {
         throw failure(
-            "--reduce: expected faults of messages only: a fault of a node decides "
-            "which of its events still come");
+            "--reduce: expected faults of messages only: a node fault changes which later events "
+            "occur");
     }
     if (args.symmetry && args.part) throw failure("--symmetry: expected no --part");
     if (args.all_faults && (is_static || args.space == "worklist"))
@@ -127,7 +127,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
         if (args.deviations) throw failure("--deviations: --space worklist expects no such bound");
         return;
     }
-    if (kinds.empty()) throw failure("--kinds: expected at least one fault that may happen");
+    if (kinds.empty()) throw failure("--kinds: expected at least one allowed fault");
     const bool bounded = std::any_of(kinds.begin(), kinds.end(), [&](fault_kind kind) {
         return plan.most_of(kind) != fault_plan::unbounded || kind == fault_kind::crash ||
                kind == fault_kind::pause || kind == fault_kind::partition;
@@ -244,7 +244,7 @@ search_result search(const exhaust_arguments& args, const subject& target, const
                      findings& store) {
     if (args.space == "worklist" && !target.of.annotations) {
         throw failure("--space worklist: application " + target.of.name +
-                      " has no annotations of its protocol (application_builder::annotate)");
+                      " has no protocol annotations (application_builder::annotate)");
     }
     process_runner trials(target.of, plan_for_search(plan), isolation_of(args.workers));
     std::optional<resumable_runner> resumable;
@@ -284,7 +284,8 @@ search_result search(const exhaust_arguments& args, const subject& target, const
     } catch (const trial_diverged& error) {
         // The search detected nondeterminism before the sentinel did.
         if (!trials.leak())
-            result.leak = nondeterminism{target.base, {0, error.what(), "a trial of it"}};
+            result.leak =
+                nondeterminism{target.base, {0, error.what(), "another trial of the search"}};
     }
     result.seconds = std::max(bar.seconds() - storing, 1e-6);
     if (!result.leak && interruptions::came() == 0) trials.compare_with_twin();
@@ -411,13 +412,13 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     frame.space = args.space;
     const std::string part = args.part ? "part " + *args.part + " of the search; " : "";
     const std::uint64_t overlapping = result.found.overlapping_max;
-    frame.searched = part + target.of.name + ", " + in_words(trials) + ", " +
-                     (overlapping == 0 ? "no commands at the same time"
-                                       : "up to " + grouped(overlapping) + " begun during another");
+    frame.searched =
+        part + target.of.name + ", " + in_words(trials) + ", " +
+        (overlapping == 0 ? "no overlapping commands"
+                          : "up to " + grouped(overlapping) + " started during another");
     frame.faults = bound_lines(bounds);
     if (!together.empty()) frame.faults.push_back(together);
-    if (args.space == "static")
-        frame.faults.push_back("only where the undisturbed run offers them");
+    if (args.space == "static") frame.faults.push_back("only at sites of the undisturbed run");
     frame.not_tried = not_tried(plan, result.found);
     frame.settle_max = target.of.bounds.settle_max;
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +

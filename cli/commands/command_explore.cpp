@@ -177,7 +177,7 @@ std::string format_search(const explore_report& report) {
                          " failing";
     if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
     const std::string scope = "at random: " + in_words(report.bounds) +
-                              (report.bounds.membership ? "" : ", except lasting ones");
+                              (report.bounds.membership ? "" : ", except by lasting faults");
     return fields("searched", {counts, scope, varied_in_words(report.target.base.application)}) +
            fields("faults", bound_lines(report.bounds.plan, " at once")) +
            format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials);

@@ -27,9 +27,9 @@ std::string about_parameter(const parameter& declared) {
 }
 
 std::string declared_in_words(const application& application) {
-    std::string text = application.name + ": " + application.about + "\n  nodes " +
+    std::string text = wrapped(application.name + ": " + application.about) + "  nodes " +
                        std::to_string(application.nodes_least) + " to " +
-                       std::to_string(application.nodes_most) + ", usually " +
+                       std::to_string(application.nodes_most) + ", default " +
                        std::to_string(application.nodes_usual) + "\n  commands\n";
     for (const auto& each : application.commands) text += line(each.usage, each.about);
     text += "  properties\n";
@@ -41,7 +41,7 @@ std::string declared_in_words(const application& application) {
         text += line(each.name, about_parameter(each));
     if (!application.parameters.empty()) text += "  parameters (--set NAME=VALUE)\n";
     for (const auto& each : application.parameters) text += line(each.name, about_parameter(each));
-    if (!application.custom_faults.empty()) text += "  faults of its own\n";
+    if (!application.custom_faults.empty()) text += "  custom faults\n";
     for (const auto& each : application.custom_faults)
         text += line("fault " + each.usage, each.about);
     if (!application.rewrites.empty()) text += "  rewrites\n";
@@ -114,7 +114,7 @@ int list(const session& invocation, const list_arguments& args) {
         return exit_code::holds;
     }
     for (const application* each : chosen) print(hanging(each->name, each->about, 20));
-    print("\n" + invocation.program + " list NAME: its commands, properties and parameters\n");
+    print("\n" + invocation.program + " list NAME shows commands, properties and parameters\n");
     return exit_code::holds;
 }
 

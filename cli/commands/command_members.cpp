@@ -76,7 +76,7 @@ int show_members(const members_arguments& args) {
     const client_options options = args.security.for_client({}, args.name);
     const bool of_all = args.graph || args.dot;
     if (!of_all && args.addresses.size() > 1)
-        throw failure("expected one HOST:PORT, or --graph, which may ask several");
+        throw failure("expected one HOST:PORT; several require --graph");
     cluster_view cluster;
     std::vector<std::string> troubles;
     for (const std::string& each : args.addresses) {

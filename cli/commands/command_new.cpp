@@ -50,7 +50,7 @@ int create_project(const std::string& path) {
     const std::string name = directory.filename();
     check_project_name(name);
     if (fs::exists(directory) && (!fs::is_directory(directory) || !fs::is_empty(directory)))
-        throw failure(path + ": exists already; expected a new or empty directory");
+        throw failure(path + ": already exists; expected a new or empty directory");
     for (const auto& [file, contents] : starter_files) {
         std::string text(contents);
         for (auto offset = text.find(placeholder); offset != text.npos;

@@ -96,7 +96,7 @@ overlay_options overlay_in(const application& application, const node_arguments&
     overlay_options options = value_or_throw(parse_overlay(args.overlay, application.overlays));
     if (row_of(options).takes_all) {
         throw failure("--overlay " + args.overlay +
-                      ": expected one that can be joined; this one needs the names of all members");
+                      ": expected an overlay that can be joined; this one needs all member names");
     }
     for (const std::string& each : args.contacts) {
         if (const auto read = parse_address(each); !read) throw failure("--join: " + read.error());
@@ -104,7 +104,7 @@ overlay_options overlay_in(const application& application, const node_arguments&
     }
     const peer_spec self{node_id(args.name), args.name, {}, {}};
     if (args.first && !make_overlay(options, self, 1)->knows_all())
-        throw failure("--first: expected an overlay where each node knows all, such as full-mesh");
+        throw failure("--first: expected an overlay with full membership, such as full-mesh");
     return options;
 }
 
@@ -145,10 +145,10 @@ class newsreader {
         say(self, event.node.name() + " down: " + event.reason);
     }
     void on_message(context& self, const member_joined& event) {
-        say(self, event.node.name() + (knows_all() ? " joined" : " is to be a neighbour"));
+        say(self, event.node.name() + (knows_all() ? " joined" : " added as a neighbour"));
     }
     void on_message(context& self, const member_left& event) {
-        say(self, event.node.name() + (knows_all() ? " left" : " is to be a neighbour no longer"));
+        say(self, event.node.name() + (knows_all() ? " left" : " removed as a neighbour"));
     }
 
    private:
@@ -172,14 +172,14 @@ class starter {
             return;
         }
         const std::string flag = "--first " + std::to_string(*first_) + ": ";
-        if (values_.contains("nodes")) throw failure(flag + "nodes=... says who they are");
+        if (values_.contains("nodes")) throw failure(flag + "cannot be combined with nodes=...");
         if (args.data.empty())
-            throw failure(flag + "expected --data DIR, too: no node may forget whom it has chosen");
+            throw failure(flag + "expected --data DIR, where the node stores the chosen names");
         parameter_values counted = values_;
         counted["nodes"] = std::to_string(*first_);
         set_status({value_or_throw(deployed_settings_of(app, counted)),
                     app.name + " waits until the first " + counted["nodes"] +
-                        " nodes have met (--join, --discover)"});
+                        " nodes are connected (--join, --discover)"});
     }
 
     [[nodiscard]] std::shared_ptr<const application_status> status() {
@@ -222,7 +222,7 @@ class starter {
             std::ranges::count(nodes, node_id(name)) != 0)
             return {};
         return app_.name + " waits for the nodes " + joined_names(nodes, &node_id::name) +
-               ", and this one is " + name + ": start each node with nodes=" + name +
+               ", but this node is " + name + ": start each node with nodes=" + name +
                ",... or with --first " + parameters.value("nodes") + " --data DIR";
     }
 
@@ -305,7 +305,7 @@ class disk_alarm {
 std::string name_of_this_host() {
     std::array<char, HOST_NAME_MAX + 1> name{};
     if (gethostname(name.data(), name.size() - 1) != 0)
-        throw failure("--name: expected one, as this host has none");
+        throw failure("--name: required because the host name is unavailable");
     return name.data();
 }
 
@@ -349,7 +349,7 @@ int be_node(const session& invocation, node_arguments args) {
     metrics.reset();
     here.reset();
     if (args.trace) write_file(*args.trace, watch.text());
-    if (!is_disk_ok) throw failure(args.name + " ends: its disk refused: " + disk.why());
+    if (!is_disk_ok) throw failure(args.name + " stopped after a disk error: " + disk.why());
     return exit_code::holds;
 }
 

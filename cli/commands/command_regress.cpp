@@ -232,8 +232,7 @@ int regress(const session& invocation, const regress_arguments& args) {
             corpus writable = value_or_throw(corpus::open(corpus_file, corpus::access::write));
             const std::size_t moved = update(writable, all);
             if (moved != 0 && !args.json)
-                print(counted(moved, "stored trace") +
-                      " replaced: this build writes them otherwise\n");
+                print(counted(moved, "stored trace") + " updated to match this build\n");
         } catch (const failure& error) {
             complain(std::string("warning: not saved: ") + error.what());
         }

@@ -57,22 +57,20 @@ PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, 
                         trace_hash, stored_trace_hash, same_trace, neighbours, trials, schedule,
                         nondeterminism, trace)
 
-std::string text_of(const told& answer, const replay_arguments& args) {
-    std::string text = indented(answer.done.outcome.replayed);
+std::string text_of(const replay_report& report, const replay_arguments& args) {
+    const told& answer = report.answer;
+    std::string text = indented(report.schedule) + in_words(answer.done);
     if (answer.whole && (args.trace || args.all || args.here.until)) {
         table_options options = table_for_output(args.no_color);
         options.all = args.all;
         end_at(args.here, options);
-        text += table_of(*answer.done.of, answer.done.outcome.replayed, *answer.whole, options);
+        text += table_of(*answer.done.of, report.schedule, *answer.whole, options);
     }
-    text += in_words(answer.done);
-    text += answer.whole ? in_words(*answer.done.of, *answer.whole, answer.done.outcome.replayed)
-                         : in_words(answer.done.outcome.report.verdict,
-                                    answer.done.outcome.report.violation);
-    if (answer.from.finding && answer.whole &&
-        answer.from.finding->trace_hash != answer.whole->trace_hash) {
-        text += "the trace is another than the stored one (" +
-                to_hex(answer.from.finding->trace_hash) + "): the program changed\n";
+    if (!answer.whole) return in_words(report.verdict, report.violation.value_or_null) + text;
+    text = format_trial(*answer.done.of, *answer.whole, report.schedule, text);
+    if (report.stored && report.stored->trace_hash != answer.whole->trace_hash) {
+        text += "the trace differs from the stored one (" + *report.stored_trace_hash +
+                "): the program changed\n";
     }
     return answer.leak ? text + in_words(*answer.leak) : text;
 }
@@ -119,7 +117,8 @@ told replay_isolated(const session& invocation, const stored_schedule& input,
 
 int replay_one(const session& invocation, const replay_arguments& args) {
     if (const auto text = recording_in(args.target)) {
-        if (args.here.wanted()) throw failure("--here, --until: expected a schedule, no recording");
+        if (args.here.wanted())
+            throw failure("--here, --until: expected a schedule, not a recording");
         const auto watchdog = isolation_of(args.workers).watchdog;
         return replay_recording(invocation, *text, args.target,
                                 {watchdog, args.trace, args.json, args.no_color});
@@ -129,7 +128,7 @@ int replay_one(const session& invocation, const replay_arguments& args) {
                             ? replay_here(invocation, input, args.here)
                             : replay_isolated(invocation, input, isolation_of(args.workers));
     const replay_report report{{result.done.outcome}, result, args.trace};
-    print(args.json ? as_json(report) + "\n" : text_of(result, args));
+    print(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.done);
     if (code != exit_code::holds && !args.json)
         print(replay_line(invocation, args.target, args.corpus));

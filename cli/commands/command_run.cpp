@@ -102,7 +102,7 @@ int rewrite(const scenario& story, const outcome& result,
     }
     const std::string text = rewritten(story, result);
     if (text != story.text) write_file(story.source, text);
-    print(story.source + (text != story.text ? ": rewritten\n" : ": as it was\n"));
+    print(story.source + (text != story.text ? ": rewritten\n" : ": unchanged\n"));
     return exit_code::holds;
 }
 
@@ -129,17 +129,15 @@ int run_command(const session& invocation, const run_arguments& args) {
         return code;
     }
     print(target.note);
+    std::string events;
     if (args.trace || args.all || args.here.until) {
         table_options table = table_for_output(args.no_color);
         table.all = args.all;
         end_at(args.here, table);
-        print(table_of(target.of, target.base, result, table));
+        events = table_of(target.of, target.base, result, table);
     }
-    if (compares) {
-        (void)tell(*target.story, result);
-    } else {
-        print(in_words(target.of, result, target.base));
-    }
+    print(compares ? events : format_trial(target.of, result, target.base, events));
+    if (compares) (void)tell(*target.story, result);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds) {
         std::vector<std::string> again = target.words;

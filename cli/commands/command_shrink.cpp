@@ -36,12 +36,12 @@ std::string counts(const schedule& schedule) {
 }
 
 std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& result) {
-    return "before: " + counts(before) + "\n" + indented(before) + replay.note +
+    return in_words(result.report.verdict, result.report.violation) + "before: " + counts(before) +
+           "\n" + indented(before) + replay.note +
            (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
            "after: " + counts(result.smallest) + ", in " + std::to_string(result.trials) +
            " trials" + (interruptions::came() != 0 ? ", interrupted" : "") +
-           (result.minimal ? "" : ", not minimal yet") + "\n" + indented(result.smallest) +
-           in_words(result.report.verdict, result.report.violation);
+           (result.minimal ? "" : ", not minimal yet") + "\n" + indented(result.smallest);
 }
 
 struct shrink_report : shrink_outcome {
@@ -67,7 +67,7 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
         throw failure(input.name + ": stale: " + joined(baseline.outcome.edits));
     const schedule& before = input.schedule;
     if (baseline.outcome.report.verdict == verdict::holds) {
-        throw failure(input.name + ": the schedule holds, there is nothing to shrink");
+        throw failure(input.name + ": the schedule holds, so there is nothing to shrink");
     }
     shrink_options options;
     if (args.trials) options.trials_max = *args.trials;

@@ -44,7 +44,7 @@ int switch_cluster(const switch_arguments& args) {
         state = asked(**node, {});
     }
     print((state.is_moving ? "moving to " : "") +
-          (state.overlay.empty() ? "as it was started" : state.overlay) + "\n");
+          (state.overlay.empty() ? "initial overlay" : state.overlay) + "\n");
     const bool is_done = !state.is_moving || (!args.wait && !args.overlay.empty());
     return is_done ? exit_code::holds : exit_code::inconclusive;
 }

@@ -51,10 +51,13 @@ std::string line_of(const corpus& store, const counterexample& each) {
     const std::string parameters = to_text(schedule{each.schedule.application, {}, {}});
     const std::size_t begin = parameters.find("app ") + 4;
     const std::string application = parameters.substr(begin, parameters.find('\n', begin) - begin);
-    return short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
-           application + "  " + each.violation.property + ": " + each.violation.kind + "  (" +
-           counted(fault_count(each.schedule), "fault") + ", " + each.provenance.strategy +
-           (each.provenance.found_at.empty() ? "" : ", ") + each.provenance.found_at + ")\n";
+    const provenance& origin = each.provenance;
+    return wrapped(short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
+                       application + "  (" + counted(fault_count(each.schedule), "fault") + ", " +
+                       origin.strategy + (origin.found_at.empty() ? "" : ", ") + origin.found_at +
+                       ")",
+                   6) +
+           hanging("", each.violation.property + ": " + each.violation.kind, 6);
 }
 
 void check(const corpus_filter& filter) {
@@ -62,7 +65,7 @@ void check(const corpus_filter& filter) {
     const bool is_day = day.size() == 10 && day[4] == '-' && day[7] == '-' &&
                         std::count_if(day.begin(), day.end(), is_digit) == 8;
     if (!is_day)
-        throw failure("--before " + *filter.before + ": expected a day such as 2026-12-01");
+        throw failure("--before " + *filter.before + ": expected a date such as 2026-12-01");
     const std::array statuses{"open", "reproduces", "fixed", "stale"};
     if (filter.status &&
         std::find(statuses.begin(), statuses.end(), *filter.status) == statuses.end())
@@ -95,7 +98,7 @@ void make_directory(const fs::path& directory) {
     std::error_code status;
     fs::create_directories(directory, status);
     if (!fs::is_directory(directory)) {
-        throw failure(directory.string() + ": cannot be made a directory: " + status.message());
+        throw failure(directory.string() + ": cannot create the directory: " + status.message());
     }
 }
 
@@ -104,7 +107,7 @@ void make_directory(const fs::path& directory) {
 std::vector<counterexample> readable(const corpus& store, std::size_t* damaged) {
     std::vector<error> errors;
     std::vector<counterexample> all = value_or_throw(store.list(&errors));
-    for (const error& each : errors) complain(each.message + " (left out)");
+    for (const error& each : errors) complain(each.message + " (skipped)");
     if (damaged != nullptr) *damaged = errors.size();
     return all;
 }
@@ -156,7 +159,7 @@ int add_file(const session& invocation, const corpus_action& action, const std::
     const bool fresh = value_or_throw(store.add(found));
     const std::string name = short_id(store, found.id);
     return finish(action, add_report{fresh, found.id, result.verdict},
-                  in_words(app, result, input) + (fresh ? "added " : "already saved: ") + name +
+                  format_trial(app, result, input) + (fresh ? "added " : "already saved: ") + name +
                       "\n" + replay_line(invocation, name, action.file));
 }
 
@@ -164,7 +167,7 @@ int remove_entries(const corpus_action& action, const std::string& id,
                    const corpus_filter& filter) {
     constexpr std::size_t whole_id = 64;
     if (id.empty() == filter.empty())
-        throw failure("corpus remove: expected an ID, or which to remove (--application, ...)");
+        throw failure("corpus remove: expected an ID or a filter (--application, ...)");
     corpus store = open(action, corpus::access::write);
     std::vector<std::string> ids;
     if (id.size() == whole_id) {

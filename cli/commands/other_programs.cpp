@@ -72,12 +72,12 @@ std::vector<replayed> replay_in(const std::string& program,
         const std::size_t offset = error_text.find(files[index]);
         if (offset == std::string::npos) continue;
         const std::string rest = error_text.substr(offset + files[index].size());
-        throw failure(inputs[index].name + rest.substr(0, rest.find('\n')) + " (says " + program +
-                      ")");
+        throw failure(inputs[index].name + rest.substr(0, rest.find('\n')) + " (reported by " +
+                      program + ")");
     }
     throw failure(
-        program + ": expected a program made with partita::run_program" +
-        (error_text.empty() ? "" : "; it said: " + error_text.substr(0, error_text.find('\n'))));
+        program + ": expected a program built with partita::run_program" +
+        (error_text.empty() ? "" : "; it printed: " + error_text.substr(0, error_text.find('\n'))));
 }
 
 }  // namespace partita::cli

@@ -35,7 +35,8 @@ std::string objection_to(const application& app, const command& request,
         return "expected " + definition->usage;
     if (definition->node_argument) {
         const std::string& owner = request.arguments.at(*definition->node_argument);
-        if (node_id(owner) != here) return "only " + owner + " itself can do this: ask that node";
+        if (node_id(owner) != here)
+            return "only " + owner + " can run this command; send it to that node";
     }
     return {};
 }
@@ -194,7 +195,7 @@ std::function<void(node&, const envelope&, answer_function)> command_service(
         command request;
         if (message.type->hash != message_type_of<command>.hash ||
             !decode(message.payload, request)) {
-            return say(answer, asked_response{"this is no command", {}, false});
+            return say(answer, asked_response{"the request is not a command", {}, false});
         }
         const command_definition* const definition = app.find_command(request.name);
         if (std::string reason = objection_to(app, request, definition, here.id()); !reason.empty())

@@ -97,7 +97,7 @@ void find_silent(const cluster_view& cluster, finding_list& problems) {
         }
         problems.push_back(
             {"silent", each.name(),
-             each.name() + " does not answer, and is known to " + some_of(observers)});
+             each.name() + " does not answer but is known to " + some_of(observers)});
     }
 }
 
@@ -108,14 +108,13 @@ void find_parts(const sight_graph& graph, finding_list& problems) {
     for (const node_set& each : parts) {
         if (!small(each)) continue;
         const std::string name = each.begin()->name();
-        problems.push_back(
-            {"isolated", name, name + " is isolated: it is connected with no other node"});
+        problems.push_back({"isolated", name, name + " is isolated: it has no connections"});
     }
     std::erase_if(parts, small);
     if (parts.size() < 2) return;
     for (const node_set& each : parts) {
         problems.push_back(
-            {"apart", each.begin()->name(), "only connected with each other: " + some_of(each)});
+            {"apart", each.begin()->name(), "connected only to each other: " + some_of(each)});
     }
 }
 
@@ -140,10 +139,9 @@ void find_one_sided(const sight_graph& graph, finding_list& problems) {
         const auto& [side, node] = key;
         const bool sees = side == way::sees;
         for (const node_id each : others) open[{sees ? way::is_seen : way::sees, each}].erase(node);
-        problems.push_back(
-            {"one-sided", node.name(),
-             node.name() + (sees ? " sees " : " is seen by ") + some_of(others) +
-                 (sees ? ", and is not seen from there" : ", and does not see them")});
+        problems.push_back({"one-sided", node.name(),
+                            node.name() + (sees ? " sees " : " is seen by ") + some_of(others) +
+                                (sees ? ", but not the reverse" : ", but not the reverse")});
     }
 }
 
@@ -157,8 +155,9 @@ void find_unknown(const cluster_view& cluster, finding_list& problems) {
         }
     }
     for (const auto& [node, observers] : unknown) {
-        problems.push_back({"unknown", node.name(),
-                            node.name() + " runs, and is no member for " + some_of(observers)});
+        problems.push_back(
+            {"unknown", node.name(),
+             node.name() + " is running but is not in the view of " + some_of(observers)});
     }
 }
 
@@ -218,7 +217,7 @@ std::string graph_text(const cluster_view& cluster) {
         }
         // In a nearly full mesh, list only the exceptions.
         const bool nearly_all = others.size() > 8 && missing.size() < others.size() / 2;
-        lines[node] = others.empty()    ? "nobody"
+        lines[node] = others.empty()    ? "no connections"
                       : !nearly_all     ? some_of(others)
                       : missing.empty() ? "all " + std::to_string(others.size()) + " others"
                                         : "all others but " + some_of(missing);

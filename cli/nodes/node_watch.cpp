@@ -57,7 +57,7 @@ std::string node_watch::text() {
     const std::lock_guard guard(mutex_);
     std::string lines;
     for (const traced_event& each : trace_.events()) lines += trace_.line(each) + "\n";
-    if (lost_ != 0) lines += std::to_string(lost_) + " more events were not kept\n";
+    if (lost_ != 0) lines += std::to_string(lost_) + " more events were discarded\n";
     return lines;
 }
 
@@ -115,14 +115,15 @@ class node_metrics final : public prometheus::Collectable {
         const auto counter = [&](const char* name, const char* help, std::uint64_t value) {
             add(family(all, name, help, MetricType::Counter), {}, value);
         };
-        gauge("partita_members", "Nodes that belong, as this one sees it", view.members);
-        gauge("partita_peers_connected", "Nodes connected with this one", view.connected);
-        gauge("partita_connections", "Open connections, of both directions", now.connections);
-        gauge("partita_queued_bytes", "Bytes that wait to be sent", now.queued_bytes);
+        gauge("partita_members", "Members in this node's view", view.members);
+        gauge("partita_peers_connected", "Connected peers", view.connected);
+        gauge("partita_connections", "Open inbound and outbound connections", now.connections);
+        gauge("partita_queued_bytes", "Bytes queued for sending", now.queued_bytes);
         counter("partita_connections_accepted_total", "Connections accepted", now.accepted);
-        counter("partita_connections_refused_total", "Refused, by the handshake or a limit",
-                now.refused);
-        counter("partita_connections_malformed_total", "Ended by a bad frame", now.malformed);
+        counter("partita_connections_refused_total",
+                "Connections refused by the handshake or a limit", now.refused);
+        counter("partita_connections_malformed_total", "Connections closed after a malformed frame",
+                now.malformed);
         const node_watch::totals totals = watch_.so_far();
         traffic(all, "sent", totals.sent);
         traffic(all, "received", totals.received);
@@ -185,7 +186,7 @@ metrics_server::metrics_server(const std::string& address, socket_node& local, n
     try {
         inside_ = std::make_unique<inside>(address, local, watch);
     } catch (const std::exception&) {
-        throw failure("--metrics " + shown(address) + ": cannot listen there (HOST:PORT, free)");
+        throw failure("--metrics " + shown(address) + ": cannot listen; expected a free HOST:PORT");
     }
 }
 metrics_server::~metrics_server() = default;

@@ -53,7 +53,7 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
     for (const kind_part& each : parts_of(list)) {
         const auto most = each.most.empty() ? std::optional(fault_plan::unbounded)
                                             : parse_number<std::uint32_t>(each.most, 0, 1'000'000);
-        if (!most) refuse("expected a number from 0 to 1000000 behind '='");
+        if (!most) refuse("expected a number from 0 to 1000000 after '='");
         if ((each.name == "all" || each.name == "usual") && each.sizes.empty()) {
             for (const fault_kind one :
                  each.name == "all" ? all_fault_kinds() : usual_fault_kinds())
@@ -65,7 +65,7 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
             std::vector<std::string> choices{"all"};
             for (const fault_kind one : all_fault_kinds()) choices.emplace_back(to_text(one));
             refuse("unknown fault '" + each.name + "': expected one or more of " + joined(choices) +
-                   ", separated by commas, each with a bound if you like: omission=2");
+                   ", separated by commas, each with an optional bound: omission=2");
         }
         (void)plan.allow(*kind, *most);
         if (each.sizes.empty()) continue;
@@ -80,8 +80,8 @@ void allow_kinds(fault_plan& plan, const std::string& list) {
                 (*size == duration{0} && !lasts)) {
                 refuse("expected sizes such as 500ms+3s after ':'" +
                        std::string(lasts ? ", or permanent" : "") +
-                       (*kind == fault_kind::crash ? ", once (the node is back at once), or quiet "
-                                                     "(until nothing is left to happen)"
+                       (*kind == fault_kind::crash ? ", once (restart immediately), or quiet "
+                                                     "(restart when no event is pending)"
                                                    : ""));
             }
             sizes.push_back(*size);
@@ -135,7 +135,7 @@ fault_plan with_custom(fault_plan plan, const application& application,
     if (any || !plan.allows(fault_kind::custom)) return plan;
     if (cli::names(options, fault_kind::custom)) {
         throw failure("--kinds " + *options.kinds + ": application " + application.name +
-                      " has no faults of its own with words to draw (custom_fault)");
+                      " has no custom faults with an argument generator (custom_fault)");
     }
     return plan.allow(fault_kind::custom, 0);
 }

@@ -71,14 +71,14 @@ std::string details_of(const replay_outcome& outcome) {
     for (const std::string& edit : outcome.edits) text += "    " + edit + "\n";
     if (outcome.neighbours == 0) return text;
     return text + "    tried " + counted(outcome.neighbours, "neighbouring schedule") +
-           ", too: the failure is not there\n";
+           ": the failure does not occur\n";
 }
 
 std::string short_words(const replayed& replayed) {
     if (replayed.is_stale()) return "stale";
     const std::string fit(to_text(replayed.outcome.fit));
     if (replayed.reproduces())
-        return fit + (replayed.otherwise ? ", fails otherwise" : ", reproduces");
+        return fit + (replayed.otherwise ? ", fails differently" : ", reproduces");
     return fit + (replayed.outcome.report.verdict == verdict::holds ? ", fixed" : ", inconclusive");
 }
 

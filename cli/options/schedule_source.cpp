@@ -109,7 +109,7 @@ schedule meant_by(const application& application, const stored_schedule& read) {
 
 std::string note_on_steps(const application& application, const stored_schedule& read) {
     if (!lacks_steps(application, read)) return {};
-    return read.name + " has no steps: the usual workload of " + application.name + " runs\n";
+    return read.name + " has no steps: the default workload of " + application.name + " runs\n";
 }
 
 void check_file(const application& application, const stored_schedule& read) {

@@ -15,7 +15,7 @@ std::string secret_in(const std::string& file) {
     while (!secret.empty() && (secret.back() == '\n' || secret.back() == '\r')) secret.pop_back();
     const auto checked = partita::check({secret, std::nullopt});
     if (!checked) throw failure(file + ": " + checked.error());
-    if (secret.empty()) throw failure(file + ": expected a secret, found nothing");
+    if (secret.empty()) throw failure(file + ": expected a secret, but the file is empty");
     struct stat status {};
     constexpr mode_t others = S_IROTH | S_IWOTH;
     if (::stat(file.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&

@@ -39,7 +39,7 @@ std::string explored(const certificate& result, const certificate_frame& frame) 
     if (frame.space == "worklist") return result.stopped ? result.bound : "the whole work list";
     if (result.complete && result.by_decisions.size() == 1 &&
         result.commuting + result.unobservable == 0)
-        return "NOTHING TO EXPLORE: no such fault could happen anywhere";
+        return "NOTHING TO EXPLORE: these faults cannot occur in this workload";
     const bool is_all = result.complete && !frame.limited;
     std::string text = result.stopped ? "not all explored, but "
                        : is_all       ? "all explored: "
@@ -64,7 +64,7 @@ std::string next_bound(const certificate& result, const certificate_frame& frame
     std::string text = counted(next, "deviation") + ": ";
     // Longer waits add schedules beyond the estimate.
     if (result.deviations_next <= tried)
-        return text + counted(tried, "schedule") + " tried, how many are left is not known";
+        return text + counted(tried, "schedule") + " tried, number remaining unknown";
     if (tried != 0) text += grouped(tried) + " tried of ";
     text += "about " + counted(result.deviations_next, "schedule");
     if (frame.trials_per_second > 0) {
@@ -80,7 +80,7 @@ std::vector<std::string> left_out(const certificate& result) {
     const auto add = [&](std::uint64_t count, const char* noun, const char* reason) {
         if (count != 0) lines.push_back(counted(count, noun) + reason);
     };
-    add(result.symmetric, "schedule", " that alike nodes make equal to another");
+    add(result.symmetric, "schedule", " symmetric to another");
     add(result.commuting, "order", " that made no difference");
     add(result.unobservable, "fault", " without an observable effect");
     add(result.uncontested, "wait", " at nodes with one sender");

@@ -19,14 +19,6 @@
 namespace partita::cli {
 namespace {
 
-std::string milliseconds(duration time) {
-    char digits[48];
-    std::snprintf(digits, sizeof digits, "%lld.%03lld ms",
-                  static_cast<long long>(time.count() / 1'000'000),
-                  static_cast<long long>(time.count() % 1'000'000 / 1'000));
-    return digits;
-}
-
 /// The event that decided the verdict.
 std::uint64_t decisive_event(const outcome& outcome) {
     std::uint64_t position = 0;
@@ -56,7 +48,7 @@ std::string near_sites(const std::string& label, const label_list& sites) {
     std::size_t shown = 0;
     for (const auto& [stem, ordinal] : last[0].empty() ? last[1] : last[0]) {
         if (shown++ == shown_max) return text + ", ...";
-        text += (text.empty() ? "; there were " : ", ") + stem +
+        text += (text.empty() ? "; similar sites: " : ", ") + stem +
                 (ordinal == " #1" ? "" : " #1 to") + ordinal;
     }
     return text;
@@ -70,8 +62,8 @@ std::string unmet_in_words(const outcome& outcome, const schedule& input) {
         const deviation& unmet = input.deviations[index];
         // The site may exist but not admit the deviation, such as a write that was synced.
         const bool was_there = outcome.sites.contains(unmet.site.text());
-        lines += "not met: " + to_text(unmet) +
-                 (was_there ? "" : near_sites(unmet.site.text(), outcome.sites)) + "\n";
+        lines += wrapped("not met: " + to_text(unmet) +
+                         (was_there ? "" : near_sites(unmet.site.text(), outcome.sites)));
     }
     return lines;
 }
@@ -110,11 +102,16 @@ std::string not_accepted_in_words(const trace& trace) {
 
 std::string operation_in_words(const operation& one) {
     return to_text(one.command) + " : " + to_text(one.response) + "  (" +
-           milliseconds(one.invoked.time_since_epoch()) + " to " +
-           milliseconds(one.responded.time_since_epoch()) + ")\n";
+           format_ms(one.invoked.time_since_epoch()) + " to " +
+           format_ms(one.responded.time_since_epoch()) + ")\n";
 }
 
 }  // namespace
+
+std::string format_ms(duration time) {
+    const std::string fraction = std::to_string(1'000 + time.count() / 1'000 % 1'000).substr(1);
+    return std::to_string(time.count() / 1'000'000) + "." + fraction + " ms";
+}
 
 std::string account_of(const application& app, const outcome& result) {
     std::string text;
@@ -126,7 +123,7 @@ std::string account_of(const application& app, const outcome& result) {
         std::string line;
         if (each.kind == event_kind::fault) line = result.trace.text(each);
         if (each.kind == event_kind::note) line = note_text(app.told, result.trace, each);
-        if (!line.empty()) text += line + "  (" + milliseconds(each.at.time_since_epoch()) + ")\n";
+        if (!line.empty()) text += line + "  (" + format_ms(each.at.time_since_epoch()) + ")\n";
     }
     for (; next != result.history.end(); ++next) text += operation_in_words(*next);
     return text;
@@ -141,18 +138,19 @@ bool is_refusal(const message_type& type, const actor_id& destination, std::stri
 std::string in_words(verdict value, const std::optional<violation>& problem) {
     std::string text = "verdict: " + std::string(to_text(value)) + "\n";
     if (!problem) return text;
-    return text + "property: " + problem->property + "\nkind: " + problem->kind +
-           "\nbecause: " + problem->explanation + "\n";
+    return text + "property: " + problem->property + "\nkind: " + problem->kind + "\n" +
+           wrapped("because: " + problem->explanation);
 }
 
-std::string in_words(const application& app, const outcome& outcome, const schedule& input) {
-    std::string text = in_words(outcome.verdict, outcome.violation);
-    text += not_accepted_in_words(outcome.trace);
-    text += account_of(app, outcome);
-    text += unmet_in_words(outcome, input);
-    return text + std::to_string(outcome.counters.events) + " events in " +
-           milliseconds(outcome.counters.virtual_time) + " of virtual time, trace hash " +
-           to_hex(outcome.trace_hash) + "\n";
+std::string format_trial(const application& app, const outcome& result, const schedule& input,
+                         const std::string& details, std::size_t processes) {
+    const std::string footer = processes == 0
+                                   ? "virtual time, trace hash " + to_hex(result.trace_hash)
+                                   : "real time, " + std::to_string(processes) + " processes";
+    return in_words(result.verdict, result.violation) + details +
+           not_accepted_in_words(result.trace) + account_of(app, result) +
+           unmet_in_words(result, input) + std::to_string(result.counters.events) + " events in " +
+           format_ms(result.counters.virtual_time) + " of " + footer + "\n";
 }
 
 std::string indented(const schedule& input) {

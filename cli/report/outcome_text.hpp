@@ -9,8 +9,12 @@
 
 namespace partita::cli {
 
-/// Formats a trial: verdict, violation, history and unmet deviations.
-[[nodiscard]] std::string in_words(const application&, const outcome&, const schedule&);
+/// Formats a trial: the verdict, then `details` such as the schedule, then what happened. A trial on
+/// real nodes passes its number of `processes`.
+[[nodiscard]] std::string format_trial(const application&, const outcome&, const schedule&,
+                                       const std::string& details = "", std::size_t processes = 0);
+/// `2.500 ms`.
+[[nodiscard]] std::string format_ms(duration);
 /// Formats commands and responses. Interleaves faults and notes if the application uses
 /// application_builder::tells().
 [[nodiscard]] std::string account_of(const application&, const outcome&);

@@ -128,8 +128,7 @@ std::vector<std::string> gaps_of(const application& application, const fault_pla
         plan.reverses(fault_kind::order) || plan.reverses(fault_kind::reordering)
             ? kinds_in(most.kinds & overtaken & ~most.waited_for)
             : "";
-    if (!unpassed.empty())
-        gaps.push_back("a message that arrives after what its node met later: " + unpassed);
+    if (!unpassed.empty()) gaps.push_back("a message delayed until after " + unpassed);
     return gaps;
 }
 

@@ -134,7 +134,7 @@ bool resumable_runner::read(const trial_request& request) {
     record_header record;
     std::memcpy(&record, block_.data() + taken_, sizeof record);
     if (record.request != digest_of(request)) {
-        throw trial_diverged("the search asks for other trials than when it wrote " + file_);
+        throw trial_diverged("the search requests different trials from those saved in " + file_);
     }
     frame_reader(std::span(block_).subspan(taken_ + sizeof record, record.bytes)).take(report_);
     taken_ += sizeof record + record.bytes;
@@ -200,7 +200,7 @@ void resumable_runner::write_block() {
         return;
     }
     complain("--resume " + file_ + ": " + std::strerror(errno) +
-             "; the search goes on, and can be resumed from before this only");
+             "; the search continues, but no longer saves its progress");
     ::close(descriptor_);
     descriptor_ = -1;
 }

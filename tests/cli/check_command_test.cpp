@@ -60,8 +60,8 @@ TEST(check_command, a_history_that_cannot_be_is_told_with_its_lines) {
     EXPECT_TRUE(
         run.out.ends_with("shortest illegal prefix: up to line 7\n"
                           "does not fit: lines 6 and 7: process 1 read : ok 1\n"
-                          "beside:       lines 1 and 2: process 0 write 1 : ok\n"
-                          "beside:       lines 3 and 4: process 0 write 2 : ok\n"))
+                          "related:      lines 1 and 2: process 0 write 1 : ok\n"
+                          "related:      lines 3 and 4: process 0 write 2 : ok\n"))
         << run;
 }
 
@@ -170,7 +170,8 @@ TEST(check_command, unknown_names_are_told_with_those_that_are_known) {
     EXPECT_TRUE(refused("--model regster")
                     .starts_with("--model regster: unknown model, expected one of register, "));
     EXPECT_EQ(refused("--model queue --consistency causal"),
-              "--consistency causal: not of model queue, expected one of linearizable, sequential");
+              "--consistency causal: not supported by model queue, expected one of linearizable, "
+              "sequential");
     EXPECT_EQ(refused("--model queue --format xml"), "--format xml: expected json, edn or log");
     EXPECT_EQ(refusal(here.call({"check", "--model", "queue"})), "FILE: expected a history");
 }

@@ -43,7 +43,7 @@ TEST(event_log, a_type_that_only_the_worker_met_reaches_its_parent_by_name) {
     const traced_event& event = told.events().front();
     EXPECT_EQ(message_label(event), "n2 -> n1 stranger #7");
     EXPECT_EQ(event.type->hash, name_hash("stranger"));
-    EXPECT_EQ(told.message_text(event), "3 bytes of a type that this program does not have");
+    EXPECT_EQ(told.message_text(event), "3 bytes of an unknown type");
 }
 
 }  // namespace

@@ -206,7 +206,7 @@ TEST(exhaust_command, a_schedule_without_steps_means_the_usual_workload_everywhe
          {"run lost.schedule", "replay lost.schedule", "corpus add lost.schedule"}) {
         const auto told = here.call(words(line));
         EXPECT_TRUE(contains(told.out,
-                             "lost.schedule has no steps: the usual workload of "
+                             "lost.schedule has no steps: the default workload of "
                              "lampson-2pc runs\n"))
             << line << told;
         EXPECT_TRUE(contains(told.out, "ok but not delivered by all")) << line << told;

@@ -58,7 +58,7 @@ TEST(fault_tests, tell_different_failures_apart) {
 TEST(fault_tests, say_where_they_stopped) {
     const auto all =
         fault_tests(broadcasts, commit::bernstein_ctp(), {.faults_max = 3, .trials_max = 20});
-    EXPECT_EQ(result_of(all, "duplication").told, "20 trials, the most allowed: there may be more");
+    EXPECT_EQ(result_of(all, "duplication").told, "20 trials; reached trials_max");
 }
 
 TEST(fault_tests, of_a_bad_parameter_are_one_that_says_so) {

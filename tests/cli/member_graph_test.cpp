@@ -48,12 +48,12 @@ TEST(member_graph, nothing_is_wrong_where_each_reaches_each) {
 
 TEST(member_graph, names_who_is_isolated_apart_or_silent) {
     EXPECT_THAT(wrong_with(view({{"a", "b"}, {"b", "a"}, {"c", ""}}, "a b c")),
-                ElementsAre("c is isolated: it is connected with no other node"));
+                ElementsAre("c is isolated: it has no connections"));
     EXPECT_THAT(
         wrong_with(view({{"a", "b"}, {"b", "a"}, {"c", "d"}, {"d", "c"}}, "a b c d")),
-        ElementsAre("only connected with each other: a b", "only connected with each other: c d"));
+        ElementsAre("connected only to each other: a b", "connected only to each other: c d"));
     const cluster_view down = view({{"a", "b c"}, {"b", "a"}}, "a b c", "c");
-    EXPECT_THAT(wrong_with(down), ElementsAre("c does not answer, and is known to a b"));
+    EXPECT_THAT(wrong_with(down), ElementsAre("c does not answer but is known to a b"));
     // An existing connection is shown even if its other end does not answer.
     EXPECT_EQ(graph_text(down), "a: b c\nb: a\nc: (does not answer)\n");
 }
@@ -61,15 +61,15 @@ TEST(member_graph, names_who_is_isolated_apart_or_silent) {
 TEST(member_graph, tells_each_one_sided_pair_once_where_there_are_most) {
     // First no node can dial d; then d can dial no node.
     EXPECT_THAT(wrong_with(view({{"a", "b"}, {"b", "a"}, {"d", "a b"}}, "a b d")),
-                ElementsAre("d sees a b, and is not seen from there"));
+                ElementsAre("d sees a b, but not the reverse"));
     EXPECT_THAT(wrong_with(view({{"a", "b d"}, {"b", "a d"}, {"d", ""}}, "a b d")),
-                ElementsAre("d is seen by a b, and does not see them"));
+                ElementsAre("d is seen by a b, but not the reverse"));
 }
 
 TEST(member_graph, names_who_runs_and_is_no_member) {
     cluster_view removed = view({{"a", "b"}, {"b", "a"}}, "a b");
     removed.views[0].members = nodes("a");
-    EXPECT_THAT(wrong_with(removed), ElementsAre("b runs, and is no member for a"));
+    EXPECT_THAT(wrong_with(removed), ElementsAre("b is running but is not in the view of a"));
     removed.views[0].knows_all = false;  // a few neighbours are all that it is to know
     EXPECT_THAT(wrong_with(removed), IsEmpty());
 }

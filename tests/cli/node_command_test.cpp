@@ -161,7 +161,7 @@ TEST(node_command, ends_when_its_disk_refuses) {
     (void)here.call({"ask", address, "write", "y", std::string(10'000, 'y')});
     const auto ended = node.end();
     EXPECT_EQ(ended.code, 2) << ended;
-    EXPECT_TRUE(contains(ended.err, "n1 ends: its disk refused: cannot write ")) << ended;
+    EXPECT_TRUE(contains(ended.err, "n1 stopped after a disk error: cannot write ")) << ended;
 }
 
 TEST(switch_command, moves_running_nodes_to_another_overlay) {
@@ -170,7 +170,7 @@ TEST(switch_command, moves_running_nodes_to_another_overlay) {
     const std::string address = address_of(first);
     background_program second(here, "n2", node_words("n2", {"--join", address}));
     EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
-    EXPECT_EQ(here.call({"switch", address}).out, "as it was started\n");
+    EXPECT_EQ(here.call({"switch", address}).out, "initial overlay\n");
     const auto asked = here.call({"switch", address, "hyparview:active=4"});
     EXPECT_EQ(asked.code, 0) << asked;
     EXPECT_EQ(asked.out, "moving to hyparview:active=4\n");
@@ -212,7 +212,7 @@ TEST(members_command, says_who_sees_whom_and_who_is_gone) {
                                   "n1: n2.default.svc\n"
                                   "n3: (does not answer)\n"
                                   "n2.default.svc: n1\n"
-                                  "n3 does not answer, and is known to n1 n2.default.svc\n");
+                                  "n3 does not answer but is known to n1 n2.default.svc\n");
     EXPECT_EQ(without.code, 1) << without;
     EXPECT_TRUE(contains(without.out, "n3 does not answer, and is known to")) << without;
     const auto json = here.call({"members", address, "--graph", "--json"});
@@ -323,7 +323,8 @@ TEST(node_command, bad_input_is_one_line) {
     expect_refused(here, {"--parallelism", "x"}, "--parallelism x: expected CHANNEL=N");
     expect_refused(here, {"--parallelism", "x=65"}, "--parallelism x=65");
     expect_refused(here, {"--trace", "no/such/place"}, "no/such/place");
-    expect_refused(here, {"--first", "3", "nodes=3"}, "--first 3: nodes=... says who they are");
+    expect_refused(here, {"--first", "3", "nodes=3"},
+                   "--first 3: cannot be combined with nodes=...");
     expect_refused(here, {"--first", "3"}, "--first 3: expected --data DIR, too");
     expect_refused(here, {"--first", "3", "--data", "d", "--overlay", "hyparview"},
                    "--first: expected an overlay where each node knows all");

@@ -24,7 +24,7 @@ TEST(scenario_command, a_rewrite_puts_in_what_is_shown_and_then_it_is_as_expecte
     const std::string whole = text_of(here / file);
     EXPECT_TRUE(whole.starts_with(std::string(commit_lost) + "----\nn1 broadcast 42 : OK\n"))
         << whole;
-    EXPECT_EQ(here.call({"run", file, "--rewrite"}).out, file + ": as it was\n");
+    EXPECT_EQ(here.call({"run", file, "--rewrite"}).out, file + ": unchanged\n");
     EXPECT_EQ(text_of(here / file), whole);
     const auto run = here.call({"run", file});
     EXPECT_EQ(run.code, 0) << run;

@@ -77,7 +77,7 @@ TEST_F(versions, what_is_no_such_program_is_told) {
         const auto told = call("regress " + id + " --programs ./v1 " + wrong);
         EXPECT_EQ(told.code, 2) << told;
         EXPECT_TRUE(contains(
-            told.err, std::string(wrong) + ": expected a program made with partita::run_program"))
+            told.err, std::string(wrong) + ": expected a program built with partita::run_program"))
             << told;
     }
     // The stock program knows no such application.

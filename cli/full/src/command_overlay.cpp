@@ -234,7 +234,7 @@ int draw(session invocation, const overlay_arguments& args) {
         parse_overlay(name == "client-server" ? name + ":client" : name, target.of.overlays);
     if (!chosen) throw failure("--set overlay=" + name + ": " + chosen.error());
     if (row_of(*chosen).takes_all)
-        throw failure("--set overlay=" + name + ": expected one that can be joined");
+        throw failure("--set overlay=" + name + ": expected an overlay that can be joined");
     if (config.number("nodes") < 2) throw failure("--nodes: expected 2 or more");
     const latency_model latency = *parse_latency(config.value("latency"));
     const duration silence = silence_of(latency);

@@ -20,29 +20,25 @@ namespace {
 
 // ---- results -----------------------------------------------------------------------------------
 
-std::string found_in_words(const hunt& hunt) {
-    return padded("found after " + counted(hunt.done.outcome.trials, "trial") + ",", 32) +
-           padded(tenths(hunt.done.seconds) + " s, shrunk in " + tenths(hunt.done.shrink_seconds) +
-                      " s:",
-                  26) +
-           "size " + std::to_string(hunt.size()) + ", known " + std::to_string(hunt.known()) + "\n";
-}
-
 std::string text_of(const hunt& hunt) {
     const exploration& result = hunt.done;
     const std::string trials =
         counted(result.outcome.trials, "trial") + ", " + tenths(result.seconds) + " s";
-    if (result.leak) return "  " + padded(hunt.line, 49) + in_words(*result.leak);
+    if (result.leak) return "  " + hunt.line + ":\n" + in_words(*result.leak);
     if (hunt.bug == nullptr) {
-        const std::string head = "  " + padded("correct", 9) + padded(hunt.line, 40);
-        if (!result.smallest) return head + "silent in " + trials + "\n";
+        const std::string head = "  " + padded("correct", 9) + padded(hunt.line, 36);
+        if (!result.smallest) return wrapped(head + "silent in " + trials, 11);
         return head + (hunt.found() ? "FALSE ALARM" : "bound hit") + " after " + trials + ":\n" +
                indented(result.smallest->smallest) +
                in_words(result.smallest->report.verdict, result.smallest->report.violation);
     }
-    const std::string head = "  " + padded(hunt.bug->id, 9) + padded(hunt.bug->name, 40);
-    if (hunt.found()) return head + found_in_words(hunt);
-    return head + (result.smallest ? "a bound was hit after " : "NOT FOUND in ") + trials + "\n";
+    const std::string head = "  " + padded(hunt.bug->id, 9) + padded(hunt.bug->name, 36);
+    if (hunt.found()) {
+        return head + "found after " + trials + "\n" +
+               fields("", {"shrunk in " + tenths(result.shrink_seconds) + " s to size " +
+                           grouped(hunt.size()) + ", known " + grouped(hunt.known())});
+    }
+    return head + (result.smallest ? "bound hit after " : "NOT FOUND in ") + trials + "\n";
 }
 
 struct bug_report : planted_bug {
@@ -120,7 +116,7 @@ std::string closing_words(const zoo_report& sum) {
             ", shrunk to " + tenths(sum.median_shrink_ratio) + " times the known minimum (median)";
     }
     text += "; false alarms: " + std::to_string(sum.false_alarms);
-    if (sum.cut_short != 0) text += "; cut short by a bound: " + std::to_string(sum.cut_short);
+    if (sum.cut_short != 0) text += "; stopped by a bound: " + std::to_string(sum.cut_short);
     return text + "\n";
 }
 
@@ -133,7 +129,7 @@ int hunt_all(const zoo_arguments& args) {
         if (each.family != family && !args.json) {
             print(each.family->application.name + ": at most " +
                   counted(args.trials_max(), "trial") + " each, seed " + std::to_string(args.seed) +
-                  "; " + in_words(each.family->plan) + "\n");
+                  "\n" + fields("  faults", bound_lines(each.family->plan)));
         }
         family = each.family;
         each.done = run(each, args);
@@ -146,7 +142,7 @@ int hunt_all(const zoo_arguments& args) {
     const zoo_report sum = sum_of(all, args);
     if (sum.interrupted && !args.json) {
         print("interrupted: " + std::to_string(all.size()) + " of " +
-              counted(wanted.size(), "hunt") + " done\n");
+              std::to_string(wanted.size()) + " searches done\n");
     }
     print(args.json ? as_json(sum) + "\n" : closing_words(sum));
     if (interruptions::came() != 0) return exit_code::inconclusive;
@@ -159,9 +155,9 @@ int hunt_all(const zoo_arguments& args) {
 int list_bugs(const zoo_arguments& args) {
     for (const hunt& each : hunts_of(args.names)) {
         if (each.bug == nullptr) continue;
-        std::string text = padded(each.bug->id, 6) + each.line + "\n      ";
-        text.append(each.bug->about).append("\n      (").append(each.bug->provenance);
-        print(text + ")\n");
+        print(padded(each.bug->id, 6) + each.line + "\n" +
+              hanging("", std::string(each.bug->about), 6) +
+              hanging("", "(" + std::string(each.bug->provenance) + ")", 6));
     }
     return exit_code::holds;
 }

@@ -55,8 +55,8 @@ std::vector<table_row> rows_of(const zoo_arguments& args) {
     }
     if (rows.empty()) {
         throw failure(
-            "zoo --overlays: expected applications or bugs that are not about one overlay, "
-            "and applications that have a variant without a bug");
+            "zoo --overlays: expected a bug, or an application with a correct variant, that does "
+            "not require a specific overlay");
     }
     return rows;
 }

@@ -62,7 +62,7 @@ std::string failure_in_words(const scripted_test& test, const schedule& failing,
     const std::string faults =
         lines.empty() ? ""
                       : with_variable + std::string("=") + shell_line({joined(lines, "\n")}) + " ";
-    return text + "again: " + faults + shell_line({program, filter}) + "\n";
+    return text + "replay: " + faults + shell_line({program, filter}) + "\n";
 }
 
 /// Applies the faults in PARTITA_WITH, if set, to replay a failure.
@@ -101,13 +101,14 @@ fault_test::result run_class(const scripted_test& test, const fault_plan& plan,
     const certificate all = exhaust_dynamic(trials, test.base, options, {}, report);
     result.told = counted(all.trials, "trial");
     result.cut_short = all.trials >= test.options.trials_max;
-    if (result.cut_short) result.told += ", the most allowed: there may be more";
+    if (result.cut_short) result.told += "; reached trials_max";
     if (result.wrong.empty() && all.inconclusive != 0) {
         result.wrong = counted(all.inconclusive, "trial") + " hit a bound\n";
     }
     if (!failing.empty()) {
         result.wrong += counted(all.failing, "failing trial") + " of " +
-                        counted(all.trials, "trial") + "; the smallest of each kind above\n";
+                        counted(all.trials, "trial") +
+                        "; the smallest of each kind is shown above\n";
     }
     return result;
 }

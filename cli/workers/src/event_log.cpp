@@ -30,7 +30,7 @@ std::string_view kept_name(std::string_view name) {
 const message_type* kept_type(std::uint64_t hash, std::string_view name) {
     static std::map<std::uint64_t, message_type> types;
     const auto print = [](std::span<const std::byte> bytes) {
-        return std::to_string(bytes.size()) + " bytes of a type that this program does not have";
+        return std::to_string(bytes.size()) + " bytes of an unknown type";
     };
     const auto [found, fresh] = types.try_emplace(hash);
     if (fresh) found->second = {kept_name(name), hash, print};

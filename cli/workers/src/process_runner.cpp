@@ -155,8 +155,8 @@ void process_runner::pool::run_all() {
 void process_runner::pool::settle_leak() {
     if (leak_at_ == no_trial) return;
     const schedule leaking = local_.describe(requests_[leak_at_ - base_]);
-    const divergence unplaced{0, "a trace hash of one run",
-                              "and another of the next; tried again, both were equal"};
+    const divergence unplaced{0, "the trace hash of the first run",
+                              "a different trace hash; two further runs were equal"};
     leak_ = nondeterminism{
         leaking, isolated_determinism(application_, leaking, options_).value_or(unplaced)};
 }
@@ -380,7 +380,7 @@ bool process_runner::pool::is_to_blame(const worker_end& end, std::uint64_t tria
                                   [&](const range& each) { return each.holds(trial - 1 - base_); });
     if (!open) {
         if (++idle_deaths_ < idle_deaths_max || unreported.empty()) return false;
-        throw std::runtime_error("worker processes end before they run a trial: " + end.kind);
+        throw std::runtime_error("worker processes exited before running a trial: " + end.kind);
     }
     // An external signal or a hang between trials (a stopped process) is probably not the trial's
     // fault, so retry it once.
