@@ -13,7 +13,6 @@
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -28,7 +27,7 @@ bool fails(const counterexample& found) {
            found.status == counterexample_status::reproduces;
 }
 
-bool is_plainer(const counterexample& left, const counterexample& right) {
+bool is_simpler(const counterexample& left, const counterexample& right) {
     return std::pair(fault_count(left.schedule), left.id) <
            std::pair(fault_count(right.schedule), right.id);
 }
@@ -85,7 +84,7 @@ std::string indented_lines(std::string text) {
     return text;
 }
 
-std::string shards_in_words(const campaign_results& all) {
+std::string format_shards(const campaign_results& all) {
     const auto missing = missing_shards(all);
     if (missing.empty()) return "all shards are present\n";
     const auto listed = std::span(missing).first(std::min(missing.size(), shown_max));
@@ -114,18 +113,18 @@ std::string shortest_id(const std::string& file, const std::string& id) {
 }  // namespace
 
 std::vector<const counterexample*> campaign_report::news() const {
-    std::map<std::string, const counterexample*> plainest;
+    std::map<std::string, const counterexample*> simplest;
     for (const counterexample& each : all.found) {
         if (!fails(each)) continue;
         const std::string signature = signature_of(each.schedule, each.violation);
         if (known.contains(signature)) continue;
-        const counterexample*& best = plainest[signature];
-        if (best == nullptr || is_plainer(each, *best)) best = &each;
+        const counterexample*& best = simplest[signature];
+        if (best == nullptr || is_simpler(each, *best)) best = &each;
     }
     std::vector<const counterexample*> found;
-    for (const auto& [signature, each] : plainest) found.push_back(each);
+    for (const auto& [signature, each] : simplest) found.push_back(each);
     std::sort(found.begin(), found.end(),
-              [](const auto* left, const auto* right) { return is_plainer(*left, *right); });
+              [](const auto* left, const auto* right) { return is_simpler(*left, *right); });
     return found;
 }
 
@@ -173,7 +172,7 @@ std::set<std::string> known_signatures(const std::string& corpus_or_directory) {
 }
 
 std::string progress_in_words(const campaign_results& all) {
-    std::string text = shards_in_words(all);
+    std::string text = format_shards(all);
     for (const search_sums& sums : sums_of(all)) {
         std::string counts = grouped(sums.done) + " of " + counted(sums.units, "unit") + ", " +
                              counted(sums.trials, "trial") + ", " + grouped(sums.failing) +

@@ -34,15 +34,15 @@ void cluster_member::begin(time_point time) {
     frames_.clear();
     log_ = std::make_unique<shared_log>();
     traces_.push_back(std::make_unique<trace>());
-    node_life config = make_(incarnation(), time, *log_);
-    config.lives = traces_;
+    incarnation_config config = make_(incarnation(), time, *log_);
+    config.incarnations = traces_;
     config.ordinals = ordinals;
     output_file_ = config.output_file;
     process_ = std::make_unique<worker>(
-        [&config](pipe_end& pipe, heartbeat&) { live_as_node(config, pipe); });
+        [&config](pipe_end& pipe, heartbeat&) { run_cluster_node(config, pipe); });
 }
 
-void cluster_member::tell(const payload& frame) const {
+void cluster_member::send(const payload& frame) const {
     // read() detects a dead process.
     if (process_) (void)process_->pipe().write_all(frame.bytes());
 }

@@ -19,9 +19,10 @@ namespace partita::cli {
 /// incarnations.
 class cluster_member {
    public:
-    /// Creates the configuration of an incarnation; begin() adds `lives` and `ordinals`.
-    using make_life = std::function<node_life(std::uint64_t incarnation, time_point, shared_log&)>;
-    cluster_member(node_id id, make_life make) : id_(id), make_(std::move(make)) {}
+    /// Creates the configuration of an incarnation; begin() adds `incarnations` and `ordinals`.
+    using config_factory =
+        std::function<incarnation_config(std::uint64_t incarnation, time_point, shared_log&)>;
+    cluster_member(node_id id, config_factory make) : id_(id), make_(std::move(make)) {}
 
     [[nodiscard]] node_id id() const { return id_; }
     [[nodiscard]] bool is_up() const { return process_ != nullptr; }
@@ -30,7 +31,7 @@ class cluster_member {
 
     /// Starts the next incarnation at the given time. Requires: !is_up(). Throws std::system_error.
     void begin(time_point);
-    void tell(const payload& frame) const;
+    void send(const payload& frame) const;
     void stall(bool stalled);
     [[nodiscard]] bool is_stalled() const { return stalled_; }
     /// Kills the process. Frames it already sent remain available from next_frame().
@@ -42,7 +43,9 @@ class cluster_member {
     /// Appends an event to the current trace and returns the stored event.
     const traced_event& take_event(frame_reader&);
     [[nodiscard]] const trace& present() const { return *traces_.back(); }
-    [[nodiscard]] const std::vector<std::unique_ptr<trace>>& lives() const { return traces_; }
+    [[nodiscard]] const std::vector<std::unique_ptr<trace>>& incarnations() const {
+        return traces_;
+    }
     /// Returns the end of the application's output as one line; may be empty.
     [[nodiscard]] std::string last_printed() const;
 
@@ -58,7 +61,7 @@ class cluster_member {
     void forget_process();
 
     node_id id_;
-    make_life make_;
+    config_factory make_;
     std::unique_ptr<shared_log> log_;
     std::unique_ptr<worker> process_;
     frame_buffer frames_;

@@ -26,7 +26,7 @@ bool ends_message(event_kind kind) {
 struct entry {
     time_point at;
     std::size_t stream = 0;
-    const trace* of = nullptr;
+    const trace* source = nullptr;
     const traced_event* event = nullptr;
     std::string_view reason{};  ///< of a loss that no process recorded
 };
@@ -37,7 +37,7 @@ class merger {
         add(own, time_point::max());
         for (const trace* each : traces) add(*each, end);
         for (const entry& each : entries_) take_down(each);
-        put_behind_their_sends();
+        order_after_sends();
         add_losses(own);
         std::stable_sort(entries_.begin(), entries_.end(),
                          [](const entry& one, const entry& other) { return one.at < other.at; });
@@ -65,7 +65,7 @@ class merger {
     }
 
     /// All processes share a clock, but CPUs may differ by a few nanoseconds.
-    void put_behind_their_sends() {
+    void order_after_sends() {
         std::vector<time_point> latest(streams_);
         for (entry& each : entries_) {
             const auto key = identity_of(*each.event);
@@ -83,7 +83,7 @@ class merger {
         for (const auto& [key, sent] : sends_) {
             if (ended_.contains(key)) continue;
             const auto lost = lost_at(own, std::get<1>(key), sent.at);
-            if (lost) entries_.push_back({*lost, streams_, sent.of, sent.event, "node down"});
+            if (lost) entries_.push_back({*lost, streams_, sent.source, sent.event, "node down"});
         }
     }
 
@@ -109,9 +109,9 @@ class merger {
         message.type = original.type;
         message.channel = original.channel;
         message.ordinal = original.ordinal;
-        message.payload.assign(each.of->payload(original));
+        message.payload.assign(each.source->payload(original));
         trace_event event{original.kind, each.at, original.node, original.actor, nullptr, {}, {}};
-        event.text = each.of->text(original);
+        event.text = each.source->text(original);
         if (!each.reason.empty()) {
             event = {event_kind::drop,     each.at, original.destination.node,
                      original.destination, nullptr, {},

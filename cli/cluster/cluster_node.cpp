@@ -67,15 +67,15 @@ class without_faults final : public observer {
 /// Runs a node and its nemesis and executes the parent's orders.
 class cluster_node final : private node_control_port {
    public:
-    cluster_node(const node_life& config, pipe_end& pipe)
+    cluster_node(const incarnation_config& config, pipe_end& pipe)
         : config_(config),
           pipe_(pipe),
           out_(config.log, pipe),
           choices_(config.decisions),
-          nemesis_(environment(), config.of.rewrites, config.actions) {
+          nemesis_(environment(), config.app.rewrites, config.actions) {
         nemesis_.ask(choices_, asked_sites::of(config.decisions, config.actions));
         nemesis_.ordinals() = config.ordinals;
-        for (const auto& each : config.lives) {
+        for (const auto& each : config.incarnations) {
             for (const traced_event& event : each->events()) {
                 if (event.kind == event_kind::disk) ++syncs_;
                 if (event.kind != event_kind::send || event.source.node != config.id) continue;
@@ -90,7 +90,7 @@ class cluster_node final : private node_control_port {
         options.incarnation = config_.incarnation;
         options.seed = config_.settings.number("seed");
         options.storage_directory = config_.storage_directory;
-        options.channels = config_.of.channels;
+        options.channels = config_.app.channels;
         options.events = &out_;
         options.clock = [this] { return clock(); };
         options.next_ordinal = [this](const envelope& message) {
@@ -104,7 +104,7 @@ class cluster_node final : private node_control_port {
         options.timing.reconnect_most = std::chrono::milliseconds(100);
         // Peers are introduced only after all have started, which may take long.
         options.timing.unknown_max = std::chrono::hours(24);
-        options.overlay_with = overlay_of(config_.of, config_.settings);
+        options.overlay_with = overlay_of(config_.app, config_.settings);
         if (!options.overlay_with) {
             options.overlay_with = [this](const peer_spec& self, std::uint64_t) {
                 return std::make_unique<preset_overlay>(self.id, config_.nodes);
@@ -118,7 +118,7 @@ class cluster_node final : private node_control_port {
         out_.send(node_report::open, socket_node_.load()->self().address);
         obey();
         if (crashed_) ::_exit(EXIT_SUCCESS);  // its thread does not end
-        let_go();                             // the node's thread may still be waiting
+        send_go();                            // the node's thread may still be waiting
         socket_node_ = nullptr;
     }
 
@@ -143,15 +143,15 @@ class cluster_node final : private node_control_port {
         node_ = &local;
         nemesis_.attach(local);
         local.hooks().install_post(
-            "nemesis", [this](direction, const envelope&, const envelope*) { tell_sites_met(); });
-        (void)local.on_up([this](node_id peer) { tell_peer(peer, true); });
-        (void)local.on_down([this](node_id peer, std::string_view) { tell_peer(peer, false); });
+            "nemesis", [this](direction, const envelope&, const envelope*) { report_sites_met(); });
+        (void)local.on_up([this](node_id peer) { report_peer(peer, true); });
+        (void)local.on_down([this](node_id peer, std::string_view) { report_peer(peer, false); });
     }
 
-    void tell_peer(node_id peer, bool up) { out_.send(node_report::peer, peer, up); }
+    void report_peer(node_id peer, bool up) { out_.send(node_report::peer, peer, up); }
 
     /// The parent injects faults that affect the whole node or other nodes.
-    void tell_sites_met() {
+    void report_sites_met() {
         if (choices_.met_count() == reported_count_) return;
         reported_count_ = choices_.met_count();
         reported_.resize(choices_.met().size());
@@ -168,7 +168,7 @@ class cluster_node final : private node_control_port {
         request.of_storage = true;
         out_.record({event_kind::disk, now(), config_.id, {}, nullptr, {}, label_of(request)});
         nemesis_.at_disk(config_.id, request);
-        tell_sites_met();
+        report_sites_met();
     }
 
     void obey() {
@@ -190,7 +190,7 @@ class cluster_node final : private node_control_port {
             case node_order::go:
                 epoch_ = reader.take<time_point>();
                 go(reader.take<std::vector<node_address>>());
-                let_go();
+                send_go();
                 return true;
             case node_order::connect:
                 connect(reader.take<node_address>());
@@ -204,14 +204,14 @@ class cluster_node final : private node_control_port {
             case node_order::settle:
                 socket_node_.load()->post([this](node&) {
                     nemesis_.settle();
-                    tell_done({});
+                    report_done({});
                 });
                 return true;
             case node_order::release:
                 socket_node_.load()->post([this](node&) { release(); });
                 return true;
             case node_order::ask:
-                tell_pending();
+                report_pending();
                 return true;
             case node_order::stop:
                 socket_node_.load()->post([this](node&) { nemesis_.crash(config_.id); });
@@ -228,7 +228,7 @@ class cluster_node final : private node_control_port {
             out_.send(node_report::released);
             nemesis_.release_oldest(config_.id);
         }
-        tell_done({});
+        report_done({});
     }
 
     void connect(const node_address& other) {
@@ -253,7 +253,7 @@ class cluster_node final : private node_control_port {
         socket_node_.load()->post([this](node& local) {
             std::string message;
             try {
-                if (config_.of.start) config_.of.start(local, config_.settings);
+                if (config_.app.start) config_.app.start(local, config_.settings);
             } catch (const std::exception& error) {
                 message = error.what();
             }
@@ -268,7 +268,7 @@ class cluster_node final : private node_control_port {
         });
     }
 
-    void let_go() {
+    void send_go() {
         {
             const std::lock_guard guard(mutex_);
             may_go_ = true;
@@ -279,38 +279,38 @@ class cluster_node final : private node_control_port {
     void run_command(frame_reader& reader) {
         const auto number = reader.take<std::uint64_t>();
         const auto request = reader.take<command>();
-        const command_definition* const definition = config_.of.find_command(request.name);
+        const command_definition* const definition = config_.app.find_command(request.name);
         socket_node_.load()->post([this, number, request, definition](node& local) {
             local.spawn_fiber("command " + std::to_string(number),
                               [this, number, request, definition](fiber_context& self) {
                                   try {
-                                      tell_response(
+                                      report_response(
                                           number, definition->run(self, request, config_.settings));
                                   } catch (const bad_argument& error) {
-                                      tell_response(number, response::fail(error.what()));
+                                      report_response(number, response::fail(error.what()));
                                   }
                               });
             nemesis_.after_command(config_.id, number);
-            tell_done({});
+            report_done({});
         });
     }
 
-    void tell_response(std::uint64_t number, const response& answer) {
+    void report_response(std::uint64_t number, const response& answer) {
         out_.send(node_report::response, number, now(), answer);
     }
 
     void inject(frame_reader& reader) {
         const auto words = reader.take<fault_step>();
         socket_node_.load()->post([this, words](node&) {
-            const auto read = parse_fault(config_.of, words);
+            const auto read = parse_fault(config_.app, words);
             const auto done = read ? nemesis_.inject(*read) : tl::unexpected(read.error());
-            tell_done(done ? std::string() : done.error().message);
+            report_done(done ? std::string() : done.error().message);
         });
     }
 
-    void tell_done(const std::string& error) { out_.send(node_report::done, error); }
+    void report_done(const std::string& error) { out_.send(node_report::done, error); }
 
-    void tell_pending() {
+    void report_pending() {
         const auto left = socket_node_.load()->pending();
         const auto counts = socket_node_.load()->count();
         out_.send(node_report::pending,
@@ -329,9 +329,9 @@ class cluster_node final : private node_control_port {
         hooks.after = [](duration, const std::function<void()>&) {};  // the parent's job
         hooks.seed = mix_bits(config_.settings.number("seed") ^ mix_bits(name_hash("nemesis")));
         hooks.find = [this](node_id id) { return id == config_.id ? node_ : nullptr; };
-        hooks.injected = [this](const read_fault&) { tell_sites_met(); };
+        hooks.injected = [this](const read_fault&) { report_sites_met(); };
         hooks.custom = [this](const read_fault& fault) -> result<void> {
-            const custom_fault& own = *config_.of.find_custom_fault(fault.name);
+            const custom_fault& own = *config_.app.find_custom_fault(fault.name);
             return own.strike(*node_, fault.arguments.words, fault.ends);
         };
         return hooks;
@@ -345,16 +345,16 @@ class cluster_node final : private node_control_port {
         static_cast<running_node*>(node_)->crash();
         if (socket_node* const here = socket_node_) here->flush();
         out_.send(node_report::stopped, now(), nemesis_.ordinals());
-        tell_sites_met();
+        report_sites_met();
         for (;;) ::pause();
     }
     void restart(node_id) override {}
-    void pause(node_id) override { tell_sites_met(); }
+    void pause(node_id) override { report_sites_met(); }
     void resume(node_id) override {}
     [[nodiscard]] std::vector<node_id> nodes() const override { return config_.nodes; }
     [[nodiscard]] bool is_up(node_id) const override { return true; }
 
-    const node_life& config_;
+    const incarnation_config& config_;
     pipe_end& pipe_;
     reporter out_;
     without_faults events_{out_};
@@ -386,7 +386,7 @@ void print_into(const std::string& file) {
 
 }  // namespace
 
-void live_as_node(const node_life& config, pipe_end& pipe) {
+void run_cluster_node(const incarnation_config& config, pipe_end& pipe) {
     ::prctl(PR_SET_NAME, ("partita " + config.id.name()).c_str());
     print_into(config.output_file);
     cluster_node(config, pipe).live();

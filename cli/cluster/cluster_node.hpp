@@ -16,8 +16,8 @@
 namespace partita::cli {
 
 /// One incarnation of a cluster node, which runs in its own process.
-struct node_life {
-    const application& of;
+struct incarnation_config {
+    const application& app;
     const partita::settings& settings;
     const std::vector<node_id>& nodes;  ///< all nodes
     const decision_set& decisions;
@@ -28,11 +28,11 @@ struct node_life {
     std::string storage_directory;
     std::string output_file;  ///< receives the application's output
     shared_log& log;
-    std::span<const std::unique_ptr<trace>> lives{};  ///< traces of all incarnations so far
-    nemesis::event_counts ordinals{};                 ///< at the end of the previous incarnation
+    std::span<const std::unique_ptr<trace>> incarnations{};  ///< traces of all incarnations so far
+    nemesis::event_counts ordinals{};  ///< at the end of the previous incarnation
 };
 
 /// Runs the node until it receives `end` or the parent exits.
-void live_as_node(const node_life&, pipe_end&);
+void run_cluster_node(const incarnation_config&, pipe_end&);
 
 }  // namespace partita::cli

@@ -10,27 +10,27 @@ namespace {
 
 /// Number of unchanged polls required if all sent messages are accounted for, and if some were lost
 /// in a crash, so that others may still be in flight.
-constexpr std::size_t looks_balanced = 1;
-constexpr std::size_t looks_unbalanced = 30;
+constexpr std::size_t polls_balanced = 1;
+constexpr std::size_t polls_unbalanced = 30;
 
 }  // namespace
 
 /// Returns an empty list unless all running nodes answer.
-std::vector<node_pending> cluster_venue::look() {
+std::vector<node_pending> cluster_venue::poll_nodes() {
     std::vector<node_pending> all;
     for (const auto& each : members_) {
         each->pending.reset();
         if (each->is_stalled()) return all;
     }
-    tell_all(frame_of(node_order::ask));
-    const bool has_answers = pump(patience_, [this] {
+    send_to_all(frame_of(node_order::ask));
+    const bool has_answers = pump(timeout_, [this] {
         return std::all_of(members_.begin(), members_.end(),
                            [](const auto& each) { return !each->is_up() || each->pending; });
     });
     for (const auto& each : members_) {
         if (each->is_up() && each->pending) all.push_back(*each->pending);
         if (!has_answers && !end_ && each->is_up() && !each->pending) {
-            fail(each->id(), "hang", "it did not answer within " + to_text(patience_));
+            fail(each->id(), "hang", "it did not answer within " + to_text(timeout_));
         }
     }
     if (!has_answers) all.clear();
@@ -42,7 +42,7 @@ bool cluster_venue::release_one() {
     return std::ranges::any_of(members_, [this](const auto& each) {
         if (!each->is_up() || !each->started || each->is_stalled()) return false;
         ++each->undone;
-        each->tell(frame_of(node_order::release));
+        each->send(frame_of(node_order::release));
         await_done();
         return std::exchange(released_, false);
     });
@@ -60,18 +60,18 @@ bool cluster_venue::is_quiet() {
     const bool any_up = std::any_of(members_.begin(), members_.end(),
                                     [](const auto& each) { return each->is_up(); });
     if (!any_up) return true;
-    std::vector<node_pending> now = look();
-    const bool equal = !now.empty() && now == last_look_;
-    equal_looks_ = equal ? equal_looks_ + 1 : 0;
-    last_look_ = std::move(now);
+    std::vector<node_pending> now = poll_nodes();
+    const bool equal = !now.empty() && now == last_poll_;
+    equal_polls_ = equal ? equal_polls_ + 1 : 0;
+    last_poll_ = std::move(now);
     std::uint64_t sent = 0;
     std::uint64_t arrived = 0;
-    for (const node_pending& each : last_look_) {
+    for (const node_pending& each : last_poll_) {
         if (each.timers != 0 || each.local != 0) return false;
         sent += each.sent;
         arrived += each.received + each.lost;
     }
-    return equal_looks_ >= (sent == arrived ? looks_balanced : looks_unbalanced);
+    return equal_polls_ >= (sent == arrived ? polls_balanced : polls_unbalanced);
 }
 
 }  // namespace partita::cli

@@ -16,11 +16,11 @@
 namespace partita::cli {
 namespace {
 
-constexpr int glance_ms = 50;
+constexpr int poll_ms = 50;
 constexpr duration start_most{std::chrono::seconds(10)};
-constexpr duration farewell{std::chrono::seconds(2)};
+constexpr duration exit_wait{std::chrono::seconds(2)};
 /// Interval between quiescence polls.
-constexpr duration look_pause{std::chrono::milliseconds(5)};
+constexpr duration poll_interval{std::chrono::milliseconds(5)};
 
 decision_set decisions_of(const schedule& input, action_table& actions) {
     decision_set decisions;
@@ -41,9 +41,9 @@ payload frame_for(const fault_step& words) { return frame_of(node_order::fault, 
 }  // namespace
 
 cluster_venue::cluster_venue(const application& application, const schedule& input,
-                             duration patience)
+                             duration timeout)
     : application_(application),
-      patience_(patience),
+      timeout_(timeout),
       settings_(value_or_throw(settings_of(application, input.application))),
       nodes_(nodes_of(settings_)),
       decisions_(decisions_of(input, actions_)),
@@ -54,15 +54,15 @@ cluster_venue::cluster_venue(const application& application, const schedule& inp
     for (const node_id id : nodes_) {
         members_.push_back(std::make_unique<cluster_member>(
             id, [this, id](std::uint64_t incarnation, time_point time, shared_log& log) {
-                return life_of(id, incarnation, time, log);
+                return config_for(id, incarnation, time, log);
             }));
     }
 }
 
 cluster_venue::~cluster_venue() { stop_all(); }
 
-node_life cluster_venue::life_of(node_id id, std::uint64_t incarnation, time_point time,
-                                 shared_log& log) const {
+incarnation_config cluster_venue::config_for(node_id id, std::uint64_t incarnation, time_point time,
+                                             shared_log& log) const {
     const std::string place = (directory_.path() / id.name()).string();
     return {application_, settings_, nodes_, decisions_,        actions_, id,
             incarnation,  time,      place,  place + ".output", log};
@@ -78,7 +78,7 @@ nemesis_environment cluster_venue::environment() {
     };
     hooks.seed = settings_.number("seed");
     hooks.find = [](node_id) -> node* { return nullptr; };  // each has a nemesis of its own
-    hooks.custom = [this](const read_fault& fault) { return strike_custom(fault); };
+    hooks.custom = [this](const read_fault& fault) { return inject_custom(fault); };
     hooks.injected = [this](const read_fault& fault) {
         if (is_for_nodes(fault)) broadcast(fault.words);
     };
@@ -98,7 +98,7 @@ cluster_member& cluster_venue::member(node_id id) {
 
 void cluster_venue::start() {
     for (const auto& each : members_) each->begin(now());
-    const duration most = std::max(patience_, start_most);
+    const duration most = std::max(timeout_, start_most);
     const bool up = pump(most, [this] { return running_ && all_connected(); });
     if (cannot_start_) throw failure(*cannot_start_);
     // Any other early end is a finding about the application.
@@ -111,10 +111,10 @@ void cluster_venue::opened(cluster_member& target, std::string address) {
     for (const read_fault& each : nemesis_.active()) {
         if (!is_for_nodes(each)) continue;
         ++target.undone;
-        target.tell(frame_for(each.words));
+        target.send(frame_for(each.words));
     }
     ++target.undone;
-    target.tell(frame_of(node_order::start));
+    target.send(frame_of(node_order::start));
 }
 
 /// Nodes connect only after their actors start, so that no message arrives too early.
@@ -122,10 +122,10 @@ void cluster_venue::started(cluster_member& target) {
     target.started = true;
     if (target.undone > 0) --target.undone;
     if (running_) {
-        let_go(target);
+        send_go(target);
         const node_address fresh{target.id().name(), target.address};
         for (const auto& each : members_) {
-            if (each.get() != &target) each->tell(frame_of(node_order::connect, fresh));
+            if (each.get() != &target) each->send(frame_of(node_order::connect, fresh));
         }
         return;
     }
@@ -135,17 +135,17 @@ void cluster_venue::started(cluster_member& target) {
     }
     begin_ = steady_now();
     running_ = true;
-    for (const auto& each : members_) let_go(*each);
+    for (const auto& each : members_) send_go(*each);
 }
 
-void cluster_venue::let_go(cluster_member& target) {
+void cluster_venue::send_go(cluster_member& target) {
     std::vector<node_address> others;
     for (const auto& each : members_) {
         if (each.get() != &target && each->started) {
             others.push_back({each->id().name(), each->address});
         }
     }
-    target.tell(frame_of(node_order::go, begin_, others));
+    target.send(frame_of(node_order::go, begin_, others));
 }
 
 void cluster_venue::stop_all() {
@@ -155,11 +155,11 @@ void cluster_venue::stop_all() {
     for (const auto& each : members_) {
         if (each->is_stalled()) each->stall(false);
     }
-    tell_all(frame_of(node_order::end));
-    const time_point limit = later(steady_now(), farewell);
+    send_to_all(frame_of(node_order::end));
+    const time_point limit = later(steady_now(), exit_wait);
     const auto is_up = [](const auto& each) { return each->is_up(); };
     while (std::any_of(members_.begin(), members_.end(), is_up) && steady_now() < limit) {
-        pump_once(glance_ms);
+        pump_once(poll_ms);
     }
     for (const auto& each : members_) each->kill();
     print_outputs();
@@ -179,7 +179,7 @@ std::vector<bool> cluster_venue::met() const {
     return all;
 }
 
-std::size_t cluster_venue::lives() const {
+std::size_t cluster_venue::incarnations() const {
     std::size_t all = 0;
     for (const auto& each : members_) all += each->incarnation();
     return all;
@@ -188,11 +188,11 @@ std::size_t cluster_venue::lives() const {
 const partita::trace& cluster_venue::trace() {
     if (merged_.size() != 0) return merged_;
     stop_all();
-    std::vector<const partita::trace*> lives;
+    std::vector<const partita::trace*> incarnations;
     for (const auto& each : members_) {
-        for (const auto& events : each->lives()) lives.push_back(events.get());
+        for (const auto& events : each->incarnations()) incarnations.push_back(events.get());
     }
-    merged_ = merge(own_, lives, over());
+    merged_ = merge(own_, incarnations, over());
     return merged_;
 }
 
@@ -224,7 +224,7 @@ bool cluster_venue::pump(duration most, const std::function<bool()>& done) {
         if (left <= duration{0}) return false;
         for (const timed& each : timed_) left = std::min(left, each.at - now());
         const auto rounded = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-        pump_once(static_cast<int>(std::clamp<std::int64_t>(rounded, 0, glance_ms)));
+        pump_once(static_cast<int>(std::clamp<std::int64_t>(rounded, 0, poll_ms)));
     }
 }
 
@@ -331,8 +331,8 @@ void cluster_venue::fail(node_id id, std::string kind, std::string explanation) 
 
 // ---- orders to nodes ---------------------------------------------------------------------------
 
-void cluster_venue::tell_all(const payload& frame) {
-    for (const auto& each : members_) each->tell(frame);
+void cluster_venue::send_to_all(const payload& frame) {
+    for (const auto& each : members_) each->send(frame);
 }
 
 void cluster_venue::broadcast(const fault_step& words) {
@@ -341,7 +341,7 @@ void cluster_venue::broadcast(const fault_step& words) {
         // A node that is not listening yet gets it in opened().
         if (!each->is_up() || each->address.empty() || each.get() == at_site_) continue;
         ++each->undone;
-        each->tell(frame);
+        each->send(frame);
     }
 }
 
@@ -352,7 +352,7 @@ bool cluster_venue::all_done() const {
 }
 
 /// Whether the running nodes form a connected graph. The overlay chooses the links.
-bool cluster_venue::holds_together() const {
+bool cluster_venue::is_overlay_connected() const {
     std::vector<const cluster_member*> left;
     for (const auto& each : members_) {
         if (each->is_up() && !each->is_stalled()) left.push_back(each.get());
@@ -373,7 +373,7 @@ bool cluster_venue::holds_together() const {
 
 bool cluster_venue::all_connected() const {
     const std::string& overlay = settings_.value("overlay");
-    if (overlay != "none" && overlay != "full-mesh") return holds_together();
+    if (overlay != "none" && overlay != "full-mesh") return is_overlay_connected();
     const auto counts = [](const auto& each) { return each->is_up() && !each->is_stalled(); };
     const auto are_cut = [this](node_id one, node_id other) {
         return nemesis_.is_cut(one, other) || nemesis_.is_cut(other, one);
@@ -390,16 +390,16 @@ bool cluster_venue::all_connected() const {
 }
 
 void cluster_venue::await_done() {
-    if (pump(patience_, [this] { return all_done(); }) || end_) return;
+    if (pump(timeout_, [this] { return all_done(); }) || end_) return;
     for (const auto& each : members_) {
         if (each->undone == 0 || !each->is_up() || each->is_stalled()) continue;
-        return fail(each->id(), "hang", "it did not answer within " + to_text(patience_));
+        return fail(each->id(), "hang", "it did not answer within " + to_text(timeout_));
     }
 }
 
 void cluster_venue::await_connected() {
     // A timeout is no error: the application must handle missing connections.
-    (void)pump(patience_, [this] { return all_done() && all_connected(); });
+    (void)pump(timeout_, [this] { return all_done() && all_connected(); });
 }
 
 // ---- faults ------------------------------------------------------------------------------------
@@ -411,8 +411,8 @@ void cluster_venue::crash(node_id id) {
     if (!target.is_up()) return;
     if (!target.stopped && !target.is_stalled()) {
         // Between two events, as in simulation, unless it is stuck in one.
-        target.tell(frame_of(node_order::stop));
-        (void)pump(farewell, [&target] { return target.stopped || !target.is_up(); });
+        target.send(frame_of(node_order::stop));
+        (void)pump(exit_wait, [&target] { return target.stopped || !target.is_up(); });
     }
     target.kill();
     take_frames(target);
@@ -447,12 +447,12 @@ bool cluster_venue::is_up(node_id id) const {
                        [id](const auto& each) { return each->id() == id && each->is_up(); });
 }
 
-result<void> cluster_venue::strike_custom(const read_fault& fault) {
+result<void> cluster_venue::inject_custom(const read_fault& fault) {
     const auto frame = frame_for(fault.words);
     for (const node_id id : fault.nodes().empty() ? nodes_ : fault.nodes()) {
         if (!is_up(id)) continue;
         ++member(id).undone;
-        member(id).tell(frame);
+        member(id).send(frame);
     }
     done_ = {};
     await_done();
@@ -504,15 +504,15 @@ std::size_t cluster_venue::begin(const command_definition&, const command& reque
         respond(caller, now(), response::unknown("node down"));
     } else {
         ++target.undone;
-        target.tell(frame_of(node_order::command, std::uint64_t{clients_.size()}, request));
+        target.send(frame_of(node_order::command, std::uint64_t{clients_.size()}, request));
         await_done();  // keeps the steps in order
     }
     return clients_.size() - 1;
 }
 
-bool cluster_venue::is_gone(const client& caller) {
+bool cluster_venue::has_lost_node(const client& caller) {
     const cluster_member& target = member(caller.where);
-    return !target.is_up() || target.incarnation() != caller.life;
+    return !target.is_up() || target.incarnation() != caller.incarnation;
 }
 
 void cluster_venue::respond(client& caller, time_point time, response answer) {
@@ -525,21 +525,21 @@ void cluster_venue::respond(client& caller, time_point time, response answer) {
 
 bool cluster_venue::is_finished(std::size_t begun) {
     pump_once(0);
-    return clients_[begun].responded() || is_gone(clients_[begun]);
+    return clients_[begun].responded() || has_lost_node(clients_[begun]);
 }
 
 std::optional<operation> cluster_venue::finish(std::size_t begun) {
     client& caller = clients_[begun];
     const time_point limit = later(steady_now(), application_.bounds.command_max);
-    const auto decided = [&] { return caller.responded() || is_gone(caller); };
-    equal_looks_ = 0;
+    const auto decided = [&] { return caller.responded() || has_lost_node(caller); };
+    equal_polls_ = 0;
     while (!decided() && steady_now() < limit && !end_) {
         // Polling for quiescence loads the nodes, so do it rarely.
-        if (pump(10 * look_pause, decided)) break;
+        if (pump(10 * poll_interval, decided)) break;
         if ((quiescent_ = idle_now() && !decided())) break;
         if (limit - steady_now() < application_.bounds.command_max / 2) (void)release_one();
     }
-    if (!caller.responded() && is_gone(caller))
+    if (!caller.responded() && has_lost_node(caller))
         respond(caller, now(), response::unknown("node down"));
     if (end_ || !caller.responded()) return std::nullopt;
     return caller.done;
@@ -552,13 +552,13 @@ void cluster_venue::settle() {
     for (const auto& each : members_) {
         if (!each->is_up()) continue;
         ++each->undone;
-        each->tell(lift);
+        each->send(lift);
     }
     await_done();
     const time_point limit = later(steady_now(), application_.bounds.settle_max);
-    equal_looks_ = 0;
+    equal_polls_ = 0;
     while (steady_now() < limit && !end_ && !(quiescent_ = idle_now())) {
-        (void)pump(look_pause, [] { return false; });
+        (void)pump(poll_interval, [] { return false; });
         if (limit - steady_now() < application_.bounds.settle_max / 2 && !release_one())
             (void)nemesis_.restart_oldest();
     }

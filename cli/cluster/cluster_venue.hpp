@@ -19,9 +19,9 @@ namespace partita::cli {
 /// bounded. The destructor ends all processes.
 class cluster_venue final : public venue, private node_control_port, private observer {
    public:
-    /// `patience` is the time a process may take to start, answer or complete an order. Requires:
+    /// `timeout` is the time a process may take to start, answer or complete an order. Requires:
     /// check_schedule passed. The application and the schedule must outlive this object.
-    cluster_venue(const application&, const schedule&, duration patience);
+    cluster_venue(const application&, const schedule&, duration timeout);
     ~cluster_venue() override;
 
     /// Starts all nodes and waits until they are connected. Throws failure.
@@ -46,13 +46,13 @@ class cluster_venue final : public venue, private node_control_port, private obs
     [[nodiscard]] std::vector<bool> met() const;
     [[nodiscard]] const std::vector<node_id>& all() const { return nodes_; }
     /// The total number of incarnations.
-    [[nodiscard]] std::size_t lives() const;
+    [[nodiscard]] std::size_t incarnations() const;
 
    private:
     /// A command that was started on one incarnation of a node.
     struct client {
         node_id where;
-        std::uint64_t life = 0;
+        std::uint64_t incarnation = 0;
         operation done{};
         [[nodiscard]] bool responded() const { return done.responded_position != 0; }
     };
@@ -66,12 +66,12 @@ class cluster_venue final : public venue, private node_control_port, private obs
     bool is_up(node_id) const override;
     event_id record(const trace_event&) override;
 
-    [[nodiscard]] node_life life_of(node_id, std::uint64_t incarnation, time_point,
-                                    shared_log&) const;
+    [[nodiscard]] incarnation_config config_for(node_id, std::uint64_t incarnation, time_point,
+                                                shared_log&) const;
     [[nodiscard]] nemesis_environment environment();
-    result<void> strike_custom(const read_fault&);
+    result<void> inject_custom(const read_fault&);
     [[nodiscard]] cluster_member& member(node_id);
-    void tell_all(const payload& frame);
+    void send_to_all(const payload& frame);
     void after(duration, std::function<void()>);
     void take_due();
     /// Handles input until `done`, the timeout or the end of the trial. Returns true for `done`.
@@ -85,9 +85,9 @@ class cluster_venue final : public venue, private node_control_port, private obs
     void met_site(cluster_member&, std::uint32_t index);
     void ended(cluster_member&, const worker_end&);
     void started(cluster_member&);
-    void let_go(cluster_member&);
+    void send_go(cluster_member&);
     [[nodiscard]] bool all_done() const;
-    [[nodiscard]] bool holds_together() const;
+    [[nodiscard]] bool is_overlay_connected() const;
     [[nodiscard]] bool all_connected() const;
     void await_done();
     void await_connected();
@@ -95,18 +95,18 @@ class cluster_venue final : public venue, private node_control_port, private obs
     void print_outputs() const;
     void fail(node_id, std::string kind, std::string explanation);
     void begin_step() { step_times_.push_back(now()); }
-    [[nodiscard]] std::vector<node_pending> look();
+    [[nodiscard]] std::vector<node_pending> poll_nodes();
     /// Whether no event is pending and no node restarts on quiescence.
     [[nodiscard]] bool idle_now();
     [[nodiscard]] bool is_quiet();
     /// Releases one held message. Returns false if there is none.
     [[nodiscard]] bool release_one();
-    [[nodiscard]] bool is_gone(const client&);
+    [[nodiscard]] bool has_lost_node(const client&);
     void respond(client&, time_point, response);
     void stop_all();
 
     const application& application_;
-    duration patience_;
+    duration timeout_;
     temporary_directory directory_;
     partita::settings settings_;
     std::vector<node_id> nodes_;
@@ -130,8 +130,8 @@ class cluster_venue final : public venue, private node_control_port, private obs
     std::uint64_t position_ = 0;  // of the last invocation or response
     result<void> done_;           // result of the last order
     std::vector<time_point> step_times_;
-    std::vector<node_pending> last_look_;
-    std::size_t equal_looks_ = 0;
+    std::vector<node_pending> last_poll_;
+    std::size_t equal_polls_ = 0;
     bool released_ = false;
     bool restarted_ = false;  // a node restarted since the last command began
     bool quiescent_ = false;

@@ -19,13 +19,13 @@ namespace {
 constexpr int recording_version = 3;
 
 /// A node's inputs and actions. All other events follow from these.
-constexpr std::array kept_kinds{event_kind::send,   event_kind::deliver, event_kind::fire,
-                                event_kind::drop,   event_kind::crash,   event_kind::restart,
-                                event_kind::pause,  event_kind::resume,  event_kind::note,
-                                event_kind::invoke, event_kind::respond, event_kind::rewrite,
-                                event_kind::delay,  event_kind::failure, event_kind::arrive};
+constexpr std::array recorded_kinds{event_kind::send,   event_kind::deliver, event_kind::fire,
+                                    event_kind::drop,   event_kind::crash,   event_kind::restart,
+                                    event_kind::pause,  event_kind::resume,  event_kind::note,
+                                    event_kind::invoke, event_kind::respond, event_kind::rewrite,
+                                    event_kind::delay,  event_kind::failure, event_kind::arrive};
 
-bool is_kept(event_kind kind) { return std::ranges::count(kept_kinds, kind) != 0; }
+bool is_recorded(event_kind kind) { return std::ranges::count(recorded_kinds, kind) != 0; }
 
 recorded_event recorded(const trace& trace, const traced_event& event) {
     recorded_event result;
@@ -103,7 +103,7 @@ PARTITA_PARTIAL_MESSAGE(stored_recording, partita_recording, schedule, verdict, 
 // ---- reading -----------------------------------------------------------------------------------
 
 event_kind kind_in(const json_reader& reader) {
-    for (const event_kind each : kept_kinds) {
+    for (const event_kind each : recorded_kinds) {
         if (to_text(each) == reader.text()) return each;
     }
     reader.expected("the kind of an event: send, deliver, ...");
@@ -192,7 +192,7 @@ recording recording_of(const schedule& input, const outcome& outcome,
         recorded_node& node = result.nodes.emplace_back();
         node.name = id.name();
         for (const traced_event& each : outcome.trace.events()) {
-            if (each.node == id && is_kept(each.kind)) {
+            if (each.node == id && is_recorded(each.kind)) {
                 node.events.push_back(recorded(outcome.trace, each));
             }
         }

@@ -17,7 +17,6 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/worker.hpp>
 
@@ -35,7 +34,7 @@ std::optional<identity> identity_of(const recorded_event& event) {
                     name_hash(event.type), event.ordinal};
 }
 
-struct known_fate {
+struct recorded_arrivals {
     std::vector<time_point> arrivals;
     std::size_t next = 0;  // index into `arrivals`
 };
@@ -48,22 +47,22 @@ class recorded_fates {
    public:
     explicit recorded_fates(const recording& input) {
         for (const deviation& each : input.schedule.deviations) {
-            copies_are_made_ = copies_are_made_ || each.action == "duplicate";
+            has_duplicates_ = has_duplicates_ || each.action == "duplicate";
         }
-        for (const recorded_node& each : input.nodes) take_down(each);
+        for (const recorded_node& each : input.nodes) add_node(each);
     }
 
-    [[nodiscard]] message_fate of(const envelope& message) {
+    [[nodiscard]] message_fate fate_of(const envelope& message) {
         const identity key{message.source.node, message.destination.node, message.channel.hash,
                            message.type->hash, message.ordinal};
-        known_fate& entry = fates_[{key, message.link_to}];
+        recorded_arrivals& entry = fates_[{key, message.link_to}];
         const auto reason = reasons_.find(key);
         message_fate fate{
             {}, reason == reasons_.end() ? "lost" : std::string_view(reason->second), {}};
         if (const auto content = contents_.find(key); content != contents_.end())
             fate.content = content->second;
         // If the schedule duplicates messages, each copy takes one arrival.
-        const std::size_t most = copies_are_made_ ? entry.next + 1 : entry.arrivals.size();
+        const std::size_t most = has_duplicates_ ? entry.next + 1 : entry.arrivals.size();
         while (entry.next < std::min(most, entry.arrivals.size())) {
             fate.arrivals.push_back(entry.arrivals[entry.next++]);
         }
@@ -73,12 +72,12 @@ class recorded_fates {
    private:
     /// Messages arrive as recorded. Lasting faults are not applied again, so the fate must include
     /// their effects.
-    void take_down(const recorded_node& node) {
+    void add_node(const recorded_node& node) {
         std::set<identity> late;
         for (const recorded_event& each : node.events) {
             const auto key = identity_of(each);
             if (!key) continue;
-            known_fate& entry = fates_[{*key, node_id(node.name)}];
+            recorded_arrivals& entry = fates_[{*key, node_id(node.name)}];
             const bool reached = each.kind == event_kind::deliver || each.kind == event_kind::drop;
             if (each.kind == event_kind::rewrite) {
                 contents_[*key].assign(each.payload);
@@ -95,10 +94,10 @@ class recorded_fates {
         }
     }
 
-    std::map<passage, known_fate> fates_;
+    std::map<passage, recorded_arrivals> fates_;
     std::map<identity, std::string> reasons_;
     std::map<identity, payload> contents_;
-    bool copies_are_made_ = false;
+    bool has_duplicates_ = false;
 };
 
 std::vector<recorded_change> changes_in(const recording& input) {
@@ -113,22 +112,22 @@ std::vector<recorded_change> changes_in(const recording& input) {
                 input.version >= 3 && each.kind == event_kind::arrive && each.type.empty();
             if (is_due) change.kind = each.text.empty() ? event_kind::fire : event_kind::delay;
             if (is_due && each.text == "released") change.kind = event_kind::fault;
-            const bool is_news = each.kind == event_kind::arrive &&
-                                 each.type == message_type_of<peer_change>.name &&
-                                 decode(each.payload, change.news);
+            const bool is_peer_change = each.kind == event_kind::arrive &&
+                                        each.type == message_type_of<peer_change>.name &&
+                                        decode(each.payload, change.news);
             // The contact that the node joined, and overlay switches.
             membership_join join;
             overlay_wish wish;
             const bool own = each.kind == event_kind::deliver && each.source == each.destination;
             const bool is_join = own && each.type == message_type_of<membership_join>.name &&
                                  decode(each.payload, join);
-            const bool is_wish = own && each.type == message_type_of<overlay_wish>.name &&
-                                 decode(each.payload, wish);
+            const bool is_switch = own && each.type == message_type_of<overlay_wish>.name &&
+                                   decode(each.payload, wish);
             // These requests are delivered directly, not by the preceding event.
-            if (input.version >= 3 && (is_join || is_wish) && !all.empty()) all.pop_back();
+            if (input.version >= 3 && (is_join || is_switch) && !all.empty()) all.pop_back();
             if (is_join) change.news.peer = join.contact;
-            if (is_wish) change.news.reason = wish.overlay;
-            if (is_due || is_news || is_join || is_wish ||
+            if (is_switch) change.news.reason = wish.overlay;
+            if (is_due || is_peer_change || is_join || is_switch ||
                 std::find(whole.begin(), whole.end(), each.kind) != whole.end()) {
                 all.push_back(std::move(change));
             }
@@ -242,14 +241,14 @@ struct failed_replay_report {
 };
 PARTITA_MESSAGE(failed_replay_report, equal, violation)
 
-struct told_replay {
+struct replay_output {
     std::string text;
     int code = 0;
 };
-PARTITA_MESSAGE(told_replay, text, code)
+PARTITA_MESSAGE(replay_output, text, code)
 
-told_replay replay_here(const application& application, const recording& input,
-                        const recording_replay_options& options, const table_options& table) {
+replay_output replay_here(const application& application, const recording& input,
+                          const recording_replay_options& options, const table_options& table) {
     outcome result = run_again(application, input);
     for (std::size_t index = 0; index < result.met.size(); ++index) {
         // Between two events of a node: what happened there is recorded.
@@ -260,7 +259,7 @@ told_replay replay_here(const application& application, const recording& input,
     const settings config = value_or_throw(settings_of(application, input.schedule.application));
     const compared_recordings found =
         compare(input, recording_of(input.schedule, result, nodes_of(config), {}, {}));
-    told_replay reply;
+    replay_output reply;
     reply.code = found.differences.empty() ? exit_code_of(result.verdict)
                                            : static_cast<int>(exit_code::nondeterministic);
     if (options.json) {
@@ -308,7 +307,7 @@ compared_recordings compare(const recording& recorded, const recording& replayed
 outcome run_again(const application& application, const recording& input) {
     recorded_fates fates(input);
     recorded_network network;
-    network.fate = [&fates](const envelope& message) { return fates.of(message); };
+    network.fate = [&fates](const envelope& message) { return fates.fate_of(message); };
     network.changes = changes_in(input);
     network.has_timers = input.version >= 3;
     network.step_times = input.step_times;
@@ -326,7 +325,7 @@ int replay_recording(const session& invocation, const std::string& text, const s
     const application& app = **found;
     check(app, input, source);
     const table_options table = table_for_output(options.no_color);  // the worker has no terminal
-    const auto reply = call_in_worker<told_replay>(
+    const auto reply = call_in_worker<replay_output>(
         [&] { return replay_here(app, input, options, table); }, options.watchdog);
     if (reply) {
         print(reply->text);
@@ -337,7 +336,7 @@ int replay_recording(const session& invocation, const std::string& text, const s
     if (options.json) {
         print_json(failed_replay_report{as_recorded, problem});
     } else {
-        print(in_words(verdict::violated, problem));
+        print(format_verdict(verdict::violated, problem));
         if (!as_recorded) print("diverged from the recording: " + verdict_text(input) + "\n");
     }
     return as_recorded ? exit_code::violated : exit_code::nondeterministic;

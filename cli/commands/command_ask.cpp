@@ -11,7 +11,6 @@
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
-#include <partita/text/json.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
@@ -31,17 +30,17 @@ struct ask_arguments {
 using clock = std::chrono::steady_clock;
 
 /// Sends commands to one node. Connects and reconnects on demand.
-class asker {
+class command_client {
    public:
-    explicit asker(const ask_arguments& args)
+    explicit command_client(const ask_arguments& args)
         : options_(args.security.for_client(args.address, args.name)),
           retries_(args.retry),
-          patience_(args.timeout.value_or(std::chrono::seconds(10))) {}
+          timeout_(args.timeout.value_or(std::chrono::seconds(10))) {}
 
     /// Returns an `unknown` response if the command may or may not have run, and an error if it was
     /// refused. Throws failure if the node is unreachable.
     [[nodiscard]] tl::expected<response, std::string> ask(const command& request) {
-        const clock::time_point deadline = clock::now() + patience_;
+        const clock::time_point deadline = clock::now() + timeout_;
         std::string reason;
         do {
             if (auto answer = try_once(request, deadline, reason)) {
@@ -90,7 +89,7 @@ class asker {
 
     client_options options_;
     bool retries_;
-    duration patience_;
+    duration timeout_;
     std::unique_ptr<client> connected_;
 };
 
@@ -118,7 +117,7 @@ int code_for(const response& reply) {
 int ask(const ask_arguments& args) {
     if (args.from_input != args.words.empty())
         throw failure("expected a command, such as 'write x 1', or --stdin");
-    asker requester(args);
+    command_client requester(args);
     if (!args.from_input) {
         command request;
         request.name = args.words.front();

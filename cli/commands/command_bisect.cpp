@@ -5,7 +5,6 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
@@ -64,7 +63,7 @@ int bisect(const bisect_arguments& args) {
     bisect_report report;
     const auto replay_at = [&](std::size_t index) {
         const replayed result = replay_in(programs[index], inputs).front();
-        std::string text = programs[index] + "  " + short_words(result) + "\n";
+        std::string text = programs[index] + "  " + replay_summary(result) + "\n";
         for (const std::string& edit : result.outcome.edits) text += "    " + edit + "\n";
         if (!args.json) print(text);
         report.asked.push_back({{result.outcome}, programs[index]});

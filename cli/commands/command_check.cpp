@@ -144,7 +144,7 @@ struct check_report : check_outcome, history_checker {
 PARTITA_PARTIAL_MESSAGE(check_report, model, consistency, verdict, kind, explanation, evidence,
                         witness, operations, prefix_line, order, notes, steps)
 
-std::string check_in_words(const history_file& file, const check_outcome& found) {
+std::string format_check(const history_file& file, const check_outcome& found) {
     constexpr std::size_t evidence_max = 20;
     const client_history& operations = file.operations;
     std::string text = "verdict: " + std::string(to_text(found.verdict)) + "\n";
@@ -239,7 +239,7 @@ int check_history_file(const check_arguments& arguments) {
     history_file file;
     const auto report = [&](const check_outcome& outcome) {
         if (arguments.json) return as_json(check_report{outcome, checker, file}) + "\n";
-        std::string text = check_in_words(file, outcome);
+        std::string text = format_check(file, outcome);
         for (const std::string& each : file.notes) text += wrapped("note: " + each);
         return text;
     };

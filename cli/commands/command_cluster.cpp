@@ -15,7 +15,6 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/scenario_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
@@ -35,7 +34,7 @@ struct cluster_arguments {
 
 /// A trial on real nodes, and how many processes it took.
 struct cluster_run {
-    outcome made;
+    outcome trial;
     std::size_t processes = 0;
 };
 
@@ -45,11 +44,11 @@ cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
     cluster_run result;
     cluster_venue cluster(target.of, target.base, args.watchdog.value_or(std::chrono::seconds(10)));
     cluster.start();
-    result.made = drive(target.of, target.base, cluster);
-    result.made.met = cluster.met();
-    result.processes = cluster.lives();
+    result.trial = drive(target.of, target.base, cluster);
+    result.trial.met = cluster.met();
+    result.processes = cluster.incarnations();
     if (record && interruptions::came() == 0) {
-        const std::string text = to_json(recording_of(target.base, result.made, cluster.all(),
+        const std::string text = to_json(recording_of(target.base, result.trial, cluster.all(),
                                                       cluster.step_times(), cluster.over()));
         const std::size_t most = parse_bounds{}.bytes_max;
         if (text.size() > most) {
@@ -70,8 +69,8 @@ PARTITA_PARTIAL_MESSAGE(cluster_report, application, verdict, violation, history
                         real_time_ns, processes, not_met, schedule, trace)
 
 /// Returns the command that replays the recording, or else simulates the schedule.
-std::string again(const session& invocation, const subject& target,
-                  const std::optional<std::string>& file) {
+std::string replay_command(const session& invocation, const subject& target,
+                           const std::optional<std::string>& file) {
     if (!file) return run_line(invocation, target.words, {});
     return "replay: " + shell_line({invocation.program, "replay", *file}) + "\n";
 }
@@ -120,22 +119,23 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     const cluster_run result = run_cluster(target, args);
     if (interruptions::came() != 0) interruptions::obey();
     process_runner trials(target.of, {}, {});
-    value_or_throw(check_message_types(target.of, target.base, result.made, trials));
+    value_or_throw(check_message_types(target.of, target.base, result.trial, trials));
     if (args.json) {
-        print_json(cluster_report{{target.base, result.made, args.trace}, result.processes});
+        print_json(cluster_report{{target.base, result.trial, args.trace}, result.processes});
         if (compares)
-            return mismatch(*target.story, result.made) ? exit_code::violated : exit_code::holds;
+            return mismatch(*target.story, result.trial) ? exit_code::violated : exit_code::holds;
     } else {
         const table_options table = table_for_output(args.no_color);
         const std::string events =
-            args.trace ? table_of(target.of, target.base, result.made, table) : "";
+            args.trace ? table_of(target.of, target.base, result.trial, table) : "";
         print(compares
                   ? events
-                  : format_trial(target.of, result.made, target.base, events, result.processes));
-        if (compares) return tell(*target.story, result.made);
-        if (result.made.verdict != verdict::holds) print(again(invocation, target, args.record));
+                  : format_trial(target.of, result.trial, target.base, events, result.processes));
+        if (compares) return print_scenario(*target.story, result.trial);
+        if (result.trial.verdict != verdict::holds)
+            print(replay_command(invocation, target, args.record));
     }
-    return exit_code_of(result.made.verdict);
+    return exit_code_of(result.trial.verdict);
 }
 
 }  // namespace

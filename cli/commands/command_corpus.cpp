@@ -21,10 +21,10 @@ struct corpus_arguments : corpus_action {
     std::optional<std::string> out;
     bool all = false;
 };
-using given_arguments = std::shared_ptr<corpus_arguments>;
+using shared_arguments = std::shared_ptr<corpus_arguments>;
 
 /// Declares one action of `corpus` with the common options.
-declaration action(declaration& parser, session& invocation, const given_arguments& args,
+declaration action(declaration& parser, session& invocation, const shared_arguments& args,
                    const std::string& name, const std::string& help, const std::string& example,
                    const auto& handler) {
     declaration command = parser.sub(name, help, invocation.program + " corpus " + example);

@@ -23,7 +23,6 @@
 #include <cli/searches/resumable_runner.hpp>
 #include <cli/searches/search_report.hpp>
 #include <partita/text/duration.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/worklist_notes.hpp>
@@ -355,8 +354,8 @@ std::string text_of(const search_result& result, const certificate_frame& frame,
                     const findings& store) {
     std::string text = headline(result.found);
     if (!result.minimal.empty())
-        text += "minimal counterexamples:\n" + in_words(store, result.minimal);
-    text += "\n" + in_words(result.found, frame);
+        text += "minimal counterexamples:\n" + format_findings(store, result.minimal);
+    text += "\n" + format_certificate(result.found, frame);
     if (result.both) {
         text += "corrected " + passed_and_failed(result.both->corrected) + "; original " +
                 passed_and_failed(result.both->original) + "\n";
@@ -413,7 +412,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     const std::string part = args.part ? "part " + *args.part + " of the search; " : "";
     const std::uint64_t overlapping = result.found.overlapping_max;
     frame.searched =
-        part + target.of.name + ", " + in_words(trials) + ", " +
+        part + target.of.name + ", " + format_scope(trials) + ", " +
         (overlapping == 0 ? "no overlapping commands"
                           : "up to " + grouped(overlapping) + " started during another");
     frame.faults = bound_lines(bounds);
@@ -422,7 +421,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     frame.not_tried = not_tried(plan, result.found);
     frame.settle_max = target.of.bounds.settle_max;
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
-                  in_words(trials);
+                  format_scope(trials);
     const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};
     frame.decision_name = one_kind ? "omissions" : "deviations";
     frame.counted = frame.is_by_deviations() ? "schedules" : "trials";

@@ -13,7 +13,6 @@
 #include <cli/report/terminal.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -140,7 +139,7 @@ trial_frame frame_of(const subject& target, const explore_arguments& args) {
 }
 
 /// Names the world parameters that the search varies because the user did not set them.
-std::string varied_in_words(const application_reference& reference) {
+std::string format_varied_parameters(const application_reference& reference) {
     const bool seed = !reference.parameters.contains("seed");
     const bool latency = !reference.parameters.contains("latency");
     if (!seed && !latency) return "";
@@ -152,7 +151,7 @@ std::string varied_in_words(const application_reference& reference) {
 std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
     std::string text =
-        in_words(report.verdict, finding ? finding->violation.value_or_null : std::nullopt);
+        format_verdict(report.verdict, finding ? finding->violation.value_or_null : std::nullopt);
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
         text += "found with " + counted(fault_count(*finding->generated), "fault") +
@@ -161,7 +160,7 @@ std::string format_result(const explore_report& report) {
         const application& app = report.target.of;
         const isolation_options isolation = isolation_of(report.args.workers);
         if (!app.told.empty())
-            text += account_of(app, run_isolated(app, finding->schedule, isolation));
+            text += format_history(app, run_isolated(app, finding->schedule, isolation));
     } else if (const auto& first = report.first_inconclusive.value_or_null) {
         const auto& reason = first->reason.value_or_null;
         text += wrapped("the first inconclusive trial: " +
@@ -176,9 +175,10 @@ std::string format_search(const explore_report& report) {
                          counted(report.executions, "execution") + ", " + grouped(report.failing) +
                          " failing";
     if (report.inconclusive != 0) counts += ", " + grouped(report.inconclusive) + " inconclusive";
-    const std::string scope = "at random: " + in_words(report.bounds) +
+    const std::string scope = "at random: " + format_scope(report.bounds) +
                               (report.bounds.membership ? "" : ", except by lasting faults");
-    return fields("searched", {counts, scope, varied_in_words(report.target.base.application)}) +
+    return fields("searched",
+                  {counts, scope, format_varied_parameters(report.target.base.application)}) +
            fields("faults", bound_lines(report.bounds.plan, " at once")) +
            format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials);
 }

@@ -7,7 +7,6 @@
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 
 #include "commands.hpp"

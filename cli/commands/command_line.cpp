@@ -124,7 +124,7 @@ std::string suggestion(const std::string& word, const std::vector<Named>& choice
 }
 
 /// Describes a parse error. Lists the sub-commands if none was recognised.
-std::string complaint(const CLI::App& root, const CLI::ParseError& error) {
+std::string parse_error_text(const CLI::App& root, const CLI::ParseError& error) {
     const CLI::App* command = &root;
     while (!command->get_subcommands().empty()) command = command->get_subcommands().front();
     const command_tree tree = tree_of(*command);
@@ -153,7 +153,7 @@ int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
     } catch (const CLI::CallForVersion&) {
         print(build_in_words() + "\n");
     } catch (const CLI::ParseError& error) {
-        throw failure(complaint(root, error) + " (see " + path_to(root, invocation.program) +
+        throw failure(parse_error_text(root, error) + " (see " + path_to(root, invocation.program) +
                       " --help)");
     }
     const int code = invocation.chosen ? invocation.chosen() : exit_code::holds;

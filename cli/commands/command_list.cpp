@@ -4,7 +4,6 @@
 #include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/faults/fault_row.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include "commands.hpp"
 
@@ -26,7 +25,7 @@ std::string about_parameter(const parameter& declared) {
     return text + ")";
 }
 
-std::string declared_in_words(const application& application) {
+std::string format_application(const application& application) {
     std::string text = wrapped(application.name + ": " + application.about) + "  nodes " +
                        std::to_string(application.nodes_least) + " to " +
                        std::to_string(application.nodes_most) + ", default " +
@@ -110,7 +109,7 @@ int list(const session& invocation, const list_arguments& args) {
         return exit_code::holds;
     }
     if (chosen.size() == 1) {
-        print(declared_in_words(*chosen.front()));
+        print(format_application(*chosen.front()));
         return exit_code::holds;
     }
     for (const application* each : chosen) print(hanging(each->name, each->about, 20));

@@ -11,7 +11,6 @@
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
 #include <partita/runtime/names.hpp>
-#include <partita/text/json.hpp>
 #include "commands.hpp"
 
 namespace partita::cli {
@@ -31,14 +30,14 @@ struct members_arguments {
 tl::expected<cluster_view, std::string> view_from(const std::string& address,
                                                   const members_arguments& args,
                                                   client_options options) {
-    const duration patience = args.timeout.value_or(std::chrono::seconds(10));
+    const duration timeout = args.timeout.value_or(std::chrono::seconds(10));
     options.address = address;
-    options.connect_max = patience;
+    options.connect_max = timeout;
     const auto node = client::open(options);
     if (!node) return tl::unexpected(node.error());
     // The node must answer before this client times out.
-    const members_request wanted{args.graph || args.dot, patience * 4 / 5};
-    auto answer = (*node)->ask<cluster_view>(wanted, patience);
+    const members_request wanted{args.graph || args.dot, timeout * 4 / 5};
+    auto answer = (*node)->ask<cluster_view>(wanted, timeout);
     if (!answer) return tl::unexpected(address + ": " + answer.error());
     for (const member_view& each : answer->views) {
         for (const std::string& name : each.long_names) remember_name(name);
@@ -74,20 +73,20 @@ int show_graph(const cluster_view& cluster, std::vector<graph_finding> found,
 
 int show_members(const members_arguments& args) {
     const client_options options = args.security.for_client({}, args.name);
-    const bool of_all = args.graph || args.dot;
-    if (!of_all && args.addresses.size() > 1)
+    const bool is_graph = args.graph || args.dot;
+    if (!is_graph && args.addresses.size() > 1)
         throw failure("expected one HOST:PORT; several require --graph");
     cluster_view cluster;
-    std::vector<std::string> troubles;
+    std::vector<std::string> errors;
     for (const std::string& each : args.addresses) {
         const auto answer = view_from(each, args, options);
         if (answer) merge(cluster, *answer);
-        if (!answer) troubles.push_back(answer.error());
+        if (!answer) errors.push_back(answer.error());
     }
-    if (cluster.views.empty()) throw failure(troubles.front());
-    if (of_all) {
+    if (cluster.views.empty()) throw failure(errors.front());
+    if (is_graph) {
         std::vector<graph_finding> found = findings_in(cluster);
-        for (const std::string& each : troubles) found.push_back({"no-answer", "", each});
+        for (const std::string& each : errors) found.push_back({"no-answer", "", each});
         return show_graph(cluster, std::move(found), args);
     }
     print(args.json ? graph_json(cluster, {}) + "\n" : members_text(cluster.views.front()));

@@ -135,26 +135,26 @@ socket_node_options options_in(const application& application, const node_argume
 // ---- logging and startup -----------------------------------------------------------------------
 
 /// Logs connection and membership changes to standard error.
-class newsreader {
+class membership_logger {
    public:
     using accepts = messages<node_up, node_down, member_joined, member_left>;
-    explicit newsreader(node& here) : here_(&here) {}
+    explicit membership_logger(node& here) : here_(&here) {}
     void on_start(context& self) { self.monitor_nodes(); }
-    void on_message(context& self, const node_up& event) { say(self, event.node.name() + " up"); }
+    void on_message(context& self, const node_up& event) { log(self, event.node.name() + " up"); }
     void on_message(context& self, const node_down& event) {
-        say(self, event.node.name() + " down: " + event.reason);
+        log(self, event.node.name() + " down: " + event.reason);
     }
     void on_message(context& self, const member_joined& event) {
-        say(self, event.node.name() + (knows_all() ? " joined" : " added as a neighbour"));
+        log(self, event.node.name() + (knows_all() ? " joined" : " added as a neighbour"));
     }
     void on_message(context& self, const member_left& event) {
-        say(self, event.node.name() + (knows_all() ? " left" : " removed as a neighbour"));
+        log(self, event.node.name() + (knows_all() ? " left" : " removed as a neighbour"));
     }
 
    private:
     /// With partial views, the events concern neighbours, not membership.
     [[nodiscard]] bool knows_all() const { return here_->overlay().knows_all(); }
-    static void say(const context& self, const std::string& message) {
+    static void log(const context& self, const std::string& message) {
         complain(self.self().node.name() + ": " + message);
     }
 
@@ -236,7 +236,7 @@ class starter {
 // ---- lifecycle ---------------------------------------------------------------------------------
 
 /// Each peer needs descriptors, and the default soft limit is meant for select().
-void open_as_many_files_as_may_be() {
+void raise_open_file_limit() {
     rlimit files{};
     if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return;
     files.rlim_cur = files.rlim_max;
@@ -273,7 +273,7 @@ void drain(socket_node& here, open_commands& open, duration most) {
         while (steady_now() < deadline && holds())
             std::this_thread::sleep_for(std::chrono::milliseconds(10));
     };
-    open.take_no_more();
+    open.close();
     wait_while([&] { return open.count() != 0; });
     // Clients that were just answered may have another command in flight. Give them a definite
     // refusal instead of an unknown outcome.
@@ -292,7 +292,7 @@ class disk_alarm {
         }
         ::kill(::getpid(), SIGTERM);
     }
-    [[nodiscard]] std::string why() {
+    [[nodiscard]] std::string reason() {
         const std::lock_guard guard(mutex_);
         return reason_;
     }
@@ -302,15 +302,15 @@ class disk_alarm {
     std::string reason_;  // empty if there was no error
 };
 
-std::string name_of_this_host() {
+std::string host_name() {
     std::array<char, HOST_NAME_MAX + 1> name{};
     if (gethostname(name.data(), name.size() - 1) != 0)
         throw failure("--name: required because the host name is unavailable");
     return name.data();
 }
 
-int be_node(const session& invocation, node_arguments args) {
-    if (args.name.empty()) args.name = name_of_this_host();
+int run_node(const session& invocation, node_arguments args) {
+    if (args.name.empty()) args.name = host_name();
     const application app = *value_or_throw(find_application(invocation, args.application));
     starter launcher(app, args);
     const overlay_options overlay = overlay_in(app, args);
@@ -328,14 +328,14 @@ int be_node(const session& invocation, node_arguments args) {
     options.events = &watch;
     options.log = complain;
 
-    open_as_many_files_as_may_be();
+    raise_open_file_limit();
     const sigset_t signals = end_signals();
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);  // before there are threads
     auto here = value_or_throw(socket_node::open(options, [&](node& local) {
         know_overlays(local, app.overlays);
         launcher.start(local);
-        local.spawn<newsreader>("", local);
-        tell_what_it_sees(local);
+        local.spawn<membership_logger>("", local);
+        spawn_view_reporter(local);
     }));
     print(args.name + " listening on " + here->self().address + "\n");
     finish_output();
@@ -344,12 +344,12 @@ int be_node(const session& invocation, node_arguments args) {
     if (args.metrics) metrics.emplace(*args.metrics, *here, watch);
     await_end(signals, *here, watch, args.health);
     agent.reset();
-    const bool is_disk_ok = disk.why().empty();
+    const bool is_disk_ok = disk.reason().empty();
     if (is_disk_ok) drain(*here, open, args.drain.value_or(std::chrono::seconds(5)));
     metrics.reset();
     here.reset();
     if (args.trace) write_file(*args.trace, watch.text());
-    if (!is_disk_ok) throw failure(args.name + " stopped after a disk error: " + disk.why());
+    if (!is_disk_ok) throw failure(args.name + " stopped after a disk error: " + disk.reason());
     return exit_code::holds;
 }
 
@@ -415,7 +415,7 @@ void add_node(declaration& parser, session& invocation) {
         "node", "Run one node of an application on real sockets, until SIGTERM",
         invocation.program + " node --app lampson-2pc --name n1 --listen 127.0.0.1:9001");
     declare(command, *args);
-    command.runs(invocation, args, be_node);
+    command.runs(invocation, args, run_node);
 }
 
 }  // namespace partita::cli

@@ -14,7 +14,6 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -28,7 +27,7 @@ namespace {
 struct regress_arguments {
     std::optional<std::string> target;
     std::vector<std::string> programs;
-    std::optional<std::string> from;
+    std::optional<std::string> directory;
     std::optional<std::string> corpus;
     std::optional<std::string> junit;
     worker_options workers;
@@ -38,10 +37,10 @@ struct regress_arguments {
 
 /// A counterexample and its replay.
 struct regression {
-    stored_schedule from;
+    stored_schedule input;
     std::string name;       ///< argument for `replay`: id prefix or file
     std::string program{};  ///< the replaying program; empty for this one
-    replayed done{};
+    replayed replay{};
     double seconds = 0;
 };
 
@@ -50,10 +49,10 @@ std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
     for (counterexample& each : readable(store, &damaged)) {
         regression entry;
         entry.name = short_id(store, each.id);
-        entry.from.schedule = each.schedule;
-        entry.from.name = entry.name;
-        entry.from.in_corpus = true;
-        entry.from.finding = std::move(each);
+        entry.input.schedule = each.schedule;
+        entry.input.name = entry.name;
+        entry.input.in_corpus = true;
+        entry.input.finding = std::move(each);
         all.push_back(std::move(entry));
     }
     return all;
@@ -68,21 +67,21 @@ std::vector<regression> read_directory(const std::string& directory) {
 
 std::string line_of(const regression& regression) {
     std::string line = regression.program + (regression.program.empty() ? "" : "  ") +
-                       regression.name + "  " + short_words(regression.done);
-    const auto& found = regression.from.finding;
-    if (regression.done.reproduces() && found && found->status == counterexample_status::fixed)
+                       regression.name + "  " + replay_summary(regression.replay);
+    const auto& found = regression.input.finding;
+    if (regression.replay.reproduces() && found && found->status == counterexample_status::fixed)
         line += " again";
     if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
-    return line + "\n" + details_of(regression.done.outcome);
+    return line + "\n" + details_of(regression.replay.outcome);
 }
 
 struct regression_report : replay_fields {
     const regression& entry;
     std::optional<std::string> program = only_if(!entry.program.empty(), entry.program);
-    const std::string* id = entry.from.finding ? &entry.from.finding->id : nullptr;
+    const std::string* id = entry.input.finding ? &entry.input.finding->id : nullptr;
     std::string name = entry.name;
-    std::string application = entry.from.schedule.application.name;
-    counterexample_status status = status_of(entry.done);
+    std::string application = entry.input.schedule.application.name;
+    counterexample_status status = status_of(entry.replay);
 };
 PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, replay, edits,
                         neighbours, verdict, violation, status)
@@ -97,17 +96,17 @@ junit_case test_case_of(const session& invocation, const regression& regression,
                         const std::string& corpus_file) {
     junit_case entry;
     entry.name = regression.name + (regression.program.empty() ? "" : " in " + regression.program);
-    entry.application = regression.from.schedule.application.name;
+    entry.application = regression.input.schedule.application.name;
     entry.seconds = regression.seconds;
-    if (regression.done.is_stale()) {
-        entry.ended = junit_case::result::skipped;
-        entry.message = "stale: " + joined(regression.done.outcome.edits);
-    } else if (regression.done.outcome.report.verdict != verdict::holds) {
-        entry.ended = junit_case::result::failed;
-        const auto& problem = regression.done.outcome.report.violation;
+    if (regression.replay.is_stale()) {
+        entry.outcome = junit_case::result::skipped;
+        entry.message = "stale: " + joined(regression.replay.outcome.edits);
+    } else if (regression.replay.outcome.report.verdict != verdict::holds) {
+        entry.outcome = junit_case::result::failed;
+        const auto& problem = regression.replay.outcome.report.violation;
         entry.message = problem ? problem->property + ": " + problem->kind : "inconclusive";
         entry.details = (problem ? problem->explanation + "\n" : "") +
-                        to_text(regression.done.outcome.replayed) +
+                        to_text(regression.replay.outcome.replayed) +
                         replay_line(invocation, regression, corpus_file);
     }
     return entry;
@@ -121,13 +120,13 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
     for (regression& each : all) {
         const double start = bar.seconds();
         try {
-            each.done = replay_stored(invocation, each.from, isolation_of(args.workers));
+            each.replay = replay_stored(invocation, each.input, isolation_of(args.workers));
         } catch (const interrupted&) {
             break;
         }
         each.seconds = bar.seconds() - start;
         ++status.trials;
-        status.failing += each.done.reproduces() ? 1 : 0;
+        status.failing += each.replay.reproduces() ? 1 : 0;
         bar.show(status);
     }
     const auto left = all.begin() + static_cast<std::ptrdiff_t>(status.trials);
@@ -139,20 +138,20 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
 /// Replays all entries in each program.
 void replay_all_in(const std::vector<std::string>& programs, std::vector<regression>& all) {
     std::vector<stored_schedule> inputs;
-    for (const regression& each : all) inputs.push_back(each.from);
-    std::vector<regression> done;
+    for (const regression& each : all) inputs.push_back(each.input);
+    std::vector<regression> replay;
     for (const std::string& program : programs) {
         std::vector<replayed> replays = replay_in(program, inputs);
         for (std::size_t index = 0; index < all.size(); ++index) {
-            done.push_back(all[index]);
-            done.back().program = program;
-            done.back().done = std::move(replays[index]);
+            replay.push_back(all[index]);
+            replay.back().program = program;
+            replay.back().replay = std::move(replays[index]);
         }
     }
-    all = std::move(done);
+    all = std::move(replay);
 }
 
-int entry_code(const regression& entry) { return exit_code_of(entry.done); }
+int entry_code(const regression& entry) { return exit_code_of(entry.replay); }
 
 int exit_code_for(const std::vector<regression>& all) {
     for (const int code : {exit_code::violated, exit_code::inconclusive}) {
@@ -167,7 +166,7 @@ void print_text(const session& invocation, const std::vector<regression>& all,
     const auto count = [&](int code) {
         return std::to_string(std::ranges::count(all, code, entry_code));
     };
-    const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::done);
+    const auto stale = std::ranges::count_if(all, &replayed::is_stale, &regression::replay);
     print(counted(all.size(), all.empty() || all[0].program.empty() ? "counterexample" : "replay") +
           ": " + count(exit_code::violated) + " reproduce, " + count(exit_code::holds) +
           " fixed, " + std::to_string(stale) + " stale\n");
@@ -180,10 +179,10 @@ void print_text(const session& invocation, const std::vector<regression>& all,
 std::size_t update(corpus& store, const std::vector<regression>& all) {
     std::size_t moved = 0;
     for (const regression& each : all) {
-        const counterexample& stored = *each.from.finding;
-        value_or_throw(store.set_status(stored.id, status_of(each.done)));
-        const std::uint64_t hash = each.done.outcome.report.trace_hash;
-        const bool same = each.done.reproduces() && each.done.outcome.fit == replay_fit::exact;
+        const counterexample& stored = *each.input.finding;
+        value_or_throw(store.set_status(stored.id, status_of(each.replay)));
+        const std::uint64_t hash = each.replay.outcome.report.trace_hash;
+        const bool same = each.replay.reproduces() && each.replay.outcome.fit == replay_fit::exact;
         if (!same || hash == stored.trace_hash) continue;
         value_or_throw(store.set_trace_hash(stored.id, hash));
         ++moved;
@@ -192,19 +191,19 @@ std::size_t update(corpus& store, const std::vector<regression>& all) {
 }
 
 int regress(const session& invocation, const regress_arguments& args) {
-    if (args.from && args.corpus) throw failure("--from, --corpus: expected one of the two");
-    if (args.from && args.target) throw failure("--from, ID: expected one of the two");
+    if (args.directory && args.corpus) throw failure("--from, --corpus: expected one of the two");
+    if (args.directory && args.target) throw failure("--from, ID: expected one of the two");
     const std::string corpus_file = args.corpus.value_or(corpus_usual);
     const bool elsewhere = !args.programs.empty();
     std::optional<corpus> store;
-    if (!args.from && !(args.target && is_file(*args.target))) {
+    if (!args.directory && !(args.target && is_file(*args.target))) {
         // Open read-only first: a regression run must not create a corpus.
         store = value_or_throw(corpus::open(corpus_file, corpus::access::read));
     }
     std::size_t damaged = 0;
     std::vector<regression> all;
     if (args.target) all.push_back({find_schedule(*args.target, corpus_file), *args.target});
-    if (!args.target) all = store ? read_corpus(*store, damaged) : read_directory(*args.from);
+    if (!args.target) all = store ? read_corpus(*store, damaged) : read_directory(*args.directory);
     const interruptions signal_guard;
     std::vector<regression> left_out;
     if (elsewhere) replay_all_in(args.programs, all);
@@ -214,14 +213,14 @@ int regress(const session& invocation, const regress_arguments& args) {
         for (const regression& each : all)
             cases.push_back(test_case_of(invocation, each, corpus_file));
         for (const regression& each : left_out) {
-            cases.push_back({each.name, each.from.schedule.application.name,
+            cases.push_back({each.name, each.input.schedule.application.name,
                              junit_case::result::skipped, "interrupted", "", 0});
         }
         write_file(*args.junit, junit_report(cases));
     }
     if (args.json) {
         std::vector<regression_report> reports;
-        for (const regression& each : all) reports.push_back({{each.done.outcome}, each});
+        for (const regression& each : all) reports.push_back({{each.replay.outcome}, each});
         print_json(reports);
     } else {
         print_text(invocation, all, corpus_file);
@@ -255,7 +254,7 @@ void add_regress(declaration& parser, session& invocation) {
     command.word({"ID|FILE", "", "Replay only this counterexample"}, args->target);
     command.words({"--programs", "", "Replay with these builds of the application"},
                   args->programs);
-    command.word({"--from", "DIR", "Exported files instead of a corpus"}, args->from);
+    command.word({"--from", "DIR", "Exported files instead of a corpus"}, args->directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args->corpus);
     command.word({"--junit", "FILE", "Also write a JUnit report"}, args->junit);
     declare(command, args->workers, false);

@@ -12,7 +12,6 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include "commands.hpp"
 #include "trial_here.hpp"
@@ -32,43 +31,43 @@ struct replay_arguments {
 };
 
 /// A replay and its final trial, run again with a full trace.
-struct told {
-    const stored_schedule& from;
-    replayed done{};
-    std::optional<outcome> whole{};
+struct traced_replay {
+    const stored_schedule& input;
+    replayed replay{};
+    std::optional<outcome> trial{};
     std::optional<nondeterminism> leak{};
 };
 
 struct replay_report : replay_fields {
-    const told& answer;
+    const traced_replay& answer;
     bool with_trace = false;
-    const std::optional<counterexample>& stored = answer.from.finding;
+    const std::optional<counterexample>& stored = answer.input.finding;
     const std::string* id = stored ? &stored->id : nullptr;
-    std::string application = answer.from.schedule.application.name;
+    std::string application = answer.input.schedule.application.name;
     std::string trace_hash = to_hex(report.trace_hash);
     std::optional<std::string> stored_trace_hash =
         stored ? std::optional(to_hex(stored->trace_hash)) : std::nullopt;
     std::optional<bool> same_trace = only_if(stored.has_value(), stored_trace_hash == trace_hash);
-    const partita::schedule& schedule = answer.done.outcome.replayed;
+    const partita::schedule& schedule = answer.replay.outcome.replayed;
     std::optional<cli::nondeterminism> nondeterminism = answer.leak;
-    const partita::trace* trace = with_trace && answer.whole ? &answer.whole->trace : nullptr;
+    const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
                         trace_hash, stored_trace_hash, same_trace, neighbours, trials, schedule,
                         nondeterminism, trace)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
-    const told& answer = report.answer;
-    std::string text = indented(report.schedule) + in_words(answer.done);
-    if (answer.whole && (args.trace || args.all || args.here.until)) {
+    const traced_replay& answer = report.answer;
+    std::string text = indented(report.schedule) + format_replay(answer.replay);
+    if (answer.trial && (args.trace || args.all || args.here.until)) {
         table_options options = table_for_output(args.no_color);
         options.all = args.all;
         end_at(args.here, options);
-        text += table_of(*answer.done.of, report.schedule, *answer.whole, options);
+        text += table_of(*answer.replay.app, report.schedule, *answer.trial, options);
     }
-    if (!answer.whole) return in_words(report.verdict, report.violation.value_or_null) + text;
-    text = format_trial(*answer.done.of, *answer.whole, report.schedule, text);
-    if (report.stored && report.stored->trace_hash != answer.whole->trace_hash) {
+    if (!answer.trial) return format_verdict(report.verdict, report.violation.value_or_null) + text;
+    text = format_trial(*answer.replay.app, *answer.trial, report.schedule, text);
+    if (report.stored && report.stored->trace_hash != answer.trial->trace_hash) {
         text += "the trace differs from the stored one (" + *report.stored_trace_hash +
                 "): the program changed\n";
     }
@@ -84,16 +83,17 @@ std::optional<std::string> recording_in(const std::string& target) {
 }
 
 /// Runs the schedule once, without repairs.
-told replay_here(const session& invocation, const stored_schedule& input,
-                 const here_options& options) {
+traced_replay replay_here(const session& invocation, const stored_schedule& input,
+                          const here_options& options) {
     replayed result;
     const application& app =
         *value_or_throw(find_application(invocation, input.schedule.application.name));
     value_or_throw(check_schedule(app, input.schedule));
-    result.of = input.finding ? focused(app, input.finding->violation.property).value_or(app) : app;
-    result.outcome.replayed = meant_by(app, input);
+    result.app =
+        input.finding ? focused(app, input.finding->violation.property).value_or(app) : app;
+    result.outcome.replayed = effective_schedule(app, input);
     result.note = note_on_steps(app, input);
-    outcome trial = run_here(*result.of, result.outcome.replayed, options);
+    outcome trial = run_here(*result.app, result.outcome.replayed, options);
     result.outcome.report = trial;
     result.outcome.trials = 1;
     const bool fits = std::find(trial.met.begin(), trial.met.end(), false) == trial.met.end();
@@ -104,13 +104,13 @@ told replay_here(const session& invocation, const stored_schedule& input,
     return {input, result, std::move(trial), {}};
 }
 
-told replay_isolated(const session& invocation, const stored_schedule& input,
-                     const isolation_options& isolation) {
-    told answer{input, replay_stored(invocation, input, isolation)};
-    if (const auto& app = answer.done.of) {
-        const schedule& repaired = answer.done.outcome.replayed;
-        answer.whole = run_isolated(*app, repaired, isolation);
-        answer.leak = find_nondeterminism(*app, repaired, *answer.whole, isolation);
+traced_replay replay_isolated(const session& invocation, const stored_schedule& input,
+                              const isolation_options& isolation) {
+    traced_replay answer{input, replay_stored(invocation, input, isolation)};
+    if (const auto& app = answer.replay.app) {
+        const schedule& repaired = answer.replay.outcome.replayed;
+        answer.trial = run_isolated(*app, repaired, isolation);
+        answer.leak = find_nondeterminism(*app, repaired, *answer.trial, isolation);
     }
     return answer;
 }
@@ -124,12 +124,12 @@ int replay_one(const session& invocation, const replay_arguments& args) {
                                 {watchdog, args.trace, args.json, args.no_color});
     }
     const stored_schedule input = find_schedule(args.target, args.corpus);
-    const told result = args.here.wanted()
-                            ? replay_here(invocation, input, args.here)
-                            : replay_isolated(invocation, input, isolation_of(args.workers));
-    const replay_report report{{result.done.outcome}, result, args.trace};
+    const traced_replay result =
+        args.here.wanted() ? replay_here(invocation, input, args.here)
+                           : replay_isolated(invocation, input, isolation_of(args.workers));
+    const replay_report report{{result.replay.outcome}, result, args.trace};
     print(args.json ? as_json(report) + "\n" : text_of(report, args));
-    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.done);
+    const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);
     if (code != exit_code::holds && !args.json)
         print(replay_line(invocation, args.target, args.corpus));
     return code;

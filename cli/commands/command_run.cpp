@@ -11,7 +11,6 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/scenario_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -43,42 +42,44 @@ PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash,
                         virtual_time_ns, not_met, schedule, as_expected, nondeterminism, trace)
 
 /// The outcome of a trial without its trace.
-struct course {
+struct untraced_outcome {
     trial_report report;
-    trial_course taken;
+    trial_course course;
     bool refused = false;  ///< an actor refused a message; reporting that needs the trace
 };
-PARTITA_MESSAGE(course, report, taken, refused)
+PARTITA_MESSAGE(untraced_outcome, report, course, refused)
 
-class refusal_watch final : public observer {
+class refusal_detector final : public observer {
    public:
     event_id record(const trace_event& event) override {
-        seen = seen || (event.kind == event_kind::drop && event.message != nullptr &&
-                        event.message->type != nullptr &&
-                        is_refusal(*event.message->type, event.message->destination, event.text));
+        has_refusal = has_refusal ||
+                      (event.kind == event_kind::drop && event.message != nullptr &&
+                       event.message->type != nullptr &&
+                       is_refusal(*event.message->type, event.message->destination, event.text));
         return {};
     }
-    bool seen = false;
+    bool has_refusal = false;
 };
 
 /// Runs a trial without transferring its trace, which may have millions of events. Returns nullopt
 /// if the trace turns out to be needed.
-std::optional<outcome> run_briefly(const subject& target, const isolation_options& isolation) {
-    const auto done = call_in_worker<course>(
+std::optional<outcome> run_without_trace(const subject& target,
+                                         const isolation_options& isolation) {
+    const auto done = call_in_worker<untraced_outcome>(
         [&] {
-            refusal_watch refusals;
+            refusal_detector refusals;
             // Sites are needed to explain unmet deviations.
             const outcome result = run(target.of, target.base,
                                        {.detail = trace_detail::notes,
                                         .record_sites = !target.base.deviations.empty(),
                                         .listener = &refusals});
-            return course{result, result, refusals.seen};
+            return untraced_outcome{result, result, refusals.has_refusal};
         },
         isolation.watchdog);
     if (!done || done->refused) return std::nullopt;
     outcome result;
     static_cast<trial_report&>(result) = done->report;
-    static_cast<trial_course&>(result) = done->taken;
+    static_cast<trial_course&>(result) = done->course;
     return result;
 }
 
@@ -86,8 +87,9 @@ outcome trial_of(const subject& target, const run_arguments& args) {
     if (args.here.wanted()) return run_here(target.of, target.base, args.here);
     const isolation_options isolation = isolation_of(args.workers);
     std::optional<outcome> brief;
-    const bool tells = !target.of.told.empty();  // notes need the trace
-    if (!target.story && !args.trace && !args.all && !tells) brief = run_briefly(target, isolation);
+    const bool prints_notes = !target.of.told.empty();  // notes need the trace
+    if (!target.story && !args.trace && !args.all && !prints_notes)
+        brief = run_without_trace(target, isolation);
     outcome result = brief ? std::move(*brief) : run_isolated(target.of, target.base, isolation);
     process_runner trials(target.of, {}, isolation);
     value_or_throw(check_message_types(target.of, target.base, result, trials));
@@ -137,7 +139,7 @@ int run_command(const session& invocation, const run_arguments& args) {
         events = table_of(target.of, target.base, result, table);
     }
     print(compares ? events : format_trial(target.of, result, target.base, events));
-    if (compares) (void)tell(*target.story, result);
+    if (compares) (void)print_scenario(*target.story, result);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds) {
         std::vector<std::string> again = target.words;

@@ -11,7 +11,6 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/searches/findings.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -36,8 +35,8 @@ std::string counts(const schedule& schedule) {
 }
 
 std::string text_of(const schedule& before, const replayed& replay, const shrink_outcome& result) {
-    return in_words(result.report.verdict, result.report.violation) + "before: " + counts(before) +
-           "\n" + indented(before) + replay.note +
+    return format_verdict(result.report.verdict, result.report.violation) +
+           "before: " + counts(before) + "\n" + indented(before) + replay.note +
            (replay.outcome.edits.empty() ? "" : "repaired:\n" + details_of(replay.outcome)) +
            "after: " + counts(result.smallest) + ", in " + std::to_string(result.trials) +
            " trials" + (interruptions::came() != 0 ? ", interrupted" : "") +
@@ -74,13 +73,13 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
     // Weakening runs a trial in this process to find the lost messages. A trial that kills its
     // worker would kill the program.
     const bool survives = baseline.outcome.report.violation->property != "no failures";
-    if (survives) options.weaken = weakenings(*baseline.of);
+    if (survives) options.weaken = weakenings(*baseline.app);
     options.last_resort = less_in_other_worlds;
-    process_runner trials(*baseline.of, {}, isolation);
+    process_runner trials(*baseline.app, {}, isolation);
     const shrink_outcome result = shrink(baseline.outcome.replayed, trials, options);
     shrink_report report{result, before, baseline.outcome.edits};
     std::string name;
-    findings store(*baseline.of, isolation, {args.corpus, args.save, 1, "shrink", {}});
+    findings store(*baseline.app, isolation, {args.corpus, args.save, 1, "shrink", {}});
     if (args.save) {
         const counterexample& saved = store.add(result.smallest, result.report);
         store.warn_if_unsaved();

@@ -26,7 +26,7 @@ struct switch_arguments {
 
 constexpr duration answer_max = std::chrono::seconds(10);
 
-overlay_answer asked(client& node, const overlay_request& request) {
+overlay_answer send_request(client& node, const overlay_request& request) {
     const auto answer = node.ask<overlay_answer>(request, answer_max);
     if (!answer) throw failure(answer.error());
     if (!answer->refused.empty()) throw failure(answer->refused);
@@ -38,10 +38,10 @@ int switch_cluster(const switch_arguments& args) {
     const auto node = client::open(args.security.for_client(args.address, args.name));
     if (!node) throw failure(node.error());
     const clock::time_point deadline = clock::now() + args.wait.value_or(duration{0});
-    overlay_answer state = asked(**node, {args.overlay, args.servers});
+    overlay_answer state = send_request(**node, {args.overlay, args.servers});
     while (state.is_moving && clock::now() < deadline) {
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
-        state = asked(**node, {});
+        state = send_request(**node, {});
     }
     print((state.is_moving ? "moving to " : "") +
           (state.overlay.empty() ? "initial overlay" : state.overlay) + "\n");

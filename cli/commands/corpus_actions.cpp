@@ -16,7 +16,6 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/provenance.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::cli {
@@ -73,7 +72,7 @@ void check(const corpus_filter& filter) {
                       ": expected one of open, reproduces, fixed, stale");
 }
 
-std::vector<counterexample> chosen(const corpus& store, const corpus_filter& filter) {
+std::vector<counterexample> selected(const corpus& store, const corpus_filter& filter) {
     check(filter);
     std::vector<counterexample> all = readable(store);
     std::erase_if(all, [&](const counterexample& each) {
@@ -114,7 +113,7 @@ std::vector<counterexample> readable(const corpus& store, std::size_t* damaged) 
 
 int list_corpus(const corpus_action& action, const corpus_filter& filter) {
     const corpus store = open(action, corpus::access::read);
-    const std::vector<counterexample> all = chosen(store, filter);
+    const std::vector<counterexample> all = selected(store, filter);
     if (action.json) return finish(action, all, "");
     for (const counterexample& each : all) print(line_of(store, each));
     if (all.empty()) print("no counterexamples\n");
@@ -129,10 +128,11 @@ int show_entry(const corpus_action& action, const std::string& id) {
 int export_entries(const corpus_action& action, const std::string& id,
                    const std::string& directory) {
     const corpus store = open(action, corpus::access::read);
-    const auto chosen = id.empty() ? readable(store) : std::vector{value_or_throw(store.find(id))};
+    const auto selected =
+        id.empty() ? readable(store) : std::vector{value_or_throw(store.find(id))};
     make_directory(directory);
     std::vector<std::string> written;
-    for (const counterexample& each : chosen) {
+    for (const counterexample& each : selected) {
         const fs::path file = fs::path(directory) / file_name_of(each);
         write_file(file, to_text(each));
         written.push_back(file.string());
@@ -146,7 +146,7 @@ int add_file(const session& invocation, const corpus_action& action, const std::
     const stored_schedule read = read_schedule(file);
     const application& app = application_of(invocation, read);
     check_file(app, read);
-    const schedule input = meant_by(app, read);
+    const schedule input = effective_schedule(app, read);
     const outcome result = run_isolated(app, input, isolation);
     process_runner trials(app, {}, isolation);
     value_or_throw(check_message_types(app, input, result, trials));
@@ -175,7 +175,7 @@ int remove_entries(const corpus_action& action, const std::string& id,
     } else if (!id.empty()) {
         ids.push_back(value_or_throw(store.find(id)).id);
     } else {
-        for (const counterexample& each : chosen(store, filter)) ids.push_back(each.id);
+        for (const counterexample& each : selected(store, filter)) ids.push_back(each.id);
     }
     for (const std::string& each : ids) {
         value_or_throw(store.remove(each));

@@ -16,7 +16,7 @@ namespace partita::cli {
 namespace {
 
 template <described Answer>
-void say(const answer_function& answer, const Answer& value) {
+void send_answer(const answer_function& answer, const Answer& value) {
     envelope_ptr message(new envelope);
     message->type = &message_type_of<Answer>;
     encode(message->payload, value);
@@ -24,8 +24,8 @@ void say(const answer_function& answer, const Answer& value) {
 }
 
 /// Returns why the command cannot run on this node; empty if it can.
-std::string objection_to(const application& app, const command& request,
-                         const command_definition* definition, node_id here) {
+std::string refusal_reason(const application& app, const command& request,
+                           const command_definition* definition, node_id here) {
     if (definition == nullptr) {
         return "application " + app.name + " has no command '" + request.name +
                "': expected one of " + joined_names(app.commands, &command_definition::name);
@@ -43,9 +43,9 @@ std::string objection_to(const application& app, const command& request,
 
 // ---- membership views --------------------------------------------------------------------------
 
-constexpr std::string_view witness_name = "partita.witness";
+constexpr std::string_view reporter_name = "partita.witness";
 
-constexpr duration witness_patience = std::chrono::seconds(3);
+constexpr duration view_timeout = std::chrono::seconds(3);
 
 /// Requests the view of the receiver or, through it, of one of its peers.
 struct sight_question {
@@ -53,7 +53,7 @@ struct sight_question {
 };
 PARTITA_MESSAGE(sight_question, whom)
 
-member_view seen_by(node& here) {
+member_view local_view(node& here) {
     member_view view{here.id(),
                      here.overlay().self().address,
                      here.overlay().knows_all(),
@@ -70,16 +70,16 @@ member_view seen_by(node& here) {
     return view;
 }
 
-class witness {
+class view_reporter {
    public:
     using accepts = messages<sight_question>;
-    explicit witness(node& here) : here_(here) {}
+    explicit view_reporter(node& here) : here_(here) {}
     void on_message(context& self, const sight_question& question) {
-        if (question.whom == node_id{}) return self.reply(self.caller(), seen_by(here_));
+        if (question.whom == node_id{}) return self.reply(self.caller(), local_view(here_));
         self.spawn_fiber(
             "", [target = question.whom, caller = self.caller()](fiber_context& fiber) {
-                const auto view = fiber.call<member_view>(actor_id::named(target, witness_name),
-                                                          sight_question{}, witness_patience / 2);
+                const auto view = fiber.call<member_view>(actor_id::named(target, reporter_name),
+                                                          sight_question{}, view_timeout / 2);
                 if (view) fiber.reply(caller, *view);
             });
     }
@@ -94,34 +94,34 @@ void take(cluster_view& cluster, member_view view) {
 }
 
 /// Queries a node through its peers, because the direct link may be cut.
-std::optional<member_view> seen_through_others(fiber_context& self, const cluster_view& cluster,
+std::optional<member_view> query_through_peers(fiber_context& self, const cluster_view& cluster,
                                                node_id target, time_point deadline) {
-    constexpr std::size_t ways_max = 3;
-    std::vector<actor_id> ways;
+    constexpr std::size_t relays_max = 3;
+    std::vector<actor_id> relays;
     for (const member_view& each : cluster.views) {
-        const bool knows_way =
+        const bool is_connected =
             std::find(each.connected.begin(), each.connected.end(), target) != each.connected.end();
-        if (knows_way && each.node != self.node() && ways.size() < ways_max)
-            ways.push_back(actor_id::named(each.node, witness_name));
+        if (is_connected && each.node != self.node() && relays.size() < relays_max)
+            relays.push_back(actor_id::named(each.node, reporter_name));
     }
-    const duration left = std::clamp(deadline - self.now(), duration{0}, witness_patience);
-    for (auto& each : self.multicall<member_view>(ways, sight_question{target}, left)) {
+    const duration left = std::clamp(deadline - self.now(), duration{0}, view_timeout);
+    for (auto& each : self.multicall<member_view>(relays, sight_question{target}, left)) {
         if (each.answer) return std::move(*each.answer);
     }
     return std::nullopt;
 }
 
 /// Queries nodes breadth-first until no view names a new node.
-cluster_view seen_by_all(fiber_context& self, node& here, duration patience) {
-    const time_point deadline = later(self.now(), patience);
-    cluster_view cluster{{seen_by(here)}, {}};
+cluster_view collect_views(fiber_context& self, node& here, duration timeout) {
+    const time_point deadline = later(self.now(), timeout);
+    cluster_view cluster{{local_view(here)}, {}};
     std::set<node_id> named{here.id()};
     std::set<node_id> unreachable;
     for (std::size_t read = 0;;) {
         std::vector<actor_id> next;
         const auto ask_later = [&](const std::vector<node_id>& nodes) {
             for (const node_id each : nodes) {
-                if (named.insert(each).second) next.push_back(actor_id::named(each, witness_name));
+                if (named.insert(each).second) next.push_back(actor_id::named(each, reporter_name));
             }
         };
         for (; read < cluster.views.size(); ++read) {
@@ -134,13 +134,13 @@ cluster_view seen_by_all(fiber_context& self, node& here, duration patience) {
                 return cluster;
             }
             for (const node_id each : std::exchange(cluster.silent, {})) {
-                auto found = seen_through_others(self, cluster, each, deadline);
+                auto found = query_through_peers(self, cluster, each, deadline);
                 if (found) take(cluster, std::move(*found));  // may name new nodes
                 if (!found) unreachable.insert(each);
             }
             continue;
         }
-        const duration left = std::clamp(deadline - self.now(), duration{0}, witness_patience);
+        const duration left = std::clamp(deadline - self.now(), duration{0}, view_timeout);
         for (auto& each : self.multicall<member_view>(next, sight_question{}, left)) {
             if (each.answer) take(cluster, std::move(*each.answer));
             if (!each.answer) cluster.silent.push_back(each.actor.node);
@@ -148,16 +148,17 @@ cluster_view seen_by_all(fiber_context& self, node& here, duration patience) {
     }
 }
 
-void say_who_belongs(node& here, const members_request& request, const answer_function& answer) {
-    if (!request.of_all) return say(answer, cluster_view{{seen_by(here)}, {}});
+void answer_members_request(node& here, const members_request& request,
+                            const answer_function& answer) {
+    if (!request.all_nodes) return send_answer(answer, cluster_view{{local_view(here)}, {}});
     here.spawn_fiber("", [&here, request, answer](fiber_context& self) {
-        say(answer, seen_by_all(self, here, request.patience));
+        send_answer(answer, collect_views(self, here, request.timeout));
     });
 }
 
 // ---- overlay switch ----------------------------------------------------------------------------
 
-overlay_answer changed(node& here, const overlay_request& request) {
+overlay_answer apply_switch(node& here, const overlay_request& request) {
     std::vector<peer_spec> servers;
     for (const std::string& each : request.servers) servers.push_back(contact_at(each));
     if (!request.overlay.empty()) {
@@ -171,10 +172,10 @@ overlay_answer changed(node& here, const overlay_request& request) {
 
 }  // namespace
 
-void tell_what_it_sees(node& here) { here.spawn<witness>(witness_name, here); }
+void spawn_view_reporter(node& here) { here.spawn<view_reporter>(reporter_name, here); }
 
 open_commands::ticket open_commands::begin() {
-    // Increment first, so that a count of 0 after take_no_more() is reliable.
+    // Increment first, so that a count of 0 after close() is reliable.
     ++count_;
     ticket token(this, [](open_commands* all) { --all->count_; });
     return closed_ ? nullptr : token;
@@ -186,23 +187,25 @@ std::function<void(node&, const envelope&, answer_function)> command_service(
                                          const answer_function& answer) {
         if (overlay_request request; message.type->hash == message_type_of<overlay_request>.hash &&
                                      decode(message.payload, request)) {
-            return say(answer, changed(here, request));
+            return send_answer(answer, apply_switch(here, request));
         }
         if (members_request request; message.type->hash == message_type_of<members_request>.hash &&
                                      decode(message.payload, request)) {
-            return say_who_belongs(here, request, answer);
+            return answer_members_request(here, request, answer);
         }
         command request;
         if (message.type->hash != message_type_of<command>.hash ||
             !decode(message.payload, request)) {
-            return say(answer, asked_response{"the request is not a command", {}, false});
+            return send_answer(answer, asked_response{"the request is not a command", {}, false});
         }
         const command_definition* const definition = app.find_command(request.name);
-        if (std::string reason = objection_to(app, request, definition, here.id()); !reason.empty())
-            return say(answer, asked_response{std::move(reason), {}, false});
+        if (std::string reason = refusal_reason(app, request, definition, here.id());
+            !reason.empty())
+            return send_answer(answer, asked_response{std::move(reason), {}, false});
         const open_commands::ticket token = open.begin();
         if (!token)
-            return say(answer, asked_response{{}, response::fail("the node is ending"), true});
+            return send_answer(answer,
+                               asked_response{{}, response::fail("the node is ending"), true});
         request.node = here.id().name();
         here.spawn_fiber("", [definition, request, answer, token,
                               status = current_status()](fiber_context& self) {
@@ -210,12 +213,12 @@ std::function<void(node&, const envelope&, answer_function)> command_service(
                 response outcome = definition->run(self, request, status->parameters);
                 if (outcome.kind == response_kind::unknown && !status->obstacle.empty())
                     outcome.value += "; " + status->obstacle;
-                say(answer, asked_response{{}, std::move(outcome), false});
+                send_answer(answer, asked_response{{}, std::move(outcome), false});
             } catch (const bad_argument& error) {
-                say(answer, asked_response{error.what(), {}, false});
+                send_answer(answer, asked_response{error.what(), {}, false});
             } catch (const std::exception& defect) {
                 const std::string reason = std::string("the command failed: ") + defect.what();
-                say(answer, asked_response{{}, response::unknown(reason), false});
+                send_answer(answer, asked_response{{}, response::unknown(reason), false});
                 throw;  // reported as a defect of the application
             }
         });

@@ -29,25 +29,25 @@ struct overlay_answer {
 };
 PARTITA_MESSAGE(overlay_answer, refused, overlay, is_moving)
 
-/// Sent by `partita members`. The reply is a cluster_view of the node itself or, with `of_all`, of
-/// all nodes it can reach directly or indirectly.
+/// Sent by `partita members`. The reply is a cluster_view of the node itself or, with `all_nodes`,
+/// of all nodes it can reach directly or indirectly.
 struct members_request {
-    bool of_all = false;
-    duration patience{0};  ///< time limit for querying other nodes
+    bool all_nodes = false;
+    duration timeout{0};  ///< time limit for querying other nodes
 };
-PARTITA_MESSAGE(members_request, of_all, patience)
+PARTITA_MESSAGE(members_request, all_nodes, timeout)
 
 /// Spawns the actor that reports this node's view to other nodes. `partita node` always runs it.
-void tell_what_it_sees(node&);
+void spawn_view_reporter(node&);
 
 /// Counts the client commands in progress on a node. Thread-safe.
 class open_commands {
    public:
     /// Counts one command until destroyed.
     using ticket = std::shared_ptr<void>;
-    /// Returns null after take_no_more().
+    /// Returns null after close().
     [[nodiscard]] ticket begin();
-    void take_no_more() { closed_ = true; }
+    void close() { closed_ = true; }
     [[nodiscard]] std::size_t count() const { return count_; }
 
    private:

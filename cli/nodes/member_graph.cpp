@@ -41,9 +41,9 @@ std::string some_of(const node_set& nodes) {
 }
 
 /// Connections between the nodes that answered, directed from sender to receiver.
-class sight_graph {
+class connection_graph {
    public:
-    explicit sight_graph(const cluster_view& cluster) {
+    explicit connection_graph(const cluster_view& cluster) {
         for (const member_view& each : cluster.views) sees_[each.node];
         for (const member_view& each : cluster.views) {
             for (const node_id other : each.connected) {
@@ -101,7 +101,7 @@ void find_silent(const cluster_view& cluster, finding_list& problems) {
     }
 }
 
-void find_parts(const sight_graph& graph, finding_list& problems) {
+void find_parts(const connection_graph& graph, finding_list& problems) {
     std::vector<node_set> parts = graph.parts();
     if (parts.size() < 2) return;
     const auto small = [](const node_set& part) { return part.size() == 1; };
@@ -119,7 +119,7 @@ void find_parts(const sight_graph& graph, finding_list& problems) {
 }
 
 /// Reports each pair once, under the node with the most pairs: the likely cause.
-void find_one_sided(const sight_graph& graph, finding_list& problems) {
+void find_one_sided(const connection_graph& graph, finding_list& problems) {
     enum class way : bool { sees, is_seen };
     std::map<std::pair<way, node_id>, node_set> open;
     for (const auto& [node, others] : graph.sees()) {
@@ -179,7 +179,7 @@ void merge(cluster_view& cluster, const cluster_view& more) {
 }
 
 std::vector<graph_finding> findings_in(const cluster_view& cluster) {
-    const sight_graph graph(cluster);
+    const connection_graph graph(cluster);
     finding_list found;
     find_silent(cluster, found);
     find_parts(graph, found);
@@ -205,7 +205,7 @@ std::map<node_id, node_set> silent_neighbours(const cluster_view& cluster) {
 }  // namespace
 
 std::string graph_text(const cluster_view& cluster) {
-    const sight_graph graph(cluster);
+    const connection_graph graph(cluster);
     std::map<node_id, node_set> silent = silent_neighbours(cluster);
     std::map<node_id, std::string> lines;
     for (const auto& [node, answering] : graph.sees()) {
@@ -229,7 +229,7 @@ std::string graph_text(const cluster_view& cluster) {
 }
 
 std::string graph_dot(const cluster_view& cluster) {
-    const sight_graph graph(cluster);
+    const connection_graph graph(cluster);
     // Graphviz quotes like JSON for all characters allowed in a name.
     const auto quoted = [](node_id node) { return json_quoted(node.name()); };
     std::string text = "digraph members {\n";

@@ -61,7 +61,7 @@ std::string node_watch::text() {
     return lines;
 }
 
-node_watch::totals node_watch::so_far() {
+node_watch::totals node_watch::current_totals() {
     const std::lock_guard guard(mutex_);
     return totals_;
 }
@@ -78,7 +78,7 @@ std::string health_line::next(socket_node& local, node_watch& watch, duration si
     const node_view now = view_of(local);
     const socket_node::counters counts = local.count();
     std::uint64_t dropped = 0;
-    for (const auto& [reason, count] : watch.so_far().drops) dropped += count;
+    for (const auto& [reason, count] : watch.current_totals().drops) dropped += count;
     const double seconds = std::chrono::duration<double>(since_last).count();
     const auto rate = [&](std::uint64_t all, std::uint64_t before) {
         return std::to_string(std::llround(static_cast<double>(all - before) / seconds));
@@ -124,7 +124,7 @@ class node_metrics final : public prometheus::Collectable {
                 "Connections refused by the handshake or a limit", now.refused);
         counter("partita_connections_malformed_total", "Connections closed after a malformed frame",
                 now.malformed);
-        const node_watch::totals totals = watch_.so_far();
+        const node_watch::totals totals = watch_.current_totals();
         traffic(all, "sent", totals.sent);
         traffic(all, "received", totals.received);
         MetricFamily& drops = family(all, "partita_messages_dropped_total",

@@ -33,7 +33,7 @@ class node_watch final : public observer {
         std::map<std::string, traffic> received;     ///< by channel
         std::map<std::string, std::uint64_t> drops;  ///< by reason
     };
-    [[nodiscard]] totals so_far();
+    [[nodiscard]] totals current_totals();
 
    private:
     /// Bounds on the memory of a long-running node.

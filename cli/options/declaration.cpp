@@ -19,7 +19,7 @@ namespace {
     throw failure(flag + " " + (found.empty() ? "''" : found) + ": expected " + expected);
 }
 
-std::string in_words(const number_range& range) {
+std::string format_range(const number_range& range) {
     const std::string least = "a number from " + std::to_string(range.least);
     return least + " to " + std::to_string(range.most);
 }
@@ -27,7 +27,7 @@ std::string in_words(const number_range& range) {
 std::uint64_t number_in(const std::string& flag, const std::string& text,
                         const number_range& range) {
     const auto number = parse_number(text, range.least, range.most);
-    if (!number) refuse(flag, text, in_words(range));
+    if (!number) refuse(flag, text, format_range(range));
     return *number;
 }
 

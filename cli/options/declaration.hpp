@@ -35,7 +35,7 @@ class declaration {
     void chosen(std::function<void()>);
     /// If this sub-command is named, the session runs `action([invocation,] *arguments)`.
     void runs(auto& invocation, auto arguments, auto action) {
-        const auto call = [&invocation, arguments, action] {
+        const auto call = [&, arguments, action] {
             if constexpr (std::is_invocable_v<decltype(action), decltype(*arguments)>) {
                 return action(*arguments);
             } else {

@@ -202,7 +202,7 @@ fault_plan plan_for_search(fault_plan plan) {
     return plan;
 }
 
-std::string in_words(const trial_frame& frame) {
+std::string format_scope(const trial_frame& frame) {
     std::string text = counted(frame.nodes, "node") + ", " + frame.commands;
     if (frame.overlay && !frame.membership) text += ", the overlay's own messages left out";
     return text;

@@ -54,7 +54,7 @@ struct trial_frame {
     bool membership = false;  ///< faults may affect those messages
 };
 /// `3 nodes, 1 command`.
-[[nodiscard]] std::string in_words(const trial_frame&);
+[[nodiscard]] std::string format_scope(const trial_frame&);
 struct kind_bounds {
     nullable<std::uint32_t> most;  ///< null if unbounded
     std::optional<std::vector<std::string>> sizes;

@@ -42,26 +42,26 @@ replayed replay_stored(const session& invocation, const stored_schedule& input,
         return stale(input, checked.error().message);
     }
     replayed result;
-    result.of = application_for(**found, input);
-    process_runner trials(*result.of, {}, isolation);
+    result.app = application_for(**found, input);
+    process_runner trials(*result.app, {}, isolation);
     std::optional<violation> expected;
     replay_options options;
     if (input.finding) {
         expected = input.finding->violation;
         options.trace_hash = input.finding->trace_hash;
     }
-    result.outcome = replay(meant_by(*result.of, input), expected, trials, options);
+    result.outcome = replay(effective_schedule(*result.app, input), expected, trials, options);
     const auto& now = result.outcome.report.violation;
-    result.otherwise = expected && now && !same_failure(*expected, *now);
-    result.note = note_on_steps(*result.of, input);
+    result.fails_differently = expected && now && !same_failure(*expected, *now);
+    result.note = note_on_steps(*result.app, input);
     if (!may_be_stale && result.is_stale()) {
         value_or_throw(
-            check_message_types(*result.of, input.schedule, result.outcome.report, trials));
+            check_message_types(*result.app, input.schedule, result.outcome.report, trials));
     }
     return result;
 }
 
-std::string in_words(const replayed& replayed) {
+std::string format_replay(const replayed& replayed) {
     return replayed.note + "replay: " + std::string(to_text(replayed.outcome.fit)) + "\n" +
            details_of(replayed.outcome);
 }
@@ -74,11 +74,11 @@ std::string details_of(const replay_outcome& outcome) {
            ": the failure does not occur\n";
 }
 
-std::string short_words(const replayed& replayed) {
+std::string replay_summary(const replayed& replayed) {
     if (replayed.is_stale()) return "stale";
     const std::string fit(to_text(replayed.outcome.fit));
     if (replayed.reproduces())
-        return fit + (replayed.otherwise ? ", fails differently" : ", reproduces");
+        return fit + (replayed.fails_differently ? ", fails differently" : ", reproduces");
     return fit + (replayed.outcome.report.verdict == verdict::holds ? ", fixed" : ", inconclusive");
 }
 

@@ -15,10 +15,10 @@ namespace partita::cli {
 
 /// A stored schedule, run again.
 struct replayed {
-    std::optional<application> of;  ///< empty if the program lacks the application
+    std::optional<application> app;  ///< empty if the program lacks the application
     replay_outcome outcome;
-    std::string note;        ///< see note_on_steps()
-    bool otherwise = false;  ///< it fails with a different violation
+    std::string note;                ///< see note_on_steps()
+    bool fails_differently = false;  ///< it fails with a different violation
 
     /// Whether it is not stale and has any violation.
     [[nodiscard]] bool reproduces() const {
@@ -40,13 +40,13 @@ struct replay_fields : replay_outcome {
                                      const isolation_options&);
 
 /// `exact`, `repaired` with its edits, or `stale` with the reason, one per line.
-[[nodiscard]] std::string in_words(const replayed&);
+[[nodiscard]] std::string format_replay(const replayed&);
 
 /// An indented line for each edit, and one for the neighbouring schedules that were tried.
 [[nodiscard]] std::string details_of(const replay_outcome&);
 
 /// `exact, reproduces`, `repaired, fixed`, `stale`: for a list.
-[[nodiscard]] std::string short_words(const replayed&);
+[[nodiscard]] std::string replay_summary(const replayed&);
 
 /// The status that a replay gives a counterexample.
 [[nodiscard]] counterexample_status status_of(const replayed&);

@@ -5,7 +5,6 @@
 
 #include <cli/options/trial_options.hpp>
 #include <cli/report/outcome_text.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/quote.hpp>
 
 namespace partita::cli {

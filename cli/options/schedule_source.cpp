@@ -100,7 +100,7 @@ static bool lacks_steps(const application& application, const stored_schedule& r
     return !read.finding && read.schedule.steps.empty() && !application.workload.empty();
 }
 
-schedule meant_by(const application& application, const stored_schedule& read) {
+schedule effective_schedule(const application& application, const stored_schedule& read) {
     schedule result = read.schedule;
     if (lacks_steps(application, read))
         result.steps = undisturbed(application, result.application.parameters).steps;

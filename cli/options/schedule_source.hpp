@@ -34,7 +34,7 @@ struct stored_schedule {
 
 /// Returns the schedule to run. A hand-written one without steps gets the default workload; only
 /// then does `note_on_steps` return a notice.
-[[nodiscard]] schedule meant_by(const application&, const stored_schedule&);
+[[nodiscard]] schedule effective_schedule(const application&, const stored_schedule&);
 [[nodiscard]] std::string note_on_steps(const application&, const stored_schedule&);
 /// Throws failure with the offending line if the application cannot run the schedule.
 void check_file(const application&, const stored_schedule&);

@@ -13,7 +13,7 @@
 namespace partita::cli {
 namespace {
 
-constexpr std::uint64_t jobs_most = 256;
+constexpr std::uint64_t jobs_limit = 256;
 
 /// A parameter set by a flag.
 struct setting {
@@ -160,7 +160,7 @@ subject subject_of(const session& invocation, const trial_options& options) {
     subject target{app, undisturbed(app), words_for(options, file)};
     if (read) {
         check_file(target.of, *read);
-        target.base = meant_by(target.of, *read);
+        target.base = effective_schedule(target.of, *read);
         target.note = note_on_steps(target.of, *read);
         target.story = std::move(read->story);
         if (target.story) target.story->note_formats = app.told;
@@ -182,10 +182,10 @@ void declare(declaration& parser, worker_options& options, bool with_jobs) {
     using namespace std::chrono_literals;
     const long processors = ::sysconf(_SC_NPROCESSORS_ONLN);
     options.jobs = std::clamp<std::uint64_t>(
-        processors > 0 ? static_cast<std::uint64_t>(processors) : 1, 1, jobs_most);
+        processors > 0 ? static_cast<std::uint64_t>(processors) : 1, 1, jobs_limit);
     if (with_jobs) {
         parser.number({"--jobs", "J", "Worker processes, 1 to 256; does not affect results"},
-                      {1, jobs_most}, options.jobs);
+                      {1, jobs_limit}, options.jobs);
     }
     parser.duration({"--watchdog", "DURATION", "Real time that one handler may take (10s)"}, 1ms,
                     24h, options.watchdog);

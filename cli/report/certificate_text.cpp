@@ -112,7 +112,7 @@ std::string headline(const certificate& result) {
     return line + "\n";
 }
 
-std::string in_words(const certificate& result, const certificate_frame& frame) {
+std::string format_certificate(const certificate& result, const certificate_frame& frame) {
     std::string text = fields("searched", {frame.searched});
     text += fields("faults", frame.faults);
     text += fields("not tried", {frame.not_tried});

@@ -6,8 +6,6 @@
 #include <cli/report/json_report.hpp>
 #include <partita/schedules/search.hpp>
 
-#include <partita/text/json.hpp>
-
 namespace partita::cli {
 
 /// The context of a certificate's numbers.
@@ -54,7 +52,7 @@ PARTITA_PARTIAL_MESSAGE(certificate_report, schedules, executions, failing, mini
 [[nodiscard]] std::string headline(const certificate&);
 /// Formats the scope and coverage of a search in 80 columns, then a table of the counts by number
 /// of decisions.
-[[nodiscard]] std::string in_words(const certificate&, const certificate_frame&);
+[[nodiscard]] std::string format_certificate(const certificate&, const certificate_frame&);
 /// `6 passed, 1 failed`.
 [[nodiscard]] std::string passed_and_failed(const certificate&);
 

@@ -1,7 +1,6 @@
 #include <cli/report/junit.hpp>
 
 #include <algorithm>
-#include <cstdio>
 #include <sstream>
 #include <string_view>
 
@@ -41,16 +40,16 @@ void add_case(pugi::xml_node suite, const junit_case& test) {
     set(element, "name", test.name);
     set(element, "classname", test.application);
     set(element, "time", with_decimals(test.seconds, 3));
-    if (test.ended == junit_case::result::passed) return;
-    const bool failed = test.ended == junit_case::result::failed;
+    if (test.outcome == junit_case::result::passed) return;
+    const bool failed = test.outcome == junit_case::result::failed;
     pugi::xml_node reason = element.append_child(failed ? "failure" : "skipped");
     set(reason, "message", test.message);
     if (failed) reason.text() = characters_of(test.details).c_str();
 }
 
 void set_counts(pugi::xml_node element, const std::vector<junit_case>& all) {
-    const auto count = [&](junit_case::result ended) {
-        return std::to_string(std::ranges::count(all, ended, &junit_case::ended));
+    const auto count = [&](junit_case::result outcome) {
+        return std::to_string(std::ranges::count(all, outcome, &junit_case::outcome));
     };
     double seconds = 0;
     for (const junit_case& each : all) seconds += each.seconds;

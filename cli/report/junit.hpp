@@ -10,7 +10,7 @@ struct junit_case {
     enum class result { passed, failed, skipped };
     std::string name;
     std::string application;
-    result ended = result::passed;
+    result outcome = result::passed;
     std::string message;  ///< why it failed or was skipped
     std::string details;
     double seconds = 0;

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include <cli/report/layout.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 
 namespace partita::cli {

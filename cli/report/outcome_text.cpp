@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <functional>
 #include <map>
 #include <numeric>
@@ -12,7 +11,6 @@
 #include <partita/trials/account.hpp>
 
 #include <cli/report/failure.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -54,7 +52,7 @@ std::string near_sites(const std::string& label, const label_list& sites) {
     return text;
 }
 
-std::string unmet_in_words(const outcome& outcome, const schedule& input) {
+std::string format_unmet(const outcome& outcome, const schedule& input) {
     std::string lines;
     for (std::size_t index = 0; index < outcome.met.size() && index < input.deviations.size();
          ++index) {
@@ -69,7 +67,7 @@ std::string unmet_in_words(const outcome& outcome, const schedule& input) {
 }
 
 /// An actor that monitors nodes receives all of these and may ignore some.
-bool is_told_to_watchers(const message_type& type) {
+bool is_monitor_notification(const message_type& type) {
     return type == message_type_of<node_up> || type == message_type_of<node_down> ||
            type == message_type_of<member_joined> || type == message_type_of<member_left>;
 }
@@ -90,7 +88,7 @@ std::string why_not_accepted(const trace& trace, const traced_event& lost) {
     return "no actor of that name";
 }
 
-std::string not_accepted_in_words(const trace& trace) {
+std::string format_refusals(const trace& trace) {
     const auto lost = [&](const traced_event& each) { return is_not_accepted(trace, each); };
     const auto count = std::ranges::count_if(trace.events(), lost);
     if (count == 0) return "";
@@ -100,7 +98,7 @@ std::string not_accepted_in_words(const trace& trace) {
            (count == 1 ? ")\n" : "), ...\n");
 }
 
-std::string operation_in_words(const operation& one) {
+std::string format_operation(const operation& one) {
     return to_text(one.command) + " : " + to_text(one.response) + "  (" +
            format_ms(one.invoked.time_since_epoch()) + " to " +
            format_ms(one.responded.time_since_epoch()) + ")\n";
@@ -113,29 +111,29 @@ std::string format_ms(duration time) {
     return std::to_string(time.count() / 1'000'000) + "." + fraction + " ms";
 }
 
-std::string account_of(const application& app, const outcome& result) {
+std::string format_history(const application& app, const outcome& result) {
     std::string text;
     auto next = result.history.begin();
     for (const traced_event& each : result.trace.events()) {
         if (app.told.empty()) break;  // print only the commands
         if (each.kind == event_kind::invoke && next != result.history.end())
-            text += operation_in_words(*next++);
+            text += format_operation(*next++);
         std::string line;
         if (each.kind == event_kind::fault) line = result.trace.text(each);
         if (each.kind == event_kind::note) line = note_text(app.told, result.trace, each);
         if (!line.empty()) text += line + "  (" + format_ms(each.at.time_since_epoch()) + ")\n";
     }
-    for (; next != result.history.end(); ++next) text += operation_in_words(*next);
+    for (; next != result.history.end(); ++next) text += format_operation(*next);
     return text;
 }
 
 bool is_refusal(const message_type& type, const actor_id& destination, std::string_view reason) {
-    if (is_told_to_watchers(type)) return false;
+    if (is_monitor_notification(type)) return false;
     return reason == "not accepted by the actor" ||
            (reason == "no such actor" && destination.is_named());
 }
 
-std::string in_words(verdict value, const std::optional<violation>& problem) {
+std::string format_verdict(verdict value, const std::optional<violation>& problem) {
     std::string text = "verdict: " + std::string(to_text(value)) + "\n";
     if (!problem) return text;
     return text + "property: " + problem->property + "\nkind: " + problem->kind + "\n" +
@@ -147,9 +145,9 @@ std::string format_trial(const application& app, const outcome& result, const sc
     const std::string footer = processes == 0
                                    ? "virtual time, trace hash " + to_hex(result.trace_hash)
                                    : "real time, " + std::to_string(processes) + " processes";
-    return in_words(result.verdict, result.violation) + details +
-           not_accepted_in_words(result.trace) + account_of(app, result) +
-           unmet_in_words(result, input) + std::to_string(result.counters.events) + " events in " +
+    return format_verdict(result.verdict, result.violation) + details +
+           format_refusals(result.trace) + format_history(app, result) +
+           format_unmet(result, input) + std::to_string(result.counters.events) + " events in " +
            format_ms(result.counters.virtual_time) + " of " + footer + "\n";
 }
 

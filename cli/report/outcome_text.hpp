@@ -9,17 +9,17 @@
 
 namespace partita::cli {
 
-/// Formats a trial: the verdict, then `details` such as the schedule, then what happened. A trial on
-/// real nodes passes its number of `processes`.
+/// Formats a trial: the verdict, then `details` such as the schedule, then what happened. A trial
+/// on real nodes passes its number of `processes`.
 [[nodiscard]] std::string format_trial(const application&, const outcome&, const schedule&,
                                        const std::string& details = "", std::size_t processes = 0);
 /// `2.500 ms`.
 [[nodiscard]] std::string format_ms(duration);
 /// Formats commands and responses. Interleaves faults and notes if the application uses
 /// application_builder::tells().
-[[nodiscard]] std::string account_of(const application&, const outcome&);
+[[nodiscard]] std::string format_history(const application&, const outcome&);
 /// Formats the verdict and violation, one field per line.
-[[nodiscard]] std::string in_words(verdict, const std::optional<violation>&);
+[[nodiscard]] std::string format_verdict(verdict, const std::optional<violation>&);
 /// Whether a drop with this `reason` means that no actor accepts the message, which is reported. A
 /// message to the address of a stopped actor is normal: a late reply.
 [[nodiscard]] bool is_refusal(const message_type&, const actor_id& destination,

@@ -8,7 +8,6 @@
 
 #include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 
 namespace partita::cli {
 namespace {

@@ -5,7 +5,7 @@
 
 namespace partita::cli {
 
-int tell(const scenario& story, const outcome& result) {
+int print_scenario(const scenario& story, const outcome& result) {
     std::string text;
     for (const auto& block : shown(story, result)) {
         if (!text.empty() && !block.empty()) text += "\n";

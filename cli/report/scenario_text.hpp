@@ -6,6 +6,6 @@ namespace partita::cli {
 
 /// Prints the output of each block and any mismatch. Returns the exit code: holds if the output is
 /// as expected, regardless of the verdict, else violated.
-[[nodiscard]] int tell(const scenario&, const outcome&);
+[[nodiscard]] int print_scenario(const scenario&, const outcome&);
 
 }  // namespace partita::cli

@@ -7,7 +7,6 @@
 #include <cli/options/reproduction.hpp>
 #include <partita/runtime/trace_event.hpp>
 #include <partita/text/duration.hpp>
-#include <partita/text/json.hpp>
 
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/occurrences.hpp>
@@ -18,10 +17,10 @@ namespace partita::cli {
 
 exploration explore_isolated(const exploration_request& request,
                              const isolation_options& isolation) {
-    process_runner trials(request.of, {}, isolation);
+    process_runner trials(request.app, {}, isolation);
     progress_bar bar(request.progress);
     exploration result;
-    result.outcome = explore(request.of, request.reference, request.plan, request.options, trials,
+    result.outcome = explore(request.app, request.reference, request.plan, request.options, trials,
                              [&](const progress& status) { bar.show(status); });
     result.seconds = bar.seconds();
     if (request.compares && !result.outcome.interrupted) trials.compare_with_twin();
@@ -32,7 +31,7 @@ exploration explore_isolated(const exploration_request& request,
     // Weakening runs a trial in this process, so skip it if the trial kills its worker.
     const auto& problem = result.outcome.report->violation;
     if (!problem || problem->property != "no failures")
-        shrink_config.weaken = weakenings(request.of, request.plan);
+        shrink_config.weaken = weakenings(request.app, request.plan);
     shrink_config.last_resort = less_in_other_worlds;
     try {
         const schedule plain = request.shrinks

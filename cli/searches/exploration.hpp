@@ -23,7 +23,7 @@ struct exploration {
 };
 
 struct exploration_request {
-    const application& of;
+    const application& app;
     const application_reference& reference;
     const fault_plan& plan;
     explore_options options{};

@@ -49,14 +49,14 @@ void findings::add(const failing_trial& failing, const describe_function& descri
 }
 
 const counterexample& findings::add(schedule input, const trial_report& report) {
-    found_.push_back(made_of(std::move(input), report));
+    found_.push_back(make_finding(std::move(input), report));
     if (options_.save) store(found_.back());
     return found_.back();
 }
 
 const counterexample& findings::replace(schedule input, const trial_report& report) {
     if (found_.empty()) return add(std::move(input), report);
-    counterexample smaller = made_of(std::move(input), report);
+    counterexample smaller = make_finding(std::move(input), report);
     const std::string before = std::exchange(found_.back(), std::move(smaller)).id;
     if (found_.back().id == before || !options_.save) return found_.back();
     // Add before removing, so that one entry survives if the process is killed.
@@ -71,7 +71,7 @@ void findings::withdraw() {
     found_.pop_back();
 }
 
-counterexample findings::made_of(schedule input, const trial_report& report) const {
+counterexample findings::make_finding(schedule input, const trial_report& report) const {
     const violation problem = report.violation.value_or(violation{"bounds", "inconclusive", ""});
     return make_counterexample(std::move(input), report.verdict, problem, report.trace_hash,
                                provenance_of(options_.strategy, options_.seed));

@@ -51,7 +51,7 @@ class findings {
    private:
     [[nodiscard]] bool is_minimal(const decision_set&);
     void compare(const failing_trial&, const schedule&, const outcome&);
-    [[nodiscard]] counterexample made_of(schedule, const trial_report&) const;
+    [[nodiscard]] counterexample make_finding(schedule, const trial_report&) const;
     void store(const counterexample&);
     void remove(const std::string& id);
 

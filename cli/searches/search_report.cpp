@@ -8,7 +8,6 @@
 #include <cli/options/plan_options.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/report/certificate_text.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -35,7 +34,7 @@ std::string event_kind_of(const std::string& label) {
 
 }  // namespace
 
-std::string in_words(const findings& store, const std::vector<schedule>& minimal) {
+std::string format_findings(const findings& store, const std::vector<schedule>& minimal) {
     const auto& all = store.all();
     std::string text;
     for (std::size_t index = 0; index < std::min(all.size(), shown_max); ++index)

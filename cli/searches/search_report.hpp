@@ -11,7 +11,7 @@
 namespace partita::cli {
 
 /// Formats one paragraph per finding.
-[[nodiscard]] std::string in_words(const findings&, const std::vector<schedule>& minimal);
+[[nodiscard]] std::string format_findings(const findings&, const std::vector<schedule>& minimal);
 /// The command that replays the first of them; empty when there is none.
 [[nodiscard]] std::string replay_of_first(const session&, const std::vector<std::string>& run_words,
                                           const findings&, const std::vector<schedule>& minimal,

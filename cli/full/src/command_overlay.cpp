@@ -16,7 +16,6 @@
 #include <partita/runtime/overlay.hpp>
 #include <partita/sim/latency.hpp>
 #include <partita/studies/overlay_study.hpp>
-#include <partita/text/json.hpp>
 
 #include "stock_commands.hpp"
 
@@ -24,7 +23,7 @@ namespace partita::cli {
 namespace {
 
 constexpr std::size_t nodes_most = 100'000;
-constexpr std::size_t drawn_most = 2'000;
+constexpr std::size_t drawn_max = 2'000;
 
 struct overlay_arguments {
     trial_options trial;
@@ -37,8 +36,8 @@ struct overlay_arguments {
 struct snapshot {
     std::string label;
     time_point at;
-    std::vector<bool> there;  ///< joined, and up
-    view_graph views;         ///< without absent nodes
+    std::vector<bool> present;  ///< joined, and up
+    view_graph views;           ///< without absent nodes
     overlay_study::broadcast_result broadcast;
 };
 
@@ -84,17 +83,17 @@ void count(std::vector<std::uint64_t>& histogram, std::size_t value) {
 
 overlay_shape shape_of(const snapshot& now, random_source random) {
     constexpr int sources = 30;
-    std::vector<view_graph::place> there;
+    std::vector<view_graph::place> present;
     overlay_shape shape;
-    for (view_graph::place each = 0; each < now.there.size(); ++each) {
-        if (!now.there[each]) continue;
-        there.push_back(each);
+    for (view_graph::place each = 0; each < now.present.size(); ++each) {
+        if (!now.present[each]) continue;
+        present.push_back(each);
         count(shape.degrees, now.views.view(each).size());
     }
     const view_graph both = now.views.undirected();
     for (int left = sources; left > 0; --left) {
         std::uint64_t reached = 0;
-        for (const std::uint32_t steps : both.distances(there[random.below(there.size())])) {
+        for (const std::uint32_t steps : both.distances(present[random.below(present.size())])) {
             if (steps == view_graph::unreached) continue;
             ++reached;
             if (steps > 0) count(shape.paths, steps);
@@ -108,14 +107,14 @@ overlay_shape shape_of(const snapshot& now, random_source random) {
 
 /// Samples nodes with their ancestors, so that the drawn broadcast tree is connected.
 std::vector<view_graph::place> drawn_of(const snapshot& state, random_source random) {
-    std::vector<view_graph::place> order(state.there.size());
+    std::vector<view_graph::place> order(state.present.size());
     std::iota(order.begin(), order.end(), view_graph::place{0});
-    if (order.size() <= drawn_most) return order;
+    if (order.size() <= drawn_max) return order;
     random.shuffle(order);
     std::vector<bool> taken(order.size());
     std::vector<view_graph::place> drawn;
     for (view_graph::place each : order) {
-        while (drawn.size() < drawn_most && !taken[each]) {
+        while (drawn.size() < drawn_max && !taken[each]) {
             taken[each] = true;
             drawn.push_back(each);
             if (state.broadcast.parents[each] != view_graph::unreached)
@@ -129,11 +128,11 @@ std::vector<view_graph::place> drawn_of(const snapshot& state, random_source ran
 snapshot_report describe_snapshot(const snapshot& now, const std::vector<view_graph::place>& drawn,
                                   random_source random) {
     constexpr std::int64_t not_reached = -1;
-    constexpr std::int64_t not_there = -2;
+    constexpr std::int64_t not_present = -2;
     snapshot_report report{now, shape_of(now, random)};
-    for (std::size_t each = 0; each < now.there.size(); ++each) {
+    for (std::size_t each = 0; each < now.present.size(); ++each) {
         const view_graph::place parent = now.broadcast.parents[each];
-        const std::int64_t none = now.there[each] ? not_reached : not_there;
+        const std::int64_t none = now.present[each] ? not_reached : not_present;
         report.parents.push_back(parent == view_graph::unreached ? none : std::int64_t{parent});
     }
     for (const view_graph::place each : drawn) report.views.emplace_back(now.views.view(each));
@@ -155,22 +154,22 @@ class observation {
             study_.join_up_to(joined_, through_);
             add(std::to_string(joined_) + " nodes joined");
         }
-        go_on({1, 5, 20, args_.cycles}, "after joining");
+        run_cycles({1, 5, 20, args_.cycles}, "after joining");
         healthy_ = snapshots_.size() - 1;
         if (args_.crash == 0) return std::move(snapshots_);
         study_.crash(static_cast<double>(args_.crash) / 100);
         const std::string crash = std::to_string(args_.crash) + " % crash";
-        take_down(crash, silence_);  // coverage before any node requests the message
+        take_snapshot(crash, silence_);  // coverage before any node requests the message
         study_.run_for(std::chrono::seconds(1));
         add("1 s after " + crash);
-        go_on({1, 5, 20}, "after " + crash);
+        run_cycles({1, 5, 20}, "after " + crash);
         return std::move(snapshots_);
     }
     /// Index of the last snapshot before the crash.
     [[nodiscard]] std::size_t healthy() const { return healthy_; }
 
    private:
-    void go_on(std::vector<std::uint64_t> cycles, const std::string& after) {
+    void run_cycles(std::vector<std::uint64_t> cycles, const std::string& after) {
         std::uint64_t done = 0;
         for (const std::uint64_t each : cycles) {
             if (each <= done || each > args_.cycles) continue;
@@ -182,16 +181,16 @@ class observation {
     /// The first broadcast repairs the tree where links changed; the second is measured.
     void add(std::string label) {
         (void)study_.broadcast(first());
-        take_down(std::move(label), study_.patience());
+        take_snapshot(std::move(label), study_.patience());
     }
-    void take_down(std::string label, duration silence) {
-        std::vector<bool> there(study_.names().size());
-        for (view_graph::place each = 0; each < joined_; ++each) there[each] = is_up(each);
+    void take_snapshot(std::string label, duration silence) {
+        std::vector<bool> present(study_.names().size());
+        for (view_graph::place each = 0; each < joined_; ++each) present[each] = is_up(each);
         const time_point time = study_.nodes().now();
-        std::vector<bool> gone = there;
-        gone.flip();
-        view_graph views = study_.views().without(gone);
-        snapshots_.push_back({std::move(label), time, std::move(there), std::move(views),
+        std::vector<bool> absent = present;
+        absent.flip();
+        view_graph views = study_.views().without(absent);
+        snapshots_.push_back({std::move(label), time, std::move(present), std::move(views),
                               study_.broadcast(first(), silence)});
     }
     [[nodiscard]] bool is_up(view_graph::place node) {

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <vector>
@@ -9,7 +8,6 @@
 #include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/studies/tables.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 
 #include "stock_commands.hpp"

@@ -9,7 +9,6 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "stock_commands.hpp"
@@ -21,7 +20,7 @@ namespace {
 // ---- results -----------------------------------------------------------------------------------
 
 std::string text_of(const hunt& hunt) {
-    const exploration& result = hunt.done;
+    const exploration& result = hunt.result;
     const std::string trials =
         counted(result.outcome.trials, "trial") + ", " + tenths(result.seconds) + " s";
     if (result.leak) return "  " + hunt.line + ":\n" + in_words(*result.leak);
@@ -30,13 +29,13 @@ std::string text_of(const hunt& hunt) {
         if (!result.smallest) return wrapped(head + "silent in " + trials, 11);
         return head + (hunt.found() ? "FALSE ALARM" : "bound hit") + " after " + trials + ":\n" +
                indented(result.smallest->smallest) +
-               in_words(result.smallest->report.verdict, result.smallest->report.violation);
+               format_verdict(result.smallest->report.verdict, result.smallest->report.violation);
     }
     const std::string head = "  " + padded(hunt.bug->id, 9) + padded(hunt.bug->name, 36);
     if (hunt.found()) {
         return head + "found after " + trials + "\n" +
                fields("", {"shrunk in " + tenths(result.shrink_seconds) + " s to size " +
-                           grouped(hunt.size()) + ", known " + grouped(hunt.known())});
+                           grouped(hunt.size()) + ", known " + grouped(hunt.known_size())});
     }
     return head + (result.smallest ? "bound hit after " : "NOT FOUND in ") + trials + "\n";
 }
@@ -44,7 +43,7 @@ std::string text_of(const hunt& hunt) {
 struct bug_report : planted_bug {
     const hunt& search;
     bool found = search.found();
-    std::size_t known_size = search.known();
+    std::size_t known_size = search.known_size();
 };
 PARTITA_PARTIAL_MESSAGE(bug_report, id, name, about, provenance, found, known_size)
 
@@ -63,7 +62,7 @@ struct hunt_report : exploration {
     std::optional<bool> silent = only_if(search.bug == nullptr, !smallest && !leak);
     std::optional<cli::nondeterminism> nondeterminism = leak;
     flattened<shrunk_report> shrunk{
-        report_on<shrunk_report>(report_on<shrunk_fields>(search.done.smallest), search)};
+        report_on<shrunk_report>(report_on<shrunk_fields>(search.result.smallest), search)};
 };
 PARTITA_PARTIAL_MESSAGE(hunt_report, application, trials, bug, silent, nondeterminism, shrunk,
                         seconds, shrink_seconds)
@@ -88,11 +87,11 @@ zoo_report sum_of(const std::vector<hunt>& all, const zoo_arguments& args) {
     zoo_report result{.seed = args.seed, .trials_max = args.trials_max()};
     std::vector<double> ratios;
     for (const hunt& each : all) {
-        (each.bug != nullptr ? result.bugs : result.correct).push_back({each.done, each});
-        result.leaks += each.done.leak ? 1 : 0;
+        (each.bug != nullptr ? result.bugs : result.correct).push_back({each.result, each});
+        result.leaks += each.result.leak ? 1 : 0;
         if (each.bug == nullptr) {
             result.false_alarms += each.found() ? 1 : 0;
-            result.cut_short += each.done.smallest && !each.found() ? 1 : 0;
+            result.cut_short += each.result.smallest && !each.found() ? 1 : 0;
             continue;
         }
         ++result.total;
@@ -109,7 +108,7 @@ zoo_report sum_of(const std::vector<hunt>& all, const zoo_arguments& args) {
     return result;
 }
 
-std::string closing_words(const zoo_report& sum) {
+std::string format_totals(const zoo_report& sum) {
     std::string text = "found " + std::to_string(sum.found) + " of " + std::to_string(sum.total);
     if (sum.found != 0) {
         text +=
@@ -132,7 +131,7 @@ int hunt_all(const zoo_arguments& args) {
                   "\n" + fields("  faults", bound_lines(each.family->plan)));
         }
         family = each.family;
-        each.done = run(each, args);
+        each.result = run(each, args);
         const bool interrupted = interruptions::came() != 0;
         if (interrupted && !each.found()) break;
         if (!args.json) print(text_of(each));
@@ -144,7 +143,7 @@ int hunt_all(const zoo_arguments& args) {
         print("interrupted: " + std::to_string(all.size()) + " of " +
               std::to_string(wanted.size()) + " searches done\n");
     }
-    print(args.json ? as_json(sum) + "\n" : closing_words(sum));
+    print(args.json ? as_json(sum) + "\n" : format_totals(sum));
     if (interruptions::came() != 0) return exit_code::inconclusive;
     if (sum.leaks != 0) return exit_code::nondeterministic;
     if (sum.false_alarms != 0) return exit_code::violated;

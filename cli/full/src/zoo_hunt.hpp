@@ -37,19 +37,19 @@ struct hunt {
     const bug_family* family = nullptr;
     const planted_bug* bug = nullptr;  ///< null for a correct variant
     std::string line;                  ///< `raft nodes=3 bug=vote-in-memory`
-    exploration done{};
+    exploration result{};
 
     [[nodiscard]] bool found() const {
-        return done.smallest && done.smallest->report.verdict == verdict::violated;
+        return result.smallest && result.smallest->report.verdict == verdict::violated;
     }
-    [[nodiscard]] std::size_t size() const { return size_of(done.smallest->smallest); }
-    [[nodiscard]] std::size_t known() const { return size_of(least_schedule(*bug)); }
+    [[nodiscard]] std::size_t size() const { return size_of(result.smallest->smallest); }
+    [[nodiscard]] std::size_t known_size() const { return size_of(least_schedule(*bug)); }
     /// Found size over known size. A size of 0 counts as 1.
     [[nodiscard]] double ratio() const {
         const auto counted = [](std::size_t steps) {
             return steps == 0 ? 1.0 : static_cast<double>(steps);
         };
-        return counted(size()) / counted(known());
+        return counted(size()) / counted(known_size());
     }
 };
 

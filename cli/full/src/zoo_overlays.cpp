@@ -8,7 +8,6 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
-#include <partita/text/json.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "zoo_hunt.hpp"
@@ -19,9 +18,9 @@ namespace {
 enum class ending : std::uint8_t { silent, alarm, found, missed, cut_short, leak };
 
 ending ending_of(const hunt& hunt) {
-    if (hunt.done.leak) return ending::leak;
+    if (hunt.result.leak) return ending::leak;
     if (hunt.found()) return hunt.bug == nullptr ? ending::alarm : ending::found;
-    if (hunt.done.smallest) return ending::cut_short;
+    if (hunt.result.smallest) return ending::cut_short;
     return hunt.bug == nullptr ? ending::silent : ending::missed;
 }
 
@@ -69,7 +68,7 @@ std::string text_of(const table_row& row, std::size_t name_columns) {
     std::string text = padded(row.line, name_columns);
     for (const hunt& each : row.cells) {
         std::string cell(word_of(ending_of(each)));
-        text += padded(cell.append(" ").append(tenths(each.done.seconds)), cell_columns);
+        text += padded(cell.append(" ").append(tenths(each.result.seconds)), cell_columns);
     }
     text.erase(text.find_last_not_of(' ') + 1);
     return text + "\n";
@@ -86,13 +85,13 @@ std::string heading(const zoo_arguments& args, std::size_t name_columns) {
 
 /// Details printed below the table.
 std::string details_of(const hunt& hunt) {
-    const exploration& result = hunt.done;
+    const exploration& result = hunt.result;
     const ending kind = ending_of(hunt);
     if (kind == ending::leak) return "\n" + hunt.line + ":\n" + in_words(*result.leak);
     if (kind != ending::alarm && kind != ending::cut_short) return "";
     return "\n" + std::string(kind == ending::alarm ? "FALSE ALARM" : "bound hit") + " after " +
            counted(result.outcome.trials, "trial") + ":\n" + indented(result.smallest->smallest) +
-           in_words(result.smallest->report.verdict, result.smallest->report.violation);
+           format_verdict(result.smallest->report.verdict, result.smallest->report.violation);
 }
 
 // ---- JSON output -------------------------------------------------------------------------------
@@ -104,10 +103,10 @@ struct cell_report {
     const hunt& search;
     std::string overlay = search.line.substr(search.line.rfind('=') + 1);
     std::string_view ending = word_of(ending_of(search));
-    std::uint64_t trials = search.done.outcome.trials;
-    double seconds = search.done.seconds;
+    std::uint64_t trials = search.result.outcome.trials;
+    double seconds = search.result.seconds;
     flattened<cell_finding> finding{
-        report_on<cell_finding>(report_on<shrunk_fields>(search.done.smallest))};
+        report_on<cell_finding>(report_on<shrunk_fields>(search.result.smallest))};
 };
 PARTITA_PARTIAL_MESSAGE(cell_report, overlay, ending, trials, seconds, finding)
 
@@ -139,7 +138,7 @@ int hunt_under_overlays(const zoo_arguments& args) {
     const interruptions signal_guard;
     for (table_row& row : rows) {
         for (hunt& each : row.cells) {
-            each.done = run(each, args);
+            each.result = run(each, args);
             if (interruptions::came() != 0) break;
             ++counts.at(static_cast<std::size_t>(ending_of(each)));
             details += details_of(each);

@@ -38,7 +38,7 @@ std::vector<fault_class> fault_classes() {
 
 /// A test whose body is the script of its application.
 struct scripted_test {
-    application of;
+    application app;
     schedule base;
     fault_test_options options;
 };
@@ -46,16 +46,16 @@ struct scripted_test {
 constexpr const char* with_variable = "PARTITA_WITH";
 
 /// Describes a failure. The replay command uses this program, as only it has the script.
-std::string failure_in_words(const scripted_test& test, const schedule& failing,
-                             const std::string& name) {
-    const outcome result = run(test.of, failing);
+std::string format_failure(const scripted_test& test, const schedule& failing,
+                           const std::string& name) {
+    const outcome result = run(test.app, failing);
     std::string text;
     std::vector<std::string> lines;
     for (const deviation& each : failing.deviations) lines.push_back(to_text(each));
     for (const std::string& each : lines) text += "with " + each + "\n";
     for (const operation& each : result.history)
         text += "    " + to_text(each.command) + " : " + each.shown + "\n";
-    text += in_words(result.verdict, result.violation);
+    text += format_verdict(result.verdict, result.violation);
     std::error_code ignored;
     const std::string program = std::filesystem::read_symlink("/proc/self/exe", ignored).string();
     const std::string filter = "--gtest_filter=" + name.substr(0, name.rfind('/')) + "/undisturbed";
@@ -70,22 +70,22 @@ fault_test::result run_undisturbed(const scripted_test& test, const std::string&
     schedule base = test.base;
     const char* const lines = std::getenv(with_variable);
     if (lines != nullptr) {
-        const auto read = parse_schedule("app " + test.of.name + "\n" + lines, with_variable);
+        const auto read = parse_schedule("app " + test.app.name + "\n" + lines, with_variable);
         if (!read) return {read.error().message, "no trial", false};
         base.steps = read->steps;
         base.deviations = read->deviations;
-        if (const auto usable = check_schedule(test.of, base); !usable)
+        if (const auto usable = check_schedule(test.app, base); !usable)
             return {usable.error().message, "no trial", false};
     }
-    const outcome result = run(test.of, base);
+    const outcome result = run(test.app, base);
     if (result.verdict == verdict::holds) return {{}, "1 trial", false};
-    return {failure_in_words(test, base, name), "1 trial", false};
+    return {format_failure(test, base, name), "1 trial", false};
 }
 
 /// Reports the first, and thus smallest, trial of each distinct failure.
 fault_test::result run_class(const scripted_test& test, const fault_plan& plan,
                              const std::string& name) {
-    local_runner trials(test.of, plan);
+    local_runner trials(test.app, plan);
     exhaust_options options;
     options.decisions_max = test.options.faults_max;
     options.trials_max = test.options.trials_max;
@@ -95,8 +95,8 @@ fault_test::result run_class(const scripted_test& test, const fault_plan& plan,
         const violation& problem = *each.report.violation;
         if (!failing.emplace(problem.property, problem.kind).second) return;
         const schedule described = trials.describe({&test.base, each.decisions});
-        const schedule shown = with_named_events(described, run(test.of, described));
-        result.wrong += failure_in_words(test, shown, name) + "\n";
+        const schedule shown = with_named_events(described, run(test.app, described));
+        result.wrong += format_failure(test, shown, name) + "\n";
     };
     const certificate all = exhaust_dynamic(trials, test.base, options, {}, report);
     result.told = counted(all.trials, "trial");

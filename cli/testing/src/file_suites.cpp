@@ -41,7 +41,7 @@ std::string play_file(const session& invocation, const std::string& file) {
     const application& app = application_of(invocation, read);
     check_file(app, read);
     read.story->note_formats = app.told;
-    const outcome result = run_isolated(app, meant_by(app, read), {});
+    const outcome result = run_isolated(app, effective_schedule(app, read), {});
     const auto difference = mismatch(*read.story, result);
     if (!difference) return {};
     return file + ":" + std::to_string(difference->line) + ": not as expected\n" +
@@ -51,8 +51,8 @@ std::string play_file(const session& invocation, const std::string& file) {
 std::string replay_file(const session& invocation, const std::string& file) {
     const replayed result = replay_stored(invocation, read_schedule(file), {});
     if (exit_code_of(result) == exit_code::holds) return {};
-    return in_words(result) +
-           in_words(result.outcome.report.verdict, result.outcome.report.violation) +
+    return format_replay(result) +
+           format_verdict(result.outcome.report.verdict, result.outcome.report.violation) +
            to_text(result.outcome.replayed) + "replay: " + invocation.program + " replay " + file +
            " --trace\n";
 }

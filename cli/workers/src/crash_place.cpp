@@ -22,14 +22,14 @@ constexpr int crashes[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL};
 /// The frames of the handler and the signal trampoline.
 constexpr int frames_of_handler = 2;
 
-crash_place* taken_down = nullptr;
+crash_place* recorded_place = nullptr;
 volatile sig_atomic_t first_signal = 0;
 
 void leave_stack(int number) {
     // An unreadable stack re-enters this handler. Exit with the first signal.
     if (first_signal == 0) {
         first_signal = number;
-        taken_down->count = ::backtrace(taken_down->frames, crash_place::frames_max);
+        recorded_place->count = ::backtrace(recorded_place->frames, crash_place::frames_max);
     }
     ::signal(first_signal, SIG_DFL);
     ::raise(first_signal);
@@ -73,7 +73,7 @@ void take_down_crash(crash_place& place) {
     static char stack[1 << 16];  // the crash may be a stack overflow
     const stack_t other{stack, 0, sizeof stack};
     ::sigaltstack(&other, nullptr);
-    taken_down = &place;
+    recorded_place = &place;
     (void)::backtrace(place.frames, 1);  // loads the unwinder in advance
     struct sigaction action {};
     action.sa_handler = &leave_stack;

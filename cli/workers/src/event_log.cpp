@@ -20,25 +20,25 @@ constexpr std::size_t log_bytes = 1u << 20;
 
 /// Interns a name, because a channel needs static storage. The worker's copy may have been
 /// allocated after the fork.
-std::string_view kept_name(std::string_view name) {
+std::string_view interned_name(std::string_view name) {
     static std::set<std::string, std::less<>> names;
     const auto found = names.find(name);
     return found != names.end() ? *found : *names.emplace(name).first;
 }
 
 /// Interns a type that the worker received but no actor of this program sends or accepts.
-const message_type* kept_type(std::uint64_t hash, std::string_view name) {
+const message_type* interned_type(std::uint64_t hash, std::string_view name) {
     static std::map<std::uint64_t, message_type> types;
     const auto print = [](std::span<const std::byte> bytes) {
         return std::to_string(bytes.size()) + " bytes of an unknown type";
     };
     const auto [found, fresh] = types.try_emplace(hash);
-    if (fresh) found->second = {kept_name(name), hash, print};
+    if (fresh) found->second = {interned_name(name), hash, print};
     return &found->second;
 }
 
 /// The parts of an envelope that a trace keeps or digests.
-struct told_message {
+struct message_record {
     actor_id source;
     actor_id destination;
     /// A pointer to a constant of the image that parent and worker share, at the same address.
@@ -49,22 +49,22 @@ struct told_message {
     std::uint64_t correlation = 0;
     std::string payload;
 };
-PARTITA_MESSAGE(told_message, source, destination, type, foreign_type, channel, ordinal,
+PARTITA_MESSAGE(message_record, source, destination, type, foreign_type, channel, ordinal,
                 correlation, payload)
 
-struct told_event {
+struct event_record {
     std::uint64_t number = 0;
     event_kind kind = event_kind::note;
     time_point at;
     node_id node;
     actor_id actor;
     std::uint64_t cause = 0;
-    std::optional<told_message> message{};
+    std::optional<message_record> message{};
     std::string text{};
 };
-PARTITA_MESSAGE(told_event, number, kind, at, node, actor, cause, message, text)
+PARTITA_MESSAGE(event_record, number, kind, at, node, actor, cause, message, text)
 
-told_message told(const envelope& message) {
+message_record record_of(const envelope& message) {
     const auto bytes = message.payload.bytes();
     const bool is_own = message.type == nullptr || find_message_type(message.type->hash) != nullptr;
     return {message.source,
@@ -77,13 +77,13 @@ told_message told(const envelope& message) {
             {reinterpret_cast<const char*>(bytes.data()), bytes.size()}};
 }
 
-envelope envelope_of(const told_message& record) {
+envelope envelope_of(const message_record& record) {
     envelope message;
     message.source = record.source;
     message.destination = record.destination;
     message.type = record.foreign_type.empty() ? reinterpret_cast<const message_type*>(record.type)
-                                               : kept_type(record.type, record.foreign_type);
-    message.channel = channel(kept_name(record.channel));
+                                               : interned_type(record.type, record.foreign_type);
+    message.channel = channel(interned_name(record.channel));
     message.ordinal = record.ordinal;
     message.correlation = record.correlation;
     message.payload.assign(std::as_bytes(std::span(record.payload)));
@@ -137,15 +137,15 @@ std::span<const std::byte> shared_log::left() const {
 crash_place& shared_log::crash() const { return shared_->crash; }
 
 event_id event_sender::record(const trace_event& event) {
-    told_event entry{++count_, event.kind, event.at, event.node, event.actor, event.cause.value};
-    if (event.message != nullptr) entry.message = told(*event.message);
+    event_record entry{++count_, event.kind, event.at, event.node, event.actor, event.cause.value};
+    if (event.message != nullptr) entry.message = record_of(*event.message);
     entry.text = event.text;
     log_.append(frame_of(event_item, entry).bytes(), pipe_);
     return event_id{count_};
 }
 
 void take_event(frame_reader& frame, trace& out) {
-    const auto record = frame.take<told_event>();
+    const auto record = frame.take<event_record>();
     if (record.number <= out.size()) return;
     trace_event event{record.kind,  record.at, record.node,
                       record.actor, nullptr,   event_id{record.cause},

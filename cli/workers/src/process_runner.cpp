@@ -45,7 +45,7 @@ struct process_runner::pool {
         if (options.jobs < 1 || options.jobs > jobs_max) {
             throw std::invalid_argument("jobs: expected 1 to 256");
         }
-        seats_.resize(options.jobs);
+        slots_.resize(options.jobs);
     }
 
     void run(std::span<const trial_request> requests, const sink& done);
@@ -73,7 +73,7 @@ struct process_runner::pool {
     };
 
     /// A worker slot.
-    struct seat {
+    struct worker_slot {
         std::unique_ptr<worker> process;
         std::deque<range> out;  ///< unreported trials, in the order sent
         payload outgoing;
@@ -85,26 +85,26 @@ struct process_runner::pool {
     void hand_out();
     [[nodiscard]] bool has_work() const;
     [[nodiscard]] bool any_out() const;
-    [[nodiscard]] bool start(seat&);
-    void assign(seat&);
+    [[nodiscard]] bool start(worker_slot&);
+    void assign(worker_slot&);
     [[nodiscard]] range take_chunk();
     [[nodiscard]] std::size_t chunk_size() const;
-    void flush(seat&);
+    void flush(worker_slot&);
     void wait();
-    void read(seat&);
-    void take_frames(seat&);
-    void take_reply(seat&, frame_reader);
+    void read(worker_slot&);
+    void take_frames(worker_slot&);
+    void take_reply(worker_slot&, frame_reader);
     void accept(std::size_t first, std::size_t count, std::span<const std::byte> reports);
     void deliver(std::size_t count, std::span<const std::byte> reports);
     void sample();
-    void ended(seat&, const worker_end&);
+    void ended(worker_slot&, const worker_end&);
     [[nodiscard]] bool is_to_blame(const worker_end&, std::uint64_t trial, bool busy,
                                    const std::vector<range>& unreported);
     void blame(std::size_t index, const worker_end&, std::uint64_t trace_hash,
                std::vector<range>& unreported);
     void settle_leak();
 
-    std::vector<seat> seats_;
+    std::vector<worker_slot> slots_;
     // State of the current batch.
     std::span<const trial_request> requests_;
     const sink* done_ = nullptr;
@@ -135,7 +135,7 @@ void process_runner::pool::run(std::span<const trial_request> requests, const si
         run_all();
     } catch (...) {
         // Discard the outstanding trials of the aborted batch.
-        for (seat& each : seats_) each = {};
+        for (worker_slot& each : slots_) each = {};
         base_ += requests.size();
         throw;
     }
@@ -168,13 +168,13 @@ bool process_runner::pool::has_work() const {
 }
 
 bool process_runner::pool::any_out() const {
-    return std::any_of(seats_.begin(), seats_.end(),
-                       [](const seat& each) { return !each.out.empty(); });
+    return std::any_of(slots_.begin(), slots_.end(),
+                       [](const worker_slot& each) { return !each.out.empty(); });
 }
 
 void process_runner::pool::hand_out() {
     for (std::size_t depth = 0; depth < chunks_out_max; ++depth) {
-        for (seat& each : seats_) {
+        for (worker_slot& each : slots_) {
             if (!has_work()) return;
             if (each.out.size() == depth && start(each)) assign(each);
         }
@@ -182,7 +182,7 @@ void process_runner::pool::hand_out() {
 }
 
 /// Returns false if no worker can be started but others are running.
-bool process_runner::pool::start(seat& slot) {
+bool process_runner::pool::start(worker_slot& slot) {
     if (slot.process != nullptr) return true;
     try {
         slot.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
@@ -198,7 +198,7 @@ bool process_runner::pool::start(seat& slot) {
 
 std::size_t process_runner::pool::chunk_size() const {
     const double by_time = trial_ns_ > 0 ? chunk_ns / trial_ns_ : static_cast<double>(chunk_first);
-    const std::size_t share = (requests_.size() - fresh_) / (seats_.size() * 2 * chunks_out_max);
+    const std::size_t share = (requests_.size() - fresh_) / (slots_.size() * 2 * chunks_out_max);
     const auto most = static_cast<std::size_t>(std::min(by_time, static_cast<double>(chunk_max)));
     return std::max<std::size_t>(1, std::min(most, std::max(share, chunk_first)));
 }
@@ -217,7 +217,7 @@ auto process_runner::pool::take_chunk() -> range {
     return taken;
 }
 
-void process_runner::pool::assign(seat& slot) {
+void process_runner::pool::assign(worker_slot& slot) {
     const range chunk = take_chunk();
     if (slot.out.empty()) slot.process->expect();
     slot.out.push_back(chunk);
@@ -238,7 +238,7 @@ void process_runner::pool::assign(seat& slot) {
     flush(slot);
 }
 
-void process_runner::pool::flush(seat& slot) {
+void process_runner::pool::flush(worker_slot& slot) {
     const std::span<const std::byte> all = slot.outgoing.bytes();
     std::size_t written = 0;
     // read() detects a dead worker.
@@ -256,8 +256,8 @@ void process_runner::pool::flush(seat& slot) {
 
 void process_runner::pool::wait() {
     std::vector<pollfd> places;
-    std::vector<seat*> waiting;
-    for (seat& each : seats_) {
+    std::vector<worker_slot*> waiting;
+    for (worker_slot& each : slots_) {
         if (each.out.empty()) continue;
         const short events = each.outgoing.size() == 0 ? POLLIN : POLLIN | POLLOUT;
         places.push_back({each.process->pipe().descriptor(), events, 0});
@@ -265,7 +265,7 @@ void process_runner::pool::wait() {
     }
     if (poll(places.data(), places.size(), worker::slice_ms(options_.watchdog)) < 0) return;
     for (std::size_t index = 0; index < places.size(); ++index) {
-        seat& each = *waiting[index];
+        worker_slot& each = *waiting[index];
         if ((places[index].revents & POLLOUT) != 0) flush(each);
         if ((places[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
         if (each.process != nullptr && !each.out.empty() &&
@@ -275,7 +275,7 @@ void process_runner::pool::wait() {
     }
 }
 
-void process_runner::pool::read(seat& slot) {
+void process_runner::pool::read(worker_slot& slot) {
     const auto status = slot.process->pipe().read_some(slot.incoming.incoming());
     if (status == pipe_end::passage::closed) return ended(slot, slot.process->collect());
     try {
@@ -286,11 +286,11 @@ void process_runner::pool::read(seat& slot) {
     }
 }
 
-void process_runner::pool::take_frames(seat& slot) {
+void process_runner::pool::take_frames(worker_slot& slot) {
     while (const auto frame = slot.incoming.next()) take_reply(slot, frame_reader(*frame));
 }
 
-void process_runner::pool::take_reply(seat& slot, frame_reader reply) {
+void process_runner::pool::take_reply(worker_slot& slot, frame_reader reply) {
     auto done = reply.take<work_done>();
     for (auto& [site, label] : done.labels) local_.words().add(site, std::move(label));
     if (slot.out.empty() || done.first != base_ + slot.out.front().first ||
@@ -348,7 +348,7 @@ void process_runner::pool::sample() {
 
 // ---- when a worker ends ------------------------------------------------------------------------
 
-void process_runner::pool::ended(seat& slot, const worker_end& end) {
+void process_runner::pool::ended(worker_slot& slot, const worker_end& end) {
     // Its last frames may still be in the pipe.
     try {
         while (slot.process->pipe().read_some(slot.incoming.incoming()) ==

@@ -84,7 +84,7 @@ twin_answer answer_to(const application& application, const twin_question& quest
 /// Owns a twin process.
 class twin_process {
    public:
-    explicit twin_process(std::chrono::milliseconds patience) : patience_(patience) {
+    explicit twin_process(std::chrono::milliseconds patience) : timeout_(patience) {
         pipe_pair ends = make_pipe();
         id_ = ::fork();
         if (id_ == 0) become_twin(ends.workers);
@@ -104,13 +104,13 @@ class twin_process {
         for (;;) {
             if (const auto frame = frames_.next()) return frame_reader(*frame).take<twin_answer>();
             pollfd ready{pipe_.descriptor(), POLLIN, 0};
-            if (::poll(&ready, 1, static_cast<int>(patience_.count())) <= 0) return std::nullopt;
+            if (::poll(&ready, 1, static_cast<int>(timeout_.count())) <= 0) return std::nullopt;
             if (!pipe_.read_more(frames_.incoming())) return std::nullopt;
         }
     }
 
    private:
-    std::chrono::milliseconds patience_;
+    std::chrono::milliseconds timeout_;
     pipe_end pipe_;
     frame_buffer frames_;
     pid_t id_ = -1;

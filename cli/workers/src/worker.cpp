@@ -28,7 +28,7 @@ namespace partita::cli {
 namespace {
 
 /// Time allowed for a process to exit after closing its pipe.
-constexpr int farewell_ms = 1'000;
+constexpr int exit_wait_ms = 1'000;
 
 heartbeat* map_heartbeat() {
     void* const page =
@@ -70,7 +70,7 @@ void dump_no_core() {
 
 /// An exit() of the application must not run what the parent registered with atexit(), nor the
 /// destructors of the parent's globals. Registered last, this runs first.
-void leave_at_once(int status, void*) {
+void exit_immediately(int status, void*) {
     std::fflush(nullptr);
     _exit(status);
 }
@@ -83,7 +83,7 @@ void leave_at_once(int status, void*) {
     close_ends_of_parent();
     redirect_output();
     progress_counter = &pulse.beats;
-    on_exit(&leave_at_once, nullptr);
+    on_exit(&exit_immediately, nullptr);
     try {
         body(pipe, pulse);
     } catch (const std::exception& error) {
@@ -184,7 +184,7 @@ worker_end worker::kill_for(const std::string& kind) {
 
 worker_end worker::collect() {
     // A process closes its descriptors shortly before it can be reaped.
-    for (int waited = 0; waited < farewell_ms; ++waited) {
+    for (int waited = 0; waited < exit_wait_ms; ++waited) {
         int status = 0;
         const pid_t found = wait_on(process_, status, WNOHANG);
         if (found != 0) {
