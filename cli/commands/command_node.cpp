@@ -172,7 +172,7 @@ class starter {
             return;
         }
         const std::string flag = "--first " + std::to_string(*first_) + ": ";
-        if (values_.contains("nodes")) throw failure(flag + "cannot be combined with nodes=...");
+        if (values_.contains("nodes")) throw failure(flag + "cannot be combined with nodes=NAMES");
         if (args.data.empty())
             throw failure(flag + "expected --data DIR, where the node stores the chosen names");
         parameter_values counted = values_;

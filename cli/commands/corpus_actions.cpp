@@ -152,7 +152,7 @@ int add_file(const session& invocation, const corpus_action& action, const std::
     value_or_throw(check_message_types(app, input, result, trials));
     if (!action.json) print(note_on_steps(app, read));
     if (result.verdict == verdict::holds || !result.violation)
-        return finish(action, add_report{}, "holds: nothing to save\n");
+        return finish(action, add_report{}, "holds: nothing to keep\n");
     const counterexample found = make_counterexample(input, result.verdict, *result.violation,
                                                      result.trace_hash, provenance_of("scenario"));
     corpus store = open(action, corpus::access::write);

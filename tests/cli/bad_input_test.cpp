@@ -62,8 +62,8 @@ TEST(bad_input, names_parameters_kinds_properties_and_spaces) {
     expect_refused("exhaust lampson-2pc --kinds ,", {"--kinds ,"});
     expect_refused("exhaust lampson-2pc --kinds omission=", {"a number from 0 to 1000000"});
     for (const char* kinds : {"custom", "all,custom=2", "custom,all"}) {
-        expect_refused("exhaust raft --kinds " + std::string(kinds), {"no faults of its own"});
-        expect_refused("explore raft --kinds " + std::string(kinds), {"no faults of its own"});
+        expect_refused("exhaust raft --kinds " + std::string(kinds), {"no custom faults"});
+        expect_refused("explore raft --kinds " + std::string(kinds), {"no custom faults"});
     }
     expect_refused("run lampson-2pc --property safe",
                    {"unknown property 'safe'", "reliable-broadcast"});
@@ -154,8 +154,8 @@ TEST(bad_input, a_message_type_that_only_faults_bring_about_is_known) {
     const auto run = here.call(words("run rare.schedule"));
     EXPECT_EQ(run.code, 0) << run;
     EXPECT_TRUE(contains(
-        run.out,
-        "not met: omit n1 -> n2 abort #1; there were n1 -> n2 commit #1, n1 -> n2 prepare #1"))
+        unwrapped(run.out),
+        "not met: omit n1 -> n2 abort #1; similar sites: n1 -> n2 commit #1, n1 -> n2 prepare #1"))
         << run;
 }
 

@@ -52,10 +52,10 @@ TEST(check_command, a_history_that_cannot_be_is_told_with_its_lines) {
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_EQ(run.err, "");
     EXPECT_TRUE(
-        run.out.starts_with("verdict: violated\n"
-                            "kind: no linearization\n"
-                            "because: process 1 read = 1 (lines 6 and 7), but at that "
-                            "point the register can only be 2."))
+        unwrapped(run.out).starts_with("verdict: violated\n"
+                                       "kind: no linearization\n"
+                                       "because: process 1 read = 1 (lines 6 and 7), but at that "
+                                       "point the register can only be 2."))
         << run;
     EXPECT_TRUE(
         run.out.ends_with("shortest illegal prefix: up to line 7\n"
@@ -151,14 +151,12 @@ TEST(check_command, the_list_names_every_model_and_level) {
     EXPECT_EQ(list.code, 0) << list;
     EXPECT_TRUE(list.out.starts_with("register, linearizable\n    read -> ")) << list;
     const auto json = here.call({"check", "--list", "--json"}).json();
+    std::string expected;
     for (const auto& each : json) {
-        const std::string line = std::string(each["model"]) + ", " +
-                                 std::string(each["consistency"]) + "\n    " +
-                                 std::string(each["about"]) + "\n";
-        EXPECT_TRUE(contains(list.out, line)) << line;
+        expected += std::string(each["model"]) + ", " + std::string(each["consistency"]) + " " +
+                    std::string(each["about"]) + "\n";
     }
-    EXPECT_EQ(static_cast<std::size_t>(std::count(list.out.begin(), list.out.end(), '\n')),
-              2 * json.size());
+    EXPECT_EQ(unwrapped(list.out), expected);
 }
 
 TEST(check_command, unknown_names_are_told_with_those_that_are_known) {

@@ -232,7 +232,7 @@ TEST(cluster_command, a_node_that_aborts_is_a_finding_with_its_last_words) {
     });
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_TRUE(contains(run.out, "property: no failures\nkind: signal SIGABRT\n")) << run;
-    EXPECT_TRUE(contains(run.out, "it printed last: the end is near")) << run;
+    EXPECT_TRUE(contains(unwrapped(run.out), "it printed last: the end is near")) << run;
 }
 
 TEST(cluster_command, an_exception_in_an_actor_is_a_finding_as_in_simulation) {

@@ -14,7 +14,7 @@ TEST(debugging, without_a_debugger_the_table_ends_at_the_event) {
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_EQ(run.err, "no debugger is attached: the table ends at event 28\n");
     EXPECT_TRUE(contains(run.out, "\n 28      2.000 | x commit -> n2  OMITTED")) << run;
-    EXPECT_TRUE(contains(run.out, "\nand 19 more events\nverdict: violated\n")) << run;
+    EXPECT_TRUE(contains(run.out, "\nand 19 more events\nn1 broadcast 42")) << run;
     EXPECT_EQ(here.call(words("run lost.schedule --until 48")).code, 2);
 }
 
@@ -25,7 +25,8 @@ TEST(debugging, a_counterexample_is_replayed_as_it_is_stored) {
                "app lampson-2pc nodes=4\nn1 broadcast 42\nomit n1 -> n3 abort #1\n");
     const auto exact = here.call(words("replay lost.schedule --here"));
     EXPECT_EQ(exact.code, 1) << exact;
-    EXPECT_TRUE(contains(exact.out, "replay: exact\nverdict: violated\n")) << exact;
+    EXPECT_TRUE(contains(exact.out, "replay: exact\n")) << exact;
+    EXPECT_TRUE(exact.out.starts_with("verdict: violated\n")) << exact;
     const auto other = here.call(words("replay more.schedule --here"));
     EXPECT_TRUE(contains(other.out, "without --here it may be repaired")) << other;
 }

@@ -214,7 +214,7 @@ TEST(members_command, says_who_sees_whom_and_who_is_gone) {
                                   "n2.default.svc: n1\n"
                                   "n3 does not answer but is known to n1 n2.default.svc\n");
     EXPECT_EQ(without.code, 1) << without;
-    EXPECT_TRUE(contains(without.out, "n3 does not answer, and is known to")) << without;
+    EXPECT_TRUE(contains(without.out, "n3 does not answer but is known to")) << without;
     const auto json = here.call({"members", address, "--graph", "--json"});
     EXPECT_TRUE(contains(json.out, R"("silent":["n3"],"findings":[{"kind":"silent","node":"n3")"))
         << json;
@@ -228,7 +228,8 @@ TEST(members_command, asks_several_where_one_does_not_see_all) {
     const std::string two = address_of(other);
     const auto apart = here.call({"members", one, two, "--graph"});
     EXPECT_EQ(apart.code, 1) << apart;
-    EXPECT_TRUE(contains(apart.out, "n1: nobody\nn2: nobody\nn1 is isolated: ")) << apart;
+    EXPECT_TRUE(contains(apart.out, "n1: no connections\nn2: no connections\nn1 is isolated: "))
+        << apart;
     const auto drawn = here.call({"members", one, two, "--dot"});
     EXPECT_EQ(drawn.out, "digraph members {\n  \"n1\";\n  \"n2\";\n}\n") << drawn;
     const auto half = here.call({"members", one, "127.0.0.1:1", "--graph"});
@@ -324,10 +325,10 @@ TEST(node_command, bad_input_is_one_line) {
     expect_refused(here, {"--parallelism", "x=65"}, "--parallelism x=65");
     expect_refused(here, {"--trace", "no/such/place"}, "no/such/place");
     expect_refused(here, {"--first", "3", "nodes=3"},
-                   "--first 3: cannot be combined with nodes=...");
-    expect_refused(here, {"--first", "3"}, "--first 3: expected --data DIR, too");
+                   "--first 3: cannot be combined with nodes=NAMES");
+    expect_refused(here, {"--first", "3"}, "--first 3: expected --data DIR");
     expect_refused(here, {"--first", "3", "--data", "d", "--overlay", "hyparview"},
-                   "--first: expected an overlay where each node knows all");
+                   "--first: expected an overlay with full membership");
     expect_refused(here, {"colour"}, "'colour': expected PARAM=VALUE");
     expect_refused(here, {"colour=red"}, "colour");
     const auto unknown = here.call({"node", "--app", "kvv", "--name", "n1"});

@@ -113,6 +113,13 @@ inline std::vector<std::string> words(const std::string& line) {
     return {std::istream_iterator<std::string>(in), {}};
 }
 
+/// Joins each indented line to the previous one, which undoes the wrapping at 80 columns.
+inline std::string unwrapped(std::string text) {
+    for (auto start = text.find("\n "); start != text.npos; start = text.find("\n ", start))
+        text.replace(start, text.find_first_not_of(' ', start + 1) - start, " ");
+    return text;
+}
+
 inline bool contains(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
 }

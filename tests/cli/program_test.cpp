@@ -43,7 +43,7 @@ TEST(program, lists_applications_with_their_parameters) {
     EXPECT_EQ(all[0]["nodes"], json::parse(R"({"least": 2, "most": 16, "usual": 4})"));
     const auto one = here.call(words("list skeen-3pc"));
     EXPECT_TRUE(contains(one.out, "broadcast VALUE")) << one;
-    EXPECT_TRUE(contains(one.out, "master, february-2019")) << one;
+    EXPECT_TRUE(contains(unwrapped(one.out), "master, february-2019")) << one;
     EXPECT_FALSE(contains(one.out, "lampson")) << one;
 }
 
@@ -138,7 +138,7 @@ TEST(program, explore_with_a_seed_finds_the_same_and_shrinks_it) {
     const std::string line = "explore lampson-2pc --kinds omission --seed 1 --trials 10000";
     const auto once = here.call(words(line));
     EXPECT_EQ(once.code, 1) << once;
-    EXPECT_TRUE(once.out.starts_with("seed: 1\n")) << once;
+    EXPECT_TRUE(once.out.starts_with("seed: 1\nverdict: violated\n")) << once;
     EXPECT_TRUE(contains(once.out, "shrunk to 1 in ")) << once;
     EXPECT_TRUE(last_line(once.out).starts_with("replay: partita replay ")) << once;
     EXPECT_EQ(here.call(words(line)).out, once.out);
@@ -148,6 +148,15 @@ TEST(program, explore_with_a_seed_finds_the_same_and_shrinks_it) {
     EXPECT_EQ(all[0]["provenance"]["strategy"], "random");
     EXPECT_EQ(all[0]["schedule"]["deviations"].size() + all[0]["schedule"]["steps"].size(), 2u)
         << all;
+}
+
+TEST(program, results_fit_in_80_columns) {
+    const workplace here;
+    for (const char* command : {"explore skeen-3pc --seed 1", "exhaust lampson-2pc", "corpus list",
+                                "list", "list kv", "faults", "check --list"}) {
+        std::istringstream lines(here.call(words(command)).out);
+        for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
+    }
 }
 
 TEST(program, explore_finds_the_same_with_any_number_of_jobs) {

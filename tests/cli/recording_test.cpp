@@ -189,7 +189,7 @@ TEST(recording, altered_in_one_byte_diverges_and_says_where) {
     EXPECT_TRUE(contains(run.out, "n2, event " + std::to_string(number) + ":\n")) << run;
     EXPECT_TRUE(contains(run.out, "recorded: deliver n1 -> n2")) << run;
     EXPECT_TRUE(contains(run.out, "replayed: deliver n1 -> n2")) << run;
-    EXPECT_TRUE(contains(run.out, "what may differ: ")) << run;
+    EXPECT_TRUE(contains(run.out, "possible cause: ")) << run;
 }
 
 TEST(recording, of_another_verdict_diverges) {

@@ -223,7 +223,7 @@ TEST_F(user_input, membership_holds_over_overlays_that_keep_nodes_which_leave) {
 TEST_F(user_input, a_new_project_overwrites_nothing_and_needs_a_usable_name) {
     EXPECT_EQ(here.call(words("new my-app/")).code, 0);
     EXPECT_THAT(text_of(here / "my-app/main.cpp"), HasSubstr("define_application(\"my-app\")"));
-    expect_refusal(here.call(words("new my-app")), "exists already");
+    expect_refusal(here.call(words("new my-app")), "already exists");
     expect_refusal(here.call({"new", "a\"b"}), "expected a name");
     expect_refusal(here.call({"new", "test"}), "choose another");
 }

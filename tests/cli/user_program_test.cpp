@@ -126,11 +126,11 @@ TEST(user_program, a_crash_of_the_application_is_a_finding) {
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_TRUE(contains(run.out, "kind: signal SIGSEGV")) << run;
     EXPECT_TRUE(contains(run.out, "* ping{number: 1}")) << run;
-    EXPECT_TRUE(
-        contains(run.out, "signal SIGSEGV while n3 handled ping{number: 1} from n1 (event "))
+    EXPECT_TRUE(contains(unwrapped(run.out),
+                         "signal SIGSEGV while n3 handled ping{number: 1} from n1 (event "))
         << run;
 #ifndef NDEBUG  // without debug information the line is unknown
-    EXPECT_TRUE(contains(run.out, ", at user_program_test.cpp:")) << run;
+    EXPECT_TRUE(contains(unwrapped(run.out), ", at user_program_test.cpp:")) << run;
 #endif
     const auto found = call(here, crashes, "exhaust pings --json");
     EXPECT_EQ(found.code, 1) << found;
@@ -174,7 +174,7 @@ TEST(user_program, explore_says_why_trials_were_inconclusive_and_how_to_see_one)
     const auto told = explore("");
     EXPECT_EQ(told.code, 4) << told;
     EXPECT_TRUE(contains(told.out, "the first inconclusive trial: bad schedule: ")) << told;
-    EXPECT_TRUE(contains(told.out, "there is no page\nit was mine run - --trace <<'.'\n")) << told;
+    EXPECT_TRUE(contains(told.out, "there is no page\nreplay: mine run - --trace <<'.'\n")) << told;
     const auto json = explore(" --json").json();
     EXPECT_EQ(json["verdict"], "inconclusive") << json;
     EXPECT_GT(json["inconclusive"], 0);
@@ -318,7 +318,7 @@ TEST(user_program, a_bug_behind_an_added_message_is_not_called_fixed) {
     const auto fixed = call(here, pings<early_pinger>(always), "regress");
     EXPECT_EQ(fixed.code, 0) << fixed;
     EXPECT_TRUE(contains(fixed.out, "exact, fixed")) << fixed;
-    EXPECT_TRUE(contains(fixed.out, "tried 1 neighbouring schedule, too")) << fixed;
+    EXPECT_TRUE(contains(fixed.out, "tried 1 neighbouring schedule:")) << fixed;
 }
 
 TEST(user_program, a_report_is_well_formed_whatever_the_application_says) {

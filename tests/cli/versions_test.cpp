@@ -47,7 +47,8 @@ TEST_F(versions, regress_tells_what_each_makes_of_a_counterexample) {
 TEST_F(versions, bisect_names_the_first_that_fixes_it) {
     const auto told = call("bisect " + id + " --programs ./v1 ./v2 ./v2 ./v3 ./v4 ./v4");
     EXPECT_EQ(told.code, 0) << told;
-    EXPECT_TRUE(last_line(told.out).starts_with("fixed by ./v3; ./v2 still fails")) << told;
+    EXPECT_TRUE(last_line(unwrapped(told.out)).starts_with("fixed by ./v3; ./v2 still fails"))
+        << told;
     const json by_one_of = call("bisect --json " + id + " --programs ./v1 ./v5 ./v4").json();
     EXPECT_EQ(by_one_of["fixed_by"], "./v4");
     EXPECT_EQ(by_one_of["asked"][2]["replay"], "stale");
@@ -58,11 +59,11 @@ TEST_F(versions, bisect_says_so_when_the_ends_are_not_what_it_needs) {
     for (const auto& [programs, code] : codes) {
         const auto told = call("bisect " + id + " --programs " + programs);
         EXPECT_EQ(told.code, code) << programs << told;
-        EXPECT_TRUE(last_line(told.out).starts_with("no program found that fixes it")) << told;
+        EXPECT_TRUE(last_line(told.out).starts_with("no fix found")) << told;
     }
     const auto nothing = call("bisect " + id + " --programs ./v3 ./v4");
     EXPECT_EQ(nothing.code, 2) << nothing;
-    EXPECT_TRUE(contains(nothing.err, "./v3: the failure is not there")) << nothing;
+    EXPECT_TRUE(contains(nothing.err, "./v3: the failure does not occur")) << nothing;
 }
 
 TEST_F(versions, a_schedule_that_does_not_fit_is_not_the_programs_fault) {

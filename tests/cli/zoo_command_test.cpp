@@ -17,8 +17,8 @@ TEST(zoo_command, lists_every_bug_with_where_it_comes_from) {
     EXPECT_EQ(run.code, 0) << run;
     for (const bug_family& family : zoo()) {
         for (const planted_bug& bug : family.bugs) {
-            EXPECT_TRUE(contains(run.out, bug.about)) << bug.name;
-            EXPECT_TRUE(contains(run.out, bug.provenance)) << bug.name;
+            EXPECT_TRUE(contains(unwrapped(run.out), bug.about)) << bug.name;
+            EXPECT_TRUE(contains(unwrapped(run.out), bug.provenance)) << bug.name;
         }
     }
 }

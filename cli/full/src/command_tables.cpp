@@ -45,9 +45,9 @@ std::string format_row(const row_report& report) {
     const bool is_exact = report.row.least == report.row.most;
     const std::string band =
         is_exact ? with_decimals(report.row.least, 0) : report.least + " .. " + report.most;
-    return "  " + padded(report.what, 36) +
-           padded(report.published.empty() ? "-" : report.published, 9) + padded(band, 18) +
-           padded(report.ours, 9) + (report.holds ? "holds\n" : "MISSED\n");
+    return "  " + padded(report.what, 40) +
+           padded(report.published.empty() ? "-" : report.published, 12) + padded(band, 22) +
+           padded(report.ours, 12) + (report.holds ? "holds\n" : "MISSED\n");
 }
 
 std::vector<const published_table*> chosen(const std::vector<std::string>& names) {
