@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 #include <algorithm>
+#include <cmath>
 #include <iostream>
 #include <optional>
 #include <utility>
@@ -57,9 +58,10 @@ std::string about(double seconds) {
         {86'400, 172'800, " days"}, {3'600, 7'200, " h"}, {60, 120, " min"}, {1, 1, " s"}};
     for (const unit& each : units) {
         if (seconds >= each.least)
-            return grouped(static_cast<std::uint64_t>(seconds / each.seconds + 0.5)) + each.name;
+            return grouped(static_cast<std::uint64_t>(std::round(seconds / each.seconds))) +
+                   each.name;
     }
-    return grouped(static_cast<std::uint64_t>(seconds * 1'000 + 0.5)) + " ms";
+    return grouped(static_cast<std::uint64_t>(std::round(seconds * 1'000))) + " ms";
 }
 
 /// `2 deviations: all tried after 12 s, 3 failing; 3 deviations: about 45,000 schedules, 2 min`.
@@ -87,7 +89,7 @@ static std::string progress_line(const progress_report& status, std::size_t colu
     }
     line += ", " + grouped(static_cast<std::uint64_t>(status.trials_per_second)) + "/s";
     if (const auto left = status.seconds_left)
-        line += ", " + grouped(static_cast<std::uint64_t>(*left + 0.5)) + " s left";
+        line += ", " + grouped(static_cast<std::uint64_t>(std::round(*left))) + " s left";
     line.resize(std::min(line.size(), columns_max));
     return line;
 }
