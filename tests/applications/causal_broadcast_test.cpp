@@ -12,7 +12,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-#include "causal/broadcaster.hpp"
+#include "causal/causal_order.hpp"
 
 namespace {
 

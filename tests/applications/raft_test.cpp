@@ -210,7 +210,7 @@ TEST(raft_server, does_not_listen_to_a_candidate_that_was_removed) {
     EXPECT_TRUE(three.at(n1).leads());
     EXPECT_EQ(three.at(n1).ballot().term, 1U);
     EXPECT_EQ(three.at(n3).next(), pace::asleep);
-    EXPECT_NE(three.at(n3).whom_to_ask(), node_id{});
+    EXPECT_NE(three.at(n3).redirect_target(), node_id{});
 }
 
 // ---- the planted bugs --------------------------------------------------------------------------

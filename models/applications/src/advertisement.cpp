@@ -7,7 +7,6 @@
 #include <partita/runtime/node_events.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/digest_table.hpp>
-#include <partita/text/number.hpp>
 
 #include "common/clients.hpp"
 #include "common/notes.hpp"
@@ -43,7 +42,6 @@ using bug = common::planted_in<planted>;
 
 constexpr std::string_view client_name = "advertisement";
 constexpr std::string_view shown_key = "advertisement/shown";
-constexpr duration patience = std::chrono::seconds(20);
 
 /// The impression count of one client.
 struct impressions {
@@ -100,10 +98,11 @@ class client {
         : options_(options), incarnation_(incarnation) {}
 
     void on_start(context& self) {
-        const auto text = self.storage().value_of(std::string(shown_key));
-        if (text && options_.planted != "forgets-own") own_count_ = parse_number(*text).value_or(0);
+        if (options_.planted != "forgets-own")
+            own_count_ = common::load_number(self.storage(), shown_key);
         learn({self.node(), own_count_}, {});
-        self.note(knows_of{noted_ = total_});
+        noted_ = total_;
+        self.note(knows_of{total_});
         self.monitor_nodes();
         const auto period = static_cast<std::uint64_t>(options_.every.count());
         self.send_after(duration(self.random().below(period)), next_time{});
@@ -116,24 +115,25 @@ class client {
         // With this bug, the count includes the impressions of other clients.
         const bool one = options_.planted == "one-number";
         own_count_ = one ? total_ + 1 : own_count_ + 1;
-        self.storage().put(std::string(shown_key), std::to_string(own_count_));
+        self.storage().put(shown_key, std::to_string(own_count_));
         self.storage().sync();
         self.note(shown{});
         learn({one ? node_id("n1") : self.node(), own_count_}, {});
-        schedule_gossip(self);
+        timer_.arm_soon(self);
     }
 
     void on_message(context& self, const news& update) {
         const std::uint64_t before = total_;
         for (const impressions& each : update.counts) learn(each, self.sender().node);
         self.send(self.sender(), heard{update.position, incarnation_});
-        if (total_ != before) schedule_gossip(self);
+        if (total_ != before) timer_.arm_soon(self);
     }
     void on_message(context& self, const heard& answer) {
         const auto found = neighbours_.find(self.sender().node);
         if (found == neighbours_.end() || found->second.life != answer.life) return;
         found->second.heard = std::max(found->second.heard, answer.position);
     }
+    /// Batches updates into one note, because each client receives updates from all clients.
     void on_message(context& self, const tell_again&) {
         timer_.fired();
         if (std::exchange(noted_, total_) != total_) self.note(knows_of{total_});
@@ -170,8 +170,6 @@ class client {
         count = update.count;
         log_.push_back({update.by, sender});
     }
-    /// Batches updates into one note, because each client receives updates from all clients.
-    void schedule_gossip(context& self) { timer_.arm_soon(self); }
     /// Sends the changes that the peer has neither acknowledged nor supplied.
     void tell(context& self, node_id id, neighbour& peer) {
         news update{{}, log_.size()};
@@ -183,9 +181,9 @@ class client {
         if (update.counts.empty() || options_.planted == "told-once") peer.heard = log_.size();
     }
     [[nodiscard]] bool all_converged() const {
-        return !neighbours_.empty() &&
-               std::all_of(neighbours_.begin(), neighbours_.end(),
-                           [&](const auto& each) { return each.second.heard == log_.size(); });
+        return !neighbours_.empty() && std::ranges::all_of(neighbours_, [&](const auto& each) {
+            return each.second.heard == log_.size();
+        });
     }
 
     client_options options_;
@@ -200,7 +198,8 @@ class client {
 };
 
 response run_read(fiber_context& self, const command&) {
-    const auto found = self.call<total_is>(self.local(client_name), read_total{}, patience);
+    const auto found =
+        self.call<total_is>(self.local(client_name), read_total{}, common::local_timeout);
     return found ? response::ok(std::to_string(found->total)) : response::unknown("timeout");
 }
 
@@ -246,12 +245,9 @@ std::optional<finding> is_enough(const evidence& trial) {
     const bool apart = !trial.trace.notes<neighbour_lost>().empty();
     const std::uint64_t groups = apart ? std::max<std::uint64_t>(trial.nodes.size() / 2, 1) : 1;
     const std::uint64_t paid = groups * trial.settings.number("threshold");
-    const auto& events = trial.trace.events();
-    const auto starts =
-        trial.nodes.size() + static_cast<std::size_t>(std::count_if(
-                                 events.begin(), events.end(), [](const traced_event& each) {
-                                     return each.kind == event_kind::crash;
-                                 }));
+    const auto crashes =
+        std::ranges::count(trial.trace.events(), event_kind::crash, &traced_event::kind);
+    const std::size_t starts = trial.nodes.size() + static_cast<std::size_t>(crashes);
     if (times <= paid + starts) return std::nullopt;
     return finding{"shown too often", std::to_string(times) + " times, where " +
                                           std::to_string(paid) + " were paid for, and " +

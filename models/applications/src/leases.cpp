@@ -3,9 +3,9 @@
 #include <map>
 
 #include <partita/runtime/node.hpp>
-#include <partita/text/number.hpp>
 
 #include "common/planted.hpp"
+#include "common/replicas.hpp"
 
 namespace partita::leases {
 namespace {
@@ -45,9 +45,7 @@ constexpr duration lease_time = seconds(2);
 constexpr duration work_time = milliseconds(1500);
 constexpr duration patience = seconds(10);
 
-struct ask {
-    bool operator==(const ask&) const = default;
-};
+struct ask {};
 PARTITA_MESSAGE(ask)
 struct lease {
     std::uint64_t number = 0;  ///< 0: another client holds the lock
@@ -77,11 +75,8 @@ struct written {
 };
 PARTITA_MESSAGE(written, done)
 
-std::uint64_t kept(context& self, std::string_view key) {
-    return parse_number(self.storage().value_of(std::string(key)).value_or("0")).value_or(0);
-}
 void keep(context& self, std::string_view key, std::uint64_t number) {
-    self.storage().put(std::string(key), std::to_string(number));
+    self.storage().put(key, std::to_string(number));
     self.storage().sync();
 }
 
@@ -92,7 +87,7 @@ class locker {
     explicit locker(bug mistake) : bug_(mistake) {}
 
     void on_start(context& self) {
-        if (bug_ != "forgets-number") last_ = kept(self, "lease");
+        if (bug_ != "forgets-number") last_ = common::load_number(self.storage(), "lease");
         // A lease from the previous incarnation may still be valid.
         if (last_ != 0) until_ = self.now() + lease_time;
     }
@@ -122,7 +117,7 @@ class guarded_store {
 
     void on_message(context& self, const read_number& request) {
         if (bug_ != "late-fence" && !admit(self, request.lease)) return;
-        self.reply(self.caller(), number_is{kept(self, "number")});
+        self.reply(self.caller(), number_is{common::load_number(self.storage(), "number")});
     }
     void on_message(context& self, const write_number& request) {
         const bool done = admit(self, request.lease);
@@ -134,7 +129,7 @@ class guarded_store {
     /// Returns true unless the store has seen a newer lease.
     bool admit(context& self, std::uint64_t number) {
         if (bug_ == "no-fence" || bug_ == "trusts-clock") return true;
-        const std::uint64_t newest = kept(self, "newest");
+        const std::uint64_t newest = common::load_number(self.storage(), "newest");
         if (number > newest) keep(self, "newest", number);
         return number >= newest;
     }

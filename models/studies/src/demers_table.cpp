@@ -3,7 +3,6 @@
 // states this for pull, and its numbers imply it for push).
 
 #include <algorithm>
-#include <array>
 #include <cstdio>
 #include <limits>
 #include <string>
@@ -56,7 +55,6 @@ struct spreading {
     std::size_t sent = 0;
     std::size_t arrived = 0;
     std::int64_t last = 0;  ///< the cycle in which the last node learned it
-    double sum = 0;         ///< of the cycles in which nodes learned it
 };
 
 class monger {
@@ -129,7 +127,6 @@ class monger {
         ++all_->knowing;
         ++all_->infective;
         all_->last = std::max(all_->last, learned_);
-        all_->sum += static_cast<double>(learned_);
         if (!goes_on()) wait_for_next(self);
     }
     /// All pulls in one cycle count as one contact (footnote to table 3).
@@ -273,16 +270,18 @@ constinit const published_table rumours_blind_table{
                       {5, 0.008, 0.4, 4.9, 32, 1.5}});
     }};
 
-constinit const published_table rumours_pull_table{.name = "rumours-pull",
-                                                   .about = "the same: pull, feedback, counter",
-                                                   .source = "Demers et al., PODC 1987, table 3",
-                                                   .make = [](const study_options& options) {
-                                                       make_rumours(
-                                                           options, variant::pull_feedback_counter,
-                                                           {{1, 3.1e-2, 0.08, 2.7, 17.6, 0.5},
-                                                            {2, 5.8e-4, 0.3, 4.5, 15.4, 0.5},
-                                                            {3, 4.0e-6, 11.5, 6.1, 14.0, 0.5}});
-                                                   }};
+constinit const published_table rumours_pull_table{
+    .name = "rumours-pull",
+    .about = "the same: pull, feedback, counter",
+    .source = "Demers et al., PODC 1987, table 3",
+    .make =
+        [](const study_options& options) {
+            make_rumours(options, variant::pull_feedback_counter,
+                         {{1, 3.1e-2, 0.08, 2.7, 17.6, 0.5},
+                          {2, 5.8e-4, 0.3, 4.5, 15.4, 0.5},
+                          {3, 4.0e-6, 11.5, 6.1, 14.0, 0.5}});
+        },
+};
 
 constinit const published_table anti_entropy_table{
     .name = "anti-entropy",

@@ -2,8 +2,8 @@
 // random members of its view, without failure detection.
 
 #include <algorithm>
-#include <array>
 #include <cmath>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -27,9 +27,8 @@ std::vector<double> shares(overlay_study& study, const view_graph& views, std::s
 }
 
 double mean_of(const std::vector<double>& numbers) {
-    double sum = 0;
-    for (const double each : numbers) sum += each;
-    return sum / static_cast<double>(numbers.size());
+    return std::accumulate(numbers.begin(), numbers.end(), 0.0) /
+           static_cast<double>(numbers.size());
 }
 
 struct fanout_line {

@@ -10,15 +10,10 @@ namespace {
 
 /// Marks a random `share` of the nodes.
 std::vector<bool> chosen(std::size_t all, double share, random_source& random) {
-    std::vector<bool> down(all, false);
-    std::fill_n(down.begin(), static_cast<std::size_t>(share * static_cast<double>(all)), true);
-    for (std::size_t left = all; left > 1; --left) {
-        const std::size_t other = random.below(left);
-        const bool one = down[left - 1];
-        down[left - 1] = down[other];
-        down[other] = one;
-    }
-    return down;
+    std::vector<char> down(all, 0);
+    std::fill_n(down.begin(), static_cast<std::size_t>(share * static_cast<double>(all)), 1);
+    random.shuffle(down);
+    return {down.begin(), down.end()};
 }
 
 /// Measures a flood before failures are detected: it reaches the component of its source. A random

@@ -163,9 +163,8 @@ void overlay_study::join_up_to(std::size_t nodes, contact mode, duration pause) 
 }
 
 std::size_t overlay_study::up() {
-    return static_cast<std::size_t>(
-        std::count_if(names_.begin(), names_.end(),
-                      [this](node_id each) { return world_.find(each) != nullptr; }));
+    return static_cast<std::size_t>(std::ranges::count_if(
+        names_, [this](node_id each) { return world_.find(each) != nullptr; }));
 }
 
 std::vector<bool> overlay_study::gone() {

@@ -4,9 +4,6 @@
 #include <cmath>
 #include <string>
 
-#include <partita/runtime/membership_strategy.hpp>
-#include <partita/runtime/node.hpp>
-
 #include "tables.hpp"
 
 namespace partita {
@@ -23,19 +20,10 @@ double spread_of(const std::vector<std::size_t>& numbers) {
     return std::sqrt(squares / count - sum / count * sum / count);
 }
 
-/// Returns the share of view entries that refer to crashed nodes.
-double dead_share(overlay_study& study) {
-    std::size_t all = 0;
-    std::size_t dead = 0;
-    for (const node_id each : study.names()) {
-        node* const member = study.nodes().find(each);
-        if (member == nullptr) continue;
-        for (const peer_address& other : member->overlay().strategy()->known()) {
-            ++all;
-            dead += study.nodes().find(other.id) == nullptr ? 1 : 0;
-        }
-    }
-    return static_cast<double>(dead) / static_cast<double>(all);
+/// Returns true if any view contains a crashed node.
+bool has_dead_entries(overlay_study& study) {
+    const view_graph views = study.known();
+    return views.without(study.gone()).edges() < views.edges();
 }
 
 std::size_t cycles_until_clean(const study_options& options, const std::string& text) {
@@ -45,7 +33,7 @@ std::size_t cycles_until_clean(const study_options& options, const std::string& 
     study.run(50);
     study.crash(0.5);
     std::size_t cycles = 0;
-    while (cycles < limit && dead_share(study) > 0) {
+    while (cycles < limit && has_dead_entries(study)) {
         study.run(1);
         ++cycles;
     }

@@ -13,9 +13,6 @@
 namespace partita {
 namespace {
 
-/// Assumes symmetric links.
-std::size_t links_of(overlay_study& study) { return study.views().edges() / 2; }
-
 /// Sums over several broadcasts.
 struct averages {
     double count = 0;
@@ -31,16 +28,6 @@ struct averages {
     }
 };
 
-/// Broadcasts once per cycle from a random node.
-averages by_many(overlay_study& study, std::size_t broadcasts) {
-    averages sum;
-    for (std::size_t left = broadcasts; left > 0; --left) {
-        study.run(1);
-        sum.add(study.broadcast(), study.up());
-    }
-    return sum;
-}
-
 /// The first broadcast floods and builds the tree. Message counts follow from the numbers of links
 /// (E) and nodes (N), so they must match exactly.
 void add_single_sender(const study_options& options, overlay_study& study) {
@@ -52,7 +39,7 @@ void add_single_sender(const study_options& options, overlay_study& study) {
     };
     constexpr view_graph::place root = 0;
     const std::size_t tree = study.up() - 1;
-    const std::size_t spare = links_of(study) - tree;
+    const std::size_t spare = study.views().edges() / 2 - tree;  // links are symmetric
     const auto first = study.broadcast(root);
     exactly("first broadcast: 2E - (N - 1) messages", "39,984", tree + 2 * spare, first.messages);
     exactly("  2 (E - N + 1) prunes", "", 2 * spare, first.refused);
@@ -71,7 +58,12 @@ void make_costs(const study_options& options) {
     study.join_all();
     study.run(warm_up);
     add_single_sender(options, study);
-    const averages many = by_many(study, broadcasts);
+    // Broadcast once per cycle from a random node.
+    averages many;
+    for (std::size_t left = broadcasts; left > 0; --left) {
+        study.run(1);
+        many.add(study.broadcast(), study.up());
+    }
     options.add("any sender: delivered, %", "100", 100, 100, 100 * many.delivered / many.count, 3);
     options.add("  redundant messages a delivery", "0", 0, 0.01, many.redundancy / many.count, 4);
     options.add("  hops to the last", "50 to 75", 12, 20, many.hops / many.count, 1);

@@ -47,8 +47,8 @@ std::vector<std::size_t> view_graph::in_degrees() const {
 }
 
 double view_graph::share_with_degree(std::size_t degree) const {
-    const auto count = std::count_if(views_.begin(), views_.end(),
-                                     [&](const auto& each) { return each.size() == degree; });
+    const auto count =
+        std::ranges::count_if(views_, [&](const auto& each) { return each.size() == degree; });
     return static_cast<double>(count) / static_cast<double>(size());
 }
 

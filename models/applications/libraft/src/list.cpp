@@ -291,7 +291,7 @@ bool is_old_committed(const evidence& trial) {
     for (const auto& each : trial.trace.notes<accepted>())
         since[each.value.value] = each.value.term;
     const auto all = trial.trace.notes<applied>();
-    return std::any_of(all.begin(), all.end(), [&](const auto& each) {
+    return std::ranges::any_of(all, [&](const auto& each) {
         return each.value.leads && each.value.term > since[each.value.value];
     });
 }

@@ -195,8 +195,7 @@ class port : public foreign_actor {
     }
     int set_vote(raft_id vote) {
         ballot_.vote = vote;
-        self().storage().put("ballot", common::to_bytes(ballot_));
-        self().storage().sync();
+        common::save(self().storage(), "ballot", ballot_);
         return 0;
     }
     int append(raft_io_append* request, const raft_entry* entries, unsigned count,

@@ -5,70 +5,26 @@
 #include <set>
 #include <utility>
 
-#include <partita/runtime/node.hpp>
-#include <partita/runtime/overlay.hpp>
-#include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 
 #include "../common/clients.hpp"
 #include "../common/notes.hpp"
-#include "tree_keeper.hpp"
+#include "bugs.hpp"
+#include "messages.hpp"
 
 namespace partita::broadcast {
 namespace {
 
-/// Delegates broadcasts to the runtime.
-class speaker {
-   public:
-    using accepts = messages<client_broadcast, client_read, value, node_up, node_down>;
-    explicit speaker(node& home) : home_(&home), delivered_(home.incarnation()) {}
-
-    void on_start(context& self) { self.monitor_nodes(); }
-    void on_message(context& self, const client_broadcast& request) {
-        const bool to_each = home_->overlay().knows_all();
-        self.broadcast(
-            delivered_.make(self, request.text, to_each ? self.members() : std::vector<node_id>()),
-            {.reliable = true});
-        self.reply(self.caller(), client_done{});
-    }
-    void on_message(context& self, const client_read&) {
-        self.reply(self.caller(), client_values{delivered_.texts()});
-    }
-    void on_message(context& self, const value& message) {
-        delivered_.add(self, message, self.sender().node);
-    }
-    void on_message(context& self, const node_up& up) { self.note(link_changed{up.node, true}); }
-    void on_message(context& self, const node_down& down) {
-        self.note(link_changed{down.node, false});
-    }
-
-   private:
-    node* home_;  // its overlay may change
-    deliveries delivered_;
-};
-
-void start(node& here, const settings& settings) {
-    if (settings.is("by", "runtime")) {
-        here.spawn<speaker>(speaker_name, here);
-    } else {
-        here.spawn<tree_keeper>(speaker_name, bug(settings), here.incarnation());
-    }
-}
-
 // ---- client commands ---------------------------------------------------------------------------
 
-/// The local node replies immediately unless it is paused or down.
-constexpr duration patience = std::chrono::seconds(20);
-
 response run_broadcast(fiber_context& self, const command& request) {
-    return common::ok_or_timeout(self.call<client_done>(self.local(speaker_name),
-                                                        client_broadcast{request.arguments[0]},
-                                                        patience)
-                                     .has_value());
+    return common::ok_or_timeout(self.call<client_done>(
+        self.local(speaker_name), client_broadcast{request.arguments[0]}, common::local_timeout));
 }
 
 response run_delivered(fiber_context& self, const command&) {
-    const auto found = self.call<client_values>(self.local(speaker_name), client_read{}, patience);
+    const auto found =
+        self.call<client_values>(self.local(speaker_name), client_read{}, common::local_timeout);
     return found ? response::ok("{" + joined(found->values, " ") + "}")
                  : response::unknown("timeout");
 }
@@ -150,10 +106,9 @@ struct last_notes {
         std::set<node_id> reached{first};
         std::vector<node_id> left{first};
         while (!left.empty()) {
-            const auto found = links.find(left.back());
+            const node_id next = left.back();
             left.pop_back();
-            if (found == links.end()) continue;
-            for (const node_id each : found->second) {
+            for (const node_id each : common::at_or_default(links, next)) {
                 if (reached.insert(each).second) left.push_back(each);
             }
         }
@@ -179,9 +134,7 @@ std::optional<finding> all_deliver(const evidence& trial) {
             if (to_each ? witness != each.what.id.root : !has(witness)) continue;
             const std::set<node_id> near = notes.around(witness);
             for (const node_id other : each.since) {
-                const auto& targets = each.what.known;
-                const bool is_meant =
-                    !to_each || std::find(targets.begin(), targets.end(), other) != targets.end();
+                const bool is_meant = !to_each || common::contains(each.what.known, other);
                 if (!is_meant || !near.contains(other) || has(other)) continue;
                 return finding{"not delivered by all", witness.name() + " has " + each.what.text +
                                                            ", and " + other.name() +
@@ -284,7 +237,7 @@ application to_all() {
         .nodes({.least = 2, .most = 1'000, .usual = 3})
         .option({"by", "runtime", "who keeps the trees", {"runtime", "actor"}})
         .option(bug::option())
-        .on_start(start)
+        .on_start(start_node)
         .model(common::used_values{})
         .command(common::with_new_value(0, {.usage = "broadcast VALUE",
                                             .about = "every node delivers VALUE",

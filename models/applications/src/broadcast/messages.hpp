@@ -9,6 +9,7 @@
 
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/plumtree.hpp>
+#include <partita/trials/application.hpp>
 
 namespace partita::broadcast {
 
@@ -86,29 +87,7 @@ struct asks {
 };
 PARTITA_MESSAGE(asks, whom)
 
-// ---- shared by both implementations ------------------------------------------------------------
-
-/// Records the values delivered in one incarnation and assigns broadcast ids.
-class deliveries {
-   public:
-    /// The upper 32 bits hold the incarnation, so ids are never reused.
-    explicit deliveries(std::uint64_t incarnation) : last_(incarnation << 32) {}
-
-    value make(context& self, const std::string& text, const std::vector<node_id>& targets) {
-        value result{.id = {self.node(), ++last_}, .text = text};
-        self.note(value_made{result.id, text, targets});
-        add(self, result, self.node());
-        return result;
-    }
-    void add(context& self, const value& message, node_id sender) {
-        texts_.push_back(message.text);
-        self.note(value_delivered{message.id, message.text, sender});
-    }
-    [[nodiscard]] const std::vector<std::string>& texts() const { return texts_; }
-
-   private:
-    std::uint64_t last_;
-    std::vector<std::string> texts_;
-};
+/// Spawns the broadcasting actor that the parameter `by` selects.
+void start_node(node&, const settings&);
 
 }  // namespace partita::broadcast

@@ -1,6 +1,7 @@
 #include <partita/applications/causal_broadcast.hpp>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <partita/runtime/node.hpp>
@@ -8,30 +9,206 @@
 #include <partita/text/list.hpp>
 
 #include "../common/clients.hpp"
+#include "../common/members.hpp"
 #include "../common/notes.hpp"
-#include "broadcaster.hpp"
+#include "causal_order.hpp"
 
 namespace partita::causal_broadcast {
 namespace {
 
+constexpr std::string_view broadcaster_name = "causal";
+
+/// Acknowledges all messages up to `clock`.
+struct delivered_so_far {
+    common::vector_clock clock;
+};
+PARTITA_MESSAGE(delivered_so_far, clock)
+
+// Between a client and its node.
+struct client_broadcast {
+    std::string value;
+    bool replies = false;  ///< wait for a message from another node
+};
+PARTITA_MESSAGE(client_broadcast, value, replies)
+struct client_read {};
+PARTITA_MESSAGE(client_read)
+struct client_done {};
+PARTITA_MESSAGE(client_done)
+struct client_values {
+    std::vector<std::string> values;
+};
+PARTITA_MESSAGE(client_values, values)
+
+// The retransmission timer.
+struct tell_again {};
+PARTITA_MESSAGE(tell_again)
+
+// Notes.
+struct message_made {
+    message_id id;
+    std::string value;
+};
+PARTITA_MESSAGE(message_made, id, value)
+struct message_delivered {
+    message_id id;
+    std::string value;
+};
+PARTITA_MESSAGE(message_delivered, id, value)
+struct node_started {};
+PARTITA_MESSAGE(node_started)
+
+// ---- the actor ---------------------------------------------------------------------------------
+
+std::string key_of(std::size_t position) { return "causal/" + std::to_string(position); }
+
+/// Broadcasts for local clients, delivers in causal order, and forwards delivered messages to peers
+/// that lack them. A delivery is synced before it is announced.
+class broadcaster {
+    struct waiting_reply {
+        caller client;
+        std::string value;
+    };
+
+   public:
+    using accepts = messages<client_broadcast, client_read, text, delivered_so_far, tell_again,
+                             common::others_are>;
+
+    broadcaster(bug planted, std::uint64_t incarnation, std::vector<node_id> others)
+        : planted_(planted),
+          incarnation_(incarnation),
+          others_(std::move(others)),
+          order_(planted) {}
+
+    void on_start(context& self) {
+        while (auto message =
+                   common::kept_at<text>(self.storage(), key_of(delivered_.size() + 1))) {
+            if (planted_ != "clock-forgotten") order_.deliver(*message);
+            delivered_.push_back(std::move(*message));
+        }
+        self.note(node_started{});
+        arm_if_pending(self);
+    }
+
+    void deliver(context& self, const text& message) {
+        delivered_.push_back(message);
+        common::save(self.storage(), key_of(delivered_.size()), message);
+        self.note(message_delivered{message.id, message.value});
+        unanswered_ = message.from != self.node();
+        timer_.hurry();
+    }
+
+    void broadcast(context& self, const std::string& value) {
+        const text message{self.node(),
+                           order_.next(self.node()),
+                           value,
+                           {self.node(), incarnation_, ++broadcasts_}};
+        self.note(message_made{message.id, value});
+        order_.deliver(message);
+        deliver(self, message);
+        self.send_peers(others_, message);
+    }
+
+    void on_message(context& self, const client_broadcast& request) {
+        if (request.replies && !unanswered_) {
+            replies_.push_back({self.caller(), request.value});
+            return;
+        }
+        broadcast(self, request.value);
+        self.reply(self.caller(), client_done{});
+        arm_if_pending(self);
+    }
+
+    void answer_waiting(context& self) {
+        if (!unanswered_ || replies_.empty()) return;
+        const waiting_reply first = replies_.front();
+        replies_.erase(replies_.begin());
+        broadcast(self, first.value);
+        self.reply(first.client, client_done{});
+    }
+
+    void on_message(context& self, const client_read&) {
+        client_values all;
+        for (const text& each : delivered_) all.values.push_back(each.value);
+        self.reply(self.caller(), all);
+    }
+
+    void on_message(context& self, const text& message) {
+        std::uint64_t& count = peer_clocks_[self.sender().node][message.from];
+        count = std::max(count, message.number());
+        order_.receive(message);
+        while (const auto due = order_.take()) {
+            deliver(self, *due);
+            answer_waiting(self);
+        }
+        self.send(self.sender(), delivered_so_far{order_.clock()});
+        arm_if_pending(self);
+    }
+
+    void on_message(context& self, const delivered_so_far& ack) {
+        common::join(peer_clocks_[self.sender().node], ack.clock);
+        arm_if_pending(self);
+    }
+
+    /// Returns the messages that `peer` is not known to have delivered, in causal order.
+    [[nodiscard]] std::vector<text> lacking(node_id peer) const {
+        const auto& clock = common::at_or_default(peer_clocks_, peer);
+        std::vector<text> all = delivered_;
+        std::erase_if(all, [&](const text& each) {
+            return each.number() <= common::count_of(clock, each.from);
+        });
+        return all;
+    }
+
+    void arm_if_pending(context& self) {
+        if (timer_.armed()) return;
+        for (const node_id each : others_) {
+            if (!lacking(each).empty()) return timer_.arm(self);
+        }
+    }
+
+    void on_message(context& self, const tell_again&) {
+        if (planted_ != "told-once") timer_.fired();
+        for (const node_id each : others_) {
+            for (const text& message : lacking(each)) self.send(self.peer(each), message);
+        }
+        arm_if_pending(self);
+    }
+
+    /// Received only with dynamic membership.
+    void on_message(context& self, const common::others_are& peers) {
+        others_ = peers.near;
+        for (const node_id each : peers.fresh) peer_clocks_.erase(each);
+        if (!peers.fresh.empty()) timer_.arm_soon(self);
+    }
+
+   private:
+    bug planted_;
+    std::uint64_t incarnation_;
+    std::vector<node_id> others_;
+    std::uint64_t broadcasts_ = 0;  // in this incarnation
+    causal_order order_;
+    std::vector<text> delivered_;                          // in this order; all on disk
+    std::map<node_id, common::vector_clock> peer_clocks_;  // last known
+    bool unanswered_ = false;  // the last delivered message came from another node
+    std::vector<waiting_reply> replies_;
+    common::slowing_timer<tell_again> timer_{std::chrono::milliseconds(500)};
+};
+
 // ---- client commands ---------------------------------------------------------------------------
 
-/// The local node replies immediately unless it is paused or down.
-constexpr duration patience = std::chrono::seconds(20);
 /// How long a reply waits for something to answer.
 constexpr duration reply_patience = std::chrono::seconds(3);
 
 response run_broadcast(fiber_context& self, const command& request) {
     const bool replies = request.name == "reply";
     const client_broadcast message{request.arguments[0], replies};
-    return common::ok_or_timeout(self.call<client_done>(self.local(broadcaster_name), message,
-                                                        replies ? reply_patience : patience)
-                                     .has_value());
+    return common::ok_or_timeout(self.call<client_done>(
+        self.local(broadcaster_name), message, replies ? reply_patience : common::local_timeout));
 }
 
 response run_read(fiber_context& self, const command&) {
-    const auto found =
-        self.call<client_values>(self.local(broadcaster_name), client_read{}, patience);
+    const auto found = self.call<client_values>(self.local(broadcaster_name), client_read{},
+                                                common::local_timeout);
     return found ? response::ok("{" + joined(found->values, " ") + "}")
                  : response::unknown("timeout");
 }
@@ -40,102 +217,82 @@ response run_read(fiber_context& self, const command&) {
 
 using ids = std::set<message_id>;
 
-/// One delivery, with what the node had delivered before it, and what happened before the message.
-struct delivery {
-    node_id at;
-    message_delivered what;
-    const ids& before;
-    const ids& past;
-};
+/// The broadcasts and deliveries of a trial up to some event.
+struct delivery_log {
+    std::set<node_id> up;
+    std::map<message_id, std::string> values;
+    std::map<node_id, ids> delivered;
 
-/// Derives happens-before from the notes of a trial, without using the protocol's clocks. All that
-/// a node has delivered or broadcast precedes its later broadcasts.
-class happens_before {
-   public:
-    using visit = std::function<std::optional<finding>(const delivery&)>;
-
-    explicit happens_before(const trace& trace) : trace_(trace) {}
-
-    std::optional<finding> check(const visit& each_delivery) {
-        for (const traced_event& each : trace_.events()) {
-            if (each.kind == event_kind::crash) up_.erase(each.node);
-            if (common::note_in<node_started>(trace_, each)) up_.insert(each.node);
-            if (const auto note = common::note_in<message_made>(trace_, each)) {
-                past_[note->id] = node_past_[each.node];
-                values_[note->id] = note->value;
-            }
-            const auto message = common::note_in<message_delivered>(trace_, each);
-            if (!message) continue;
-            const ids& past = past_[message->id];
-            if (auto violation = each_delivery({each.node, *message, delivered_[each.node], past}))
-                return violation;
-            node_past_[each.node].insert(past.begin(), past.end());
-            node_past_[each.node].insert(message->id);
-            delivered_[each.node].insert(message->id);
-        }
-        return std::nullopt;
+    void add(const trace& trace, const traced_event& event) {
+        if (event.kind == event_kind::crash) up.erase(event.node);
+        if (common::note_in<node_started>(trace, event)) up.insert(event.node);
+        if (const auto note = common::note_in<message_made>(trace, event))
+            values[note->id] = note->value;
+        if (const auto note = common::note_in<message_delivered>(trace, event))
+            delivered[event.node].insert(note->id);
     }
-    [[nodiscard]] const std::set<node_id>& up() const { return up_; }
-    [[nodiscard]] const ids& delivered(node_id node) { return delivered_[node]; }
-    [[nodiscard]] const std::map<message_id, std::string>& values() const { return values_; }
     [[nodiscard]] std::string value_of(const message_id& id) const {
-        const auto found = values_.find(id);
-        return found == values_.end() ? "what nobody sent" : found->second;
+        return values.contains(id) ? values.at(id) : "what nobody sent";
     }
-
-   private:
-    const trace& trace_;
-    std::set<node_id> up_;
-    std::map<message_id, ids> past_;
-    std::map<message_id, std::string> values_;
-    std::map<node_id, ids> node_past_;  // the causal past of each node
-    std::map<node_id, ids> delivered_;
 };
 
+delivery_log final_log(const trace& trace) {
+    delivery_log log;
+    for (const traced_event& each : trace.events()) log.add(trace, each);
+    return log;
+}
+
+/// Does not use the protocol's clocks: all that a node has delivered precedes its later broadcasts.
+/// Up to the first violation, that includes all indirect predecessors.
 std::optional<finding> delivers_in_causal_order(const evidence& trial) {
-    happens_before order(trial.trace);
-    return order.check([&](const delivery& delivery) -> std::optional<finding> {
-        for (const message_id& each : delivery.past) {
-            if (delivery.before.contains(each)) continue;
-            return finding{"delivered before its cause",
-                           delivery.at.name() + " delivered " + delivery.what.value + " before " +
-                               order.value_of(each) + ", which came before it at " +
-                               delivery.what.id.node.name()};
+    delivery_log log;
+    std::map<message_id, ids> past;
+    for (const traced_event& event : trial.trace.events()) {
+        if (const auto note = common::note_in<message_made>(trial.trace, event))
+            past[note->id] = log.delivered[event.node];
+        if (const auto note = common::note_in<message_delivered>(trial.trace, event)) {
+            for (const message_id& cause : past[note->id]) {
+                if (log.delivered[event.node].contains(cause)) continue;
+                return finding{"delivered before its cause",
+                               event.node.name() + " delivered " + note->value + " before " +
+                                   log.value_of(cause) + ", which came before it at " +
+                                   note->id.node.name()};
+            }
         }
-        return std::nullopt;
-    });
+        log.add(trial.trace, event);
+    }
+    return std::nullopt;
 }
 
 std::optional<finding> delivers_once(const evidence& trial) {
-    happens_before order(trial.trace);
-    return order.check([](const delivery& delivery) -> std::optional<finding> {
-        if (!delivery.before.contains(delivery.what.id)) return std::nullopt;
-        return finding{"delivered twice",
-                       delivery.at.name() + " delivered " + delivery.what.value + " twice"};
-    });
+    std::map<node_id, ids> delivered;
+    for (const auto& [node, time, note] : trial.trace.notes<message_delivered>()) {
+        if (delivered[node].insert(note.id).second) continue;
+        return finding{"delivered twice", node.name() + " delivered " + note.value + " twice"};
+    }
+    return std::nullopt;
 }
 
 std::optional<finding> delivers_what_was_made(const evidence& trial) {
-    happens_before order(trial.trace);
-    return order.check([&](const delivery& delivery) -> std::optional<finding> {
-        const auto entry = order.values().find(delivery.what.id);
-        if (entry != order.values().end() && entry->second == delivery.what.value)
-            return std::nullopt;
-        return finding{
-            "delivered what nobody sent",
-            delivery.at.name() + " delivered " + delivery.what.value + ", which nobody broadcast"};
-    });
+    delivery_log log;
+    for (const traced_event& event : trial.trace.events()) {
+        log.add(trial.trace, event);
+        const auto note = common::note_in<message_delivered>(trial.trace, event);
+        if (!note || (log.values.contains(note->id) && log.values[note->id] == note->value))
+            continue;
+        return finding{"delivered what nobody sent", event.node.name() + " delivered " +
+                                                         note->value + ", which nobody broadcast"};
+    }
+    return std::nullopt;
 }
 
 std::optional<finding> all_deliver_the_same(const evidence& trial) {
-    happens_before order(trial.trace);
-    (void)order.check([](const delivery&) { return std::nullopt; });
-    for (const auto& each : order.values()) {
-        const auto has = [&](node_id node) { return order.delivered(node).contains(each.first); };
-        const auto witness = std::find_if(order.up().begin(), order.up().end(), has);
-        if (witness == order.up().end()) continue;
-        const auto laggard = std::find_if_not(order.up().begin(), order.up().end(), has);
-        if (laggard == order.up().end()) continue;
+    delivery_log log = final_log(trial.trace);
+    for (const auto& each : log.values) {
+        const auto has = [&](node_id node) { return log.delivered[node].contains(each.first); };
+        const auto witness = std::ranges::find_if(log.up, has);
+        const auto laggard = std::ranges::find_if_not(log.up, has);
+        if (witness == log.up.end() || laggard == log.up.end()) continue;
         return finding{"not delivered by all", witness->name() + " delivered " + each.second +
                                                    ", and " + laggard->name() + " never did"};
     }
@@ -143,18 +300,15 @@ std::optional<finding> all_deliver_the_same(const evidence& trial) {
 }
 
 std::optional<finding> keeps_what_it_acknowledged(const evidence& trial) {
-    happens_before order(trial.trace);
-    (void)order.check([](const delivery&) { return std::nullopt; });
+    delivery_log log = final_log(trial.trace);
     for (const operation& each : trial.history) {
         const bool sends = each.command.name == "broadcast" || each.command.name == "reply";
         const node_id sender(each.command.node);
-        if (!sends || each.response.kind != response_kind::ok || !order.up().contains(sender))
-            continue;
-        const ids& deliveries = order.delivered(sender);
+        if (!sends || each.response.kind != response_kind::ok || !log.up.contains(sender)) continue;
         const auto matches = [&](const message_id& id) {
-            return order.value_of(id) == each.command.arguments[0];
+            return log.value_of(id) == each.command.arguments[0];
         };
-        if (std::any_of(deliveries.begin(), deliveries.end(), matches)) continue;
+        if (std::ranges::any_of(log.delivered[sender], matches)) continue;
         return finding{"acknowledged message lost",
                        "'" + to_text(each.command) + "' was acknowledged, and never delivered"};
     }
@@ -162,11 +316,10 @@ std::optional<finding> keeps_what_it_acknowledged(const evidence& trial) {
 }
 
 void start_node(node& here, const settings& settings) {
-    const bool follows = common::follows_overlay(settings);
     std::vector<node_id> others;
-    if (!follows) others = common::others_of(here.id(), settings);
+    if (!common::follows_overlay(settings)) others = common::others_of(here.id(), settings);
     here.spawn<broadcaster>(broadcaster_name, bug(settings), here.incarnation(), others);
-    if (follows) here.spawn<common::member_watch>("", here, broadcaster_name);
+    common::watch_members(here, settings, broadcaster_name);
 }
 
 }  // namespace

@@ -81,15 +81,13 @@ std::optional<finding> no_reversal(const evidence& trial) {
 
 std::optional<finding> unanimity(const evidence& trial) {
     for (const auto& [key, by_node] : said_in(trial)) {
-        const auto commits = std::find_if(by_node.begin(), by_node.end(), [](const auto& each) {
-            const auto& decisions = each.second.decisions;
-            return std::any_of(decisions.begin(), decisions.end(),
-                               [](const auto& record) { return record.second; });
+        const auto commits = std::ranges::find_if(by_node, [](const auto& each) {
+            return std::ranges::any_of(each.second.decisions,
+                                       [](const auto& it) { return it.second; });
         });
         if (commits == by_node.end()) continue;
         for (const node_id node : trial.nodes) {
-            const auto found = by_node.find(node);
-            if (found == by_node.end() || found->second.vote != true)
+            if (common::at_or_default(by_node, node).vote != true)
                 return finding{"committed without everybody's yes",
                                commits->first.name() + " committed " + key.second + ", but " +
                                    node.name() + " did not vote yes"};
@@ -103,11 +101,10 @@ std::optional<finding> no_idle_abort(const evidence& trial) {
     for (const auto& [key, by_node] : said_in(trial)) {
         const node_id origin = key.first.coordinator;
         const auto entry = by_node.find(origin);
-        const bool crashed =
-            std::find(trial.crashed.begin(), trial.crashed.end(), origin) != trial.crashed.end();
-        const bool all = by_node.size() == trial.nodes.size() &&
-                         std::all_of(by_node.begin(), by_node.end(),
-                                     [](const auto& each) { return each.second.vote == true; });
+        const bool crashed = common::contains(trial.crashed, origin);
+        const bool all =
+            by_node.size() == trial.nodes.size() &&
+            std::ranges::all_of(by_node, [](const auto& each) { return each.second.vote == true; });
         if (crashed || !all || entry == by_node.end() || entry->second.decisions.empty()) continue;
         const auto& [time, committed] = entry->second.decisions.front();
         if (!committed && time < later(entry->second.voted_at, votes_time))
@@ -128,8 +125,7 @@ std::optional<finding> termination(const evidence& trial) {
                 return finding{"in doubt though all are up",
                                node.name() + " voted on " + key.second + " and never decided"};
             for (const node_id other : up) {
-                const auto found = by_node.find(other);
-                if (found == by_node.end() || !found->second.doubts())
+                if (!common::at_or_default(by_node, other).doubts())
                     return finding{"in doubt though another could tell",
                                    node.name() + " never decided on " + key.second + ", and " +
                                        other.name() + " is up and not in doubt"};
@@ -185,13 +181,6 @@ argument_generator a_value_and_votes() {
                          if (vote >= 9) arguments.push_back("no=n" + std::to_string(vote - 8));
                          return arguments;
                      });
-}
-
-void start_node(node& here, const settings& settings) {
-    const std::vector<node_id> all = nodes_of(settings);
-    here.spawn<committer>(
-        actor_name,
-        commit_options{bug(settings), settings.is("resend", "on"), {all.begin(), all.end()}});
 }
 
 }  // namespace

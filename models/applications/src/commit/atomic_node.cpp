@@ -1,14 +1,21 @@
 #include "atomic_node.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
-#include <partita/text/number.hpp>
+#include <partita/runtime/node.hpp>
 
 #include "../common/replicas.hpp"
 
 namespace partita::commit::atomic {
 namespace {
+
+struct commit_options {
+    bug planted;
+    bool resends = true;        ///< resend decisions until acknowledged
+    std::set<node_id> nodes{};  ///< participants; a restarted node has no members() yet
+};
 
 constexpr std::string_view number_key = "atomic-commit/number";
 constexpr std::string_view record_prefix = "atomic-commit/record/";
@@ -17,202 +24,228 @@ std::string record_key(const transaction& id) {
     return std::string(record_prefix) + id.coordinator.name() + "/" + std::to_string(id.number);
 }
 
+/// Coordinator of the transactions that begin on this node and participant of all, with one record
+/// for both: a coordinator takes part as well, and votes first.
+class committer {
+    struct collection {
+        caller client;
+        std::vector<node_id> yes;
+    };
+
+   public:
+    using accepts = messages<commit_all, vote_request, vote_cast, decision_order, decision_ack,
+                             decision_question, decision_answer, votes_due, acks_due, in_doubt>;
+
+    explicit committer(commit_options options) : options_(std::move(options)) {}
+
+    // ---- disk ----------------------------------------------------------------------------------
+
+    void on_start(context& self) {
+        last_number_ = common::load_number<std::uint32_t>(self.storage(), number_key);
+        for (const auto& [key, record] :
+             common::load_all<transaction_record>(self.storage(), record_prefix))
+            records_[record.id] = record;
+        for (auto& [id, record] : records_) recover(self, record);
+    }
+
+    /// An undecided coordinator may abort; one that has decided must announce the decision.
+    void recover(context& self, transaction_record& record) {
+        if (record.id.coordinator == self.node()) {
+            if (record.now == standing::prepared || has("hasty-recovery")) {
+                conclude(self, record, false);
+            } else {
+                announce(self, record);
+            }
+        } else if (record.now == standing::prepared) {
+            self.send_after(duration{0}, in_doubt{record.id});
+        }
+    }
+
+    void keep(context& self, const transaction_record& record, bool forced = true) {
+        self.storage().put(record_key(record.id), common::to_bytes(record));
+        if (forced) self.storage().sync();
+    }
+
+    static std::set<node_id> others(const context& self, const transaction_record& record) {
+        std::set<node_id> all = record.participants;
+        all.erase(self.node());
+        return all;
+    }
+
+    // ---- coordinator ---------------------------------------------------------------------------
+
+    void on_message(context& self, const commit_all& request) {
+        const transaction id{self.node(), ++last_number_};
+        if (!has("reused-number")) {
+            self.storage().put(number_key, std::to_string(last_number_));
+        }
+        const std::set<node_id>& all = options_.nodes;
+        collecting_[id] = {self.caller(), {}};
+        vote(self, {id, request.value, all, standing::prepared},
+             !request.against.contains(self.node()));
+        transaction_record& record = records_.at(id);
+        if (record.now == standing::aborted) {
+            self.reply(self.caller(), outcome_told{false});
+            return;
+        }
+        self.send_peers(others(self, record),
+                        vote_request{id, request.value, all, request.against});
+        self.send_after(votes_time, votes_due{id});
+    }
+
+    void on_message(context& self, const vote_cast& cast) {
+        transaction_record* const record = common::lookup(records_, cast.id);
+        const auto open = collecting_.find(cast.id);
+        if (record == nullptr || open == collecting_.end()) return;
+        if (record->now != standing::prepared && !has("late-vote")) return;
+        if (!cast.yes) return conclude(self, *record, false);
+        auto& yes = open->second.yes;
+        const node_id voter = self.sender().node;
+        if (!common::contains(yes, voter) || has("counted-votes")) {
+            yes.push_back(voter);
+        }
+        if (yes.size() + 1 >= record->participants.size()) conclude(self, *record, true);
+    }
+
+    void on_message(context& self, const votes_due& due) {
+        for (auto& [id, open] : collecting_) {
+            if (id != due.id && !has("shared-timer")) continue;
+            transaction_record& record = records_.at(id);
+            if (record.now != standing::prepared) continue;
+            const bool most = 2 * (open.yes.size() + 1) > record.participants.size();
+            conclude(self, record, most && has("majority-commits"));
+        }
+    }
+
+    /// Decides as coordinator, replies to the caller and announces the decision until acknowledged.
+    void conclude(context& self, transaction_record& record, bool commits) {
+        decide(self, record, commits);
+        if (const auto open = collecting_.find(record.id); open != collecting_.end()) {
+            self.reply(open->second.client, outcome_told{commits});
+        }
+        announce(self, record);
+    }
+
+    void announce(context& self, const transaction_record& record) {
+        const std::set<node_id> all = others(self, record);
+        self.send_peers(all,
+                        decision_order{record.id, record.value, record.now == standing::committed});
+        unacknowledged_[record.id] = all;
+        if (!options_.resends || std::exchange(resending_, true)) return;
+        self.send_after(acks_time, acks_due{});
+    }
+
+    void on_message(context& self, const decision_ack& ack) {
+        const auto found = unacknowledged_.find(ack.id);
+        if (found == unacknowledged_.end()) return;
+        found->second.erase(self.sender().node);
+        if (!found->second.empty()) return;
+        unacknowledged_.erase(found);
+        collecting_.erase(ack.id);
+    }
+
+    void on_message(context& self, const acks_due&) {
+        for (const auto& [id, missing] : unacknowledged_) {
+            const transaction_record& record = records_.at(id);
+            self.send_peers(missing,
+                            decision_order{id, record.value, record.now == standing::committed});
+        }
+        resending_ = !unacknowledged_.empty();
+        if (resending_) self.send_after(acks_time, acks_due{});
+    }
+
+    // ---- participant ---------------------------------------------------------------------------
+
+    void vote(context& self, transaction_record record, bool yes) {
+        const voted cast{record.id, record.value, yes};
+        transaction_record& entry = records_[record.id] = std::move(record);
+        const bool forgets = has("vote-in-memory") && entry.id.coordinator != self.node();
+        if (yes && !forgets) keep(self, entry);  // a crash before this means that it did not vote
+        self.note(cast);
+        if (!yes) decide(self, entry, false);
+    }
+
+    /// Requires: for a commit, all nodes voted yes; for an abort, no node can have committed.
+    void decide(context& self, transaction_record& record, bool commits) {
+        record.now = commits ? standing::committed : standing::aborted;
+        keep(self, record, !has("unforced-decision"));
+        self.note(decided{record.id, record.value, commits});
+    }
+
+    void on_message(context& self, const vote_request& request) {
+        if (const transaction_record* const record = common::lookup(records_, request.id)) {
+            if (record->now != standing::committed) {
+                self.send(self.sender(), vote_cast{request.id, record->now == standing::prepared});
+            }
+            return;
+        }
+        const bool yes = !request.against.contains(self.node());
+        vote(self, {request.id, request.value, request.participants, standing::prepared}, yes);
+        self.send(self.sender(), vote_cast{request.id, yes});
+        if (yes) self.send_after(doubt_time, in_doubt{request.id});
+    }
+
+    /// An unknown transaction can only be aborted, because this node has not voted.
+    void on_message(context& self, const decision_order& order) {
+        transaction_record* record = common::lookup(records_, order.id);
+        if (record == nullptr && !order.commits) {
+            record = &(records_[order.id] = {order.id, order.value, {}, standing::prepared});
+        }
+        if (record != nullptr && record->now == standing::prepared)
+            decide(self, *record, order.commits);
+        self.send(self.sender(), decision_ack{order.id});
+    }
+
+    void on_message(context& self, const in_doubt& due) {
+        transaction_record* const record = common::lookup(records_, due.id);
+        if (record == nullptr || record->now != standing::prepared) return;
+        if (has("impatient")) return decide(self, *record, false);
+        self.send_peers(others(self, *record), decision_question{due.id, record->value});
+        if (!has("one-question")) self.send_after(doubt_time, due);
+    }
+
+    /// A node that has not voted may abort unilaterally. A node in doubt does not reply.
+    void on_message(context& self, const decision_question& question) {
+        transaction_record* record = common::lookup(records_, question.id);
+        if (record == nullptr) {
+            if (has("waits-for-unknown")) return;
+            record =
+                &(records_[question.id] = {question.id, question.value, {}, standing::prepared});
+            decide(self, *record, false);
+        }
+        if (record->now == standing::prepared) return;
+        const bool commits = record->now == standing::committed;
+        if (commits || !has("forgotten-abort")) {
+            self.send(self.sender(), decision_answer{question.id, commits});
+        }
+    }
+
+    void on_message(context& self, const decision_answer& reply) {
+        transaction_record* const record = common::lookup(records_, reply.id);
+        if (record != nullptr && record->now == standing::prepared)
+            decide(self, *record, reply.commits);
+    }
+
+   private:
+    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
+
+    commit_options options_;
+    std::uint32_t last_number_ = 0;
+    std::map<transaction, transaction_record> records_;
+
+    // Coordinator state.
+    std::map<transaction, collection> collecting_;
+    std::map<transaction, std::set<node_id>> unacknowledged_;
+    bool resending_ = false;
+};
+
 }  // namespace
 
-// ---- disk --------------------------------------------------------------------------------------
-
-void committer::on_start(context& self) {
-    if (const auto text = self.storage().value_of(number_key)) {
-        last_number_ = parse_number<std::uint32_t>(*text).value_or(0);
-    }
-    for (const std::string& key : self.storage().keys()) {
-        if (!key.starts_with(record_prefix)) continue;
-        if (auto record = common::kept_at<transaction_record>(self.storage(), key)) {
-            records_[record->id] = std::move(*record);
-        }
-    }
-    for (auto& [id, record] : records_) recover(self, record);
-}
-
-/// An undecided coordinator may abort; one that has decided must announce the decision.
-void committer::recover(context& self, transaction_record& record) {
-    if (record.id.coordinator == self.node()) {
-        if (record.now == standing::prepared || has("hasty-recovery")) {
-            conclude(self, record, false);
-        } else {
-            announce(self, record);
-        }
-    } else if (record.now == standing::prepared) {
-        self.send_after(duration{0}, in_doubt{record.id});
-    }
-}
-
-void committer::keep(context& self, const transaction_record& record, bool forced) {
-    self.storage().put(record_key(record.id), common::to_bytes(record));
-    if (forced) self.storage().sync();
-}
-
-transaction_record* committer::find(const transaction& id) {
-    const auto found = records_.find(id);
-    return found == records_.end() ? nullptr : &found->second;
-}
-
-std::set<node_id> committer::others(const context& self, const transaction_record& record) {
-    std::set<node_id> all = record.participants;
-    all.erase(self.node());
-    return all;
-}
-
-// ---- coordinator -------------------------------------------------------------------------------
-
-void committer::on_message(context& self, const commit_all& request) {
-    const transaction id{self.node(), ++last_number_};
-    if (!has("reused-number")) {
-        self.storage().put(number_key, std::to_string(last_number_));
-    }
-    const std::set<node_id>& all = options_.nodes;
-    collecting_[id] = {self.caller(), {}};
-    vote(self, {id, request.value, all, standing::prepared},
-         !request.against.contains(self.node()));
-    transaction_record& record = records_.at(id);
-    if (record.now == standing::aborted) {
-        self.reply(self.caller(), outcome_told{false});
-        return;
-    }
-    self.send_peers(others(self, record), vote_request{id, request.value, all, request.against});
-    self.send_after(votes_time, votes_due{id});
-}
-
-void committer::on_message(context& self, const vote_cast& cast) {
-    transaction_record* const record = find(cast.id);
-    const auto open = collecting_.find(cast.id);
-    if (record == nullptr || open == collecting_.end()) return;
-    if (record->now != standing::prepared && !has("late-vote")) return;
-    if (!cast.yes) return conclude(self, *record, false);
-    auto& yes = open->second.yes;
-    const node_id voter = self.sender().node;
-    if (std::count(yes.begin(), yes.end(), voter) == 0 || has("counted-votes")) {
-        yes.push_back(voter);
-    }
-    if (yes.size() + 1 >= record->participants.size()) conclude(self, *record, true);
-}
-
-void committer::on_message(context& self, const votes_due& due) {
-    for (auto& [id, open] : collecting_) {
-        if (id != due.id && !has("shared-timer")) continue;
-        transaction_record& record = records_.at(id);
-        if (record.now != standing::prepared) continue;
-        const bool most = 2 * (open.yes.size() + 1) > record.participants.size();
-        conclude(self, record, most && has("majority-commits"));
-    }
-}
-
-/// Decides as coordinator, replies to the caller and announces the decision until acknowledged.
-void committer::conclude(context& self, transaction_record& record, bool commits) {
-    decide(self, record, commits);
-    if (const auto open = collecting_.find(record.id); open != collecting_.end()) {
-        self.reply(open->second.client, outcome_told{commits});
-    }
-    announce(self, record);
-}
-
-void committer::announce(context& self, const transaction_record& record) {
-    const std::set<node_id> all = others(self, record);
-    self.send_peers(all,
-                    decision_order{record.id, record.value, record.now == standing::committed});
-    unacknowledged_[record.id] = all;
-    if (!options_.resends || std::exchange(resending_, true)) return;
-    self.send_after(acks_time, acks_due{});
-}
-
-void committer::on_message(context& self, const decision_ack& ack) {
-    const auto found = unacknowledged_.find(ack.id);
-    if (found == unacknowledged_.end()) return;
-    found->second.erase(self.sender().node);
-    if (!found->second.empty()) return;
-    unacknowledged_.erase(found);
-    collecting_.erase(ack.id);
-}
-
-void committer::on_message(context& self, const acks_due&) {
-    for (const auto& [id, missing] : unacknowledged_) {
-        const transaction_record& record = records_.at(id);
-        self.send_peers(missing,
-                        decision_order{id, record.value, record.now == standing::committed});
-    }
-    resending_ = !unacknowledged_.empty();
-    if (resending_) self.send_after(acks_time, acks_due{});
-}
-
-// ---- participant -------------------------------------------------------------------------------
-
-void committer::vote(context& self, transaction_record record, bool yes) {
-    const voted cast{record.id, record.value, yes};
-    transaction_record& entry = records_[record.id] = std::move(record);
-    const bool forgets = has("vote-in-memory") && entry.id.coordinator != self.node();
-    if (yes && !forgets) keep(self, entry);  // a crash before this means that it did not vote
-    self.note(cast);
-    if (!yes) decide(self, entry, false);
-}
-
-/// Requires: for a commit, all nodes voted yes; for an abort, no node can have committed.
-void committer::decide(context& self, transaction_record& record, bool commits) {
-    record.now = commits ? standing::committed : standing::aborted;
-    keep(self, record, !has("unforced-decision"));
-    self.note(decided{record.id, record.value, commits});
-}
-
-void committer::on_message(context& self, const vote_request& request) {
-    if (const transaction_record* const record = find(request.id)) {
-        if (record->now != standing::committed) {
-            self.send(self.sender(), vote_cast{request.id, record->now == standing::prepared});
-        }
-        return;
-    }
-    const bool yes = !request.against.contains(self.node());
-    vote(self, {request.id, request.value, request.participants, standing::prepared}, yes);
-    self.send(self.sender(), vote_cast{request.id, yes});
-    if (yes) self.send_after(doubt_time, in_doubt{request.id});
-}
-
-/// An unknown transaction can only be aborted, because this node has not voted.
-void committer::on_message(context& self, const decision_order& order) {
-    transaction_record* record = find(order.id);
-    if (record == nullptr && !order.commits) {
-        record = &(records_[order.id] = {order.id, order.value, {}, standing::prepared});
-    }
-    if (record != nullptr && record->now == standing::prepared)
-        decide(self, *record, order.commits);
-    self.send(self.sender(), decision_ack{order.id});
-}
-
-void committer::on_message(context& self, const in_doubt& due) {
-    transaction_record* const record = find(due.id);
-    if (record == nullptr || record->now != standing::prepared) return;
-    if (has("impatient")) return decide(self, *record, false);
-    self.send_peers(others(self, *record), decision_question{due.id, record->value});
-    if (!has("one-question")) self.send_after(doubt_time, due);
-}
-
-/// A node that has not voted may abort unilaterally. A node in doubt does not reply.
-void committer::on_message(context& self, const decision_question& question) {
-    transaction_record* record = find(question.id);
-    if (record == nullptr) {
-        if (has("waits-for-unknown")) return;
-        record = &(records_[question.id] = {question.id, question.value, {}, standing::prepared});
-        decide(self, *record, false);
-    }
-    if (record->now == standing::prepared) return;
-    const bool commits = record->now == standing::committed;
-    if (commits || !has("forgotten-abort")) {
-        self.send(self.sender(), decision_answer{question.id, commits});
-    }
-}
-
-void committer::on_message(context& self, const decision_answer& reply) {
-    transaction_record* const record = find(reply.id);
-    if (record != nullptr && record->now == standing::prepared)
-        decide(self, *record, reply.commits);
+void start_node(node& here, const settings& settings) {
+    const std::vector<node_id> all = nodes_of(settings);
+    here.spawn<committer>(
+        actor_name,
+        commit_options{bug(settings), settings.is("resend", "on"), {all.begin(), all.end()}});
 }
 
 }  // namespace partita::commit::atomic

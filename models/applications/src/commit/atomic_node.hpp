@@ -1,16 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <set>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "bugs.hpp"
-#include "coordinator.hpp"
+#include "messages.hpp"
 
-/// The messages, notes and actor of atomic-commit.
+/// The messages and notes of atomic-commit.
 namespace partita::commit::atomic {
 
 enum class standing : std::uint8_t { prepared, aborted, committed };
@@ -99,66 +96,12 @@ PARTITA_MESSAGE(decided, id, value, committed)
 
 // ---- the actor ---------------------------------------------------------------------------------
 
-struct commit_options {
-    bug planted;
-    bool resends = true;        ///< resend decisions until acknowledged
-    std::set<node_id> nodes{};  ///< participants; a restarted node has no members() yet
-};
-
 inline constexpr std::string_view actor_name = "atomic-commit";
 inline constexpr std::chrono::seconds votes_time{1};
 inline constexpr std::chrono::seconds acks_time{1};
 inline constexpr std::chrono::seconds doubt_time{2};
 
-/// Coordinator of the transactions that begin on this node and participant of all, with one record
-/// for both: a coordinator takes part as well, and votes first.
-class committer {
-   public:
-    using accepts = messages<commit_all, vote_request, vote_cast, decision_order, decision_ack,
-                             decision_question, decision_answer, votes_due, acks_due, in_doubt>;
-
-    explicit committer(commit_options options) : options_(std::move(options)) {}
-
-    void on_start(context&);
-
-    // Coordinator.
-    void on_message(context&, const commit_all&);
-    void on_message(context&, const vote_cast&);
-    void on_message(context&, const votes_due&);
-    void on_message(context&, const decision_ack&);
-    void on_message(context&, const acks_due&);
-
-    // Participant.
-    void on_message(context&, const vote_request&);
-    void on_message(context&, const decision_order&);
-    void on_message(context&, const in_doubt&);
-    void on_message(context&, const decision_question&);
-    void on_message(context&, const decision_answer&);
-
-   private:
-    struct collection {
-        caller client;
-        std::vector<node_id> yes;
-    };
-
-    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
-    [[nodiscard]] transaction_record* find(const transaction&);
-    static std::set<node_id> others(const context&, const transaction_record&);
-    void keep(context&, const transaction_record&, bool forced = true);
-    void vote(context&, transaction_record, bool yes);
-    void decide(context&, transaction_record&, bool commits);
-    void conclude(context&, transaction_record&, bool commits);
-    void announce(context&, const transaction_record&);
-    void recover(context&, transaction_record&);
-
-    commit_options options_;
-    std::uint32_t last_number_ = 0;
-    std::map<transaction, transaction_record> records_;
-
-    // Coordinator state.
-    std::map<transaction, collection> collecting_;
-    std::map<transaction, std::set<node_id>> unacknowledged_;
-    bool resending_ = false;
-};
+/// Spawns the actors of one node.
+void start_node(node&, const settings&);
 
 }  // namespace partita::commit::atomic

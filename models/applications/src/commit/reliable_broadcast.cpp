@@ -5,14 +5,9 @@
 #include <partita/sim/trace.hpp>
 #include <partita/text/list.hpp>
 
+#include "../common/containers.hpp"
+
 namespace partita {
-namespace {
-
-bool contains(const std::vector<node_id>& ids, node_id id) {
-    return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
-}  // namespace
 
 std::optional<finding> reliable_broadcast(const evidence& trial) {
     const auto deliveries = trial.trace.notes<delivered>();
@@ -23,11 +18,11 @@ std::optional<finding> reliable_broadcast(const evidence& trial) {
         std::vector<node_id> laggards;
         laggards.reserve(trial.nodes.size());
         for (const node_id id : trial.nodes) {
-            const bool has = std::any_of(
-                deliveries.begin(), deliveries.end(),
-                [&](const auto& note) { return note.node == id && note.value.value == value; });
+            const bool has = std::ranges::any_of(deliveries, [&](const auto& note) {
+                return note.node == id && note.value.value == value;
+            });
             if (has) receivers.push_back(id);
-            if (!has && !contains(trial.crashed, id)) laggards.push_back(id);
+            if (!has && !common::contains(trial.crashed, id)) laggards.push_back(id);
         }
         const response& reply = each.response;
         if (reply.kind == response_kind::ok && !laggards.empty()) {

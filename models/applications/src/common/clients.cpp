@@ -1,14 +1,9 @@
 #include "clients.hpp"
 
-#include <partita/runtime/fiber_context.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/clients.hpp>
 
 namespace partita::common {
-
-response ok_or_timeout(bool answered) {
-    return answered ? response::ok() : response::unknown("timeout");
-}
 
 command_definition with_new_value(std::size_t argument, command_definition definition) {
     definition.precondition =

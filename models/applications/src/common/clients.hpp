@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <partita/checkers/client_history.hpp>
+#include <partita/runtime/fiber_context.hpp>
 #include <partita/trials/application.hpp>
 
 /// Client helpers shared by several applications.
@@ -14,6 +15,9 @@ namespace partita::common {
 
 /// The result of reading a key that was never written or was deleted.
 inline constexpr std::string_view not_found = "NOT FOUND";
+
+/// The timeout for calls to an actor on the client's node, which may be paused or down.
+inline constexpr duration local_timeout = std::chrono::seconds(20);
 
 /// The value of a parameter as an enumeration in the order of its choices.
 template <typename Choice>
@@ -23,8 +27,11 @@ template <typename Choice>
     return static_cast<Choice>(found - choices.begin());
 }
 
-/// Returns ok if `answered`, otherwise unknown ("timeout").
-[[nodiscard]] response ok_or_timeout(bool answered);
+/// Returns ok if there is a reply, otherwise unknown ("timeout").
+template <typename Reply>
+[[nodiscard]] response ok_or_timeout(const Reply& reply) {
+    return reply ? response::ok() : response::unknown("timeout");
+}
 
 /// Keys for random workloads. Mostly `x`, so that operations conflict.
 [[nodiscard]] inline argument_generator few_keys() { return one_of({"x", "x", "x", "x", "y"}); }
@@ -36,6 +43,11 @@ using used_values = std::set<std::string>;
 
 /// `NODE idle DURATION`: the client waits, so that updates can spread.
 [[nodiscard]] command_definition idle_command(std::vector<std::string> durations);
+
+/// Replaces a number by its decimal text. Leaves other values unchanged.
+inline void number_to_text(history_value& value) {
+    if (const auto* number = value.number()) value = {std::to_string(*number)};
+}
 
 /// Extracts `write`, `append` and `read` operations by key for the register checkers. A delete
 /// writes the empty value, and NOT FOUND reads it. Unanswered reads are omitted.

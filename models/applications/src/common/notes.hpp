@@ -3,9 +3,12 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 
 #include <partita/sim/trace.hpp>
 #include <partita/trials/application.hpp>
+
+#include "containers.hpp"
 
 /// Trace helpers shared by the properties of several applications.
 namespace partita::common {
@@ -34,11 +37,19 @@ template <described T>
 /// The nodes that are up in the end.
 [[nodiscard]] inline std::set<node_id> up_in(const evidence& trial) {
     std::set<node_id> up(trial.nodes.begin(), trial.nodes.end());
-    for (const traced_event& each : trial.trace.events()) {
-        if (each.kind == event_kind::crash) up.erase(each.node);
-        if (each.kind == event_kind::restart) up.insert(each.node);
-    }
+    for (const node_id each : trial.down) up.erase(each);
     return up;
+}
+
+/// Returns the overlays named by `fault switch`.
+[[nodiscard]] inline std::set<std::string> overlay_switches(const evidence& trial) {
+    std::set<std::string> all;
+    for (const traced_event& each : trial.trace.events()) {
+        if (each.kind != event_kind::fault) continue;
+        const std::string_view text = trial.trace.text(each);
+        if (text.starts_with("fault switch ")) all.emplace(text.substr(text.rfind(' ') + 1));
+    }
+    return all;
 }
 
 }  // namespace partita::common

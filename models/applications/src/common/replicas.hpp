@@ -10,7 +10,10 @@
 #include <vector>
 
 #include <partita/runtime/context.hpp>
+#include <partita/text/number.hpp>
 #include <partita/trials/application.hpp>
+
+#include "containers.hpp"
 
 /// Helpers shared by several applications: persistence, vector clocks and a retransmission timer.
 namespace partita::common {
@@ -66,18 +69,35 @@ template <typename T>
     encode(bytes, value);
     return {reinterpret_cast<const char*>(bytes.bytes().data()), bytes.size()};
 }
-/// Returns nullopt if the bytes do not encode a T.
-template <typename T>
-[[nodiscard]] std::optional<T> from_bytes(std::string_view bytes) {
-    T value{};
-    if (!decode(std::as_bytes(std::span(bytes)), value)) return std::nullopt;
-    return value;
-}
+
 /// Returns the T stored under `key`, or nullopt if it is missing or malformed.
 template <typename T>
 [[nodiscard]] std::optional<T> kept_at(const storage_port& disk, std::string_view key) {
     const auto bytes = disk.value_of(key);
-    return bytes ? from_bytes<T>(*bytes) : std::nullopt;
+    T value{};
+    if (!bytes || !decode(std::as_bytes(std::span(*bytes)), value)) return std::nullopt;
+    return value;
+}
+/// Returns the well-formed values whose keys start with `prefix`, by the rest of their key.
+template <typename T>
+[[nodiscard]] std::map<std::string, T> load_all(const storage_port& disk, std::string_view prefix) {
+    std::map<std::string, T> all;
+    for (const std::string& key : disk.keys()) {
+        if (!key.starts_with(prefix)) continue;
+        if (auto value = kept_at<T>(disk, key)) all[key.substr(prefix.size())] = std::move(*value);
+    }
+    return all;
+}
+/// Returns the decimal number stored under `key`, or 0 if it is missing or malformed.
+template <typename Number = std::uint64_t>
+[[nodiscard]] Number load_number(const storage_port& disk, std::string_view key) {
+    return parse_number<Number>(disk.value_of(key).value_or("0")).value_or(0);
+}
+/// Stores the value and syncs the disk.
+template <typename T>
+void save(storage_port& disk, std::string_view key, const T& value) {
+    disk.put(key, to_bytes(value));
+    disk.sync();
 }
 /// Equal values have equal digests.
 template <typename T>
@@ -91,8 +111,12 @@ template <typename T>
 using vector_clock = std::map<node_id, std::uint64_t>;
 
 [[nodiscard]] inline std::uint64_t count_of(const vector_clock& clock, node_id node) {
-    const auto found = clock.find(node);
-    return found == clock.end() ? 0 : found->second;
+    return at_or_default(clock, node);
+}
+/// Returns true if `clock` includes every event of `other`.
+[[nodiscard]] inline bool includes(const vector_clock& clock, const vector_clock& other) {
+    return std::ranges::all_of(
+        other, [&](const auto& each) { return each.second <= count_of(clock, each.first); });
 }
 /// Takes the pointwise maximum.
 inline void join(vector_clock& clock, const vector_clock& other) {

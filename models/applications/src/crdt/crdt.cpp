@@ -1,10 +1,8 @@
 #include <partita/applications/crdt.hpp>
 
 #include <algorithm>
-#include <sstream>
 
 #include <partita/checkers/counting.hpp>
-#include <partita/runtime/node.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/trials/clients.hpp>
@@ -27,12 +25,9 @@ object_options options_of(const settings& settings) {
 
 // ---- client commands ---------------------------------------------------------------------------
 
-/// The local replica replies immediately unless it is paused or down.
-constexpr duration patience = std::chrono::seconds(20);
-
 response update(fiber_context& self, request change) {
     const auto reply = self.call<client_done, client_refused>(
-        self.local(replica_name), client_update{std::move(change)}, patience);
+        self.local(replica_name), client_update{std::move(change)}, common::local_timeout);
     if (!reply) return response::unknown("timeout");
     if (const auto* refused = std::get_if<client_refused>(&*reply))
         return response::fail(refused->why);
@@ -55,7 +50,8 @@ std::function<response(fiber_context&, const command&)> of_amount(update_kind ki
 }
 
 response read(fiber_context& self, const command&) {
-    const auto found = self.call<client_value>(self.local(replica_name), client_read{}, patience);
+    const auto found =
+        self.call<client_value>(self.local(replica_name), client_read{}, common::local_timeout);
     return found ? response::ok(found->value) : response::unknown("timeout");
 }
 
@@ -142,15 +138,11 @@ std::optional<finding> replicas_converge(const evidence& trial) {
     return std::nullopt;
 }
 
-history_value word_of(const history_value& value) {
-    return value.number() != nullptr ? history_value{std::to_string(*value.number())} : value;
-}
-
 /// `{a b}` as a list.
 history_value list_of(const std::string& braced) {
     history_values all;
-    std::istringstream stream(braced.substr(1, braced.size() - 2));
-    for (std::string each; stream >> each;) all.push_back({each});
+    for (const std::string& each : words_in(braced.substr(1, braced.size() - 2)))
+        all.push_back({each});
     return {all};
 }
 
@@ -196,7 +188,7 @@ client_history with_last_reads(const evidence& trial, object_type type) {
     for (client_operation& each : all) {
         if (each.function == "add") std::swap(each.argument, each.key);
         if (type != object_type::g_set) continue;
-        each.argument = word_of(each.argument);
+        common::number_to_text(each.argument);
         if (each.result.text() != nullptr) each.result = list_of(*each.result.text());
     }
     return all;
@@ -210,19 +202,6 @@ std::optional<finding> counts(const evidence& trial) {
                                                  : check_counter(all, counter_rules{}));
 }
 
-void start_node(node& here, const settings& settings) {
-    const object_options options = options_of(settings);
-    const bool follows = common::follows_overlay(settings);
-    std::vector<node_id> others;
-    if (!follows) others = common::neighbours_of(here.id(), *common::shared_nodes_of(settings));
-    if (options.transport == transport_kind::state) {
-        here.spawn<state_replica>(replica_name, options, here.incarnation(), others);
-    } else {
-        here.spawn<op_replica>(replica_name, options, here.incarnation(), others);
-    }
-    if (follows) here.spawn<common::member_watch>("", here, replica_name);
-}
-
 }  // namespace
 
 application replicated() {
@@ -234,7 +213,9 @@ application replicated() {
             {"transport", "state", "replicas send states to merge, or updates", {"state", "op"}})
         .option(bug::option())
         .option(common::members_option())
-        .on_start(start_node)
+        .on_start([](node& here, const settings& settings) {
+            start_node(here, settings, options_of(settings));
+        })
         .commands(object_commands())
         .commands_most(32)
         .workload({"n1 add a", "n2 read"})

@@ -1,20 +1,15 @@
 #include "object.hpp"
 
 #include <algorithm>
-#include <tuple>
 
 #include <partita/text/list.hpp>
 
 namespace partita::crdt {
 namespace {
 
-bool later(const object_options& options, const written& one, const written& other) {
-    if (options.has("no-tie-break")) return one.time > other.time;
-    return std::tie(one.time, one.by) > std::tie(other.time, other.by);
-}
-
 void keep_later(const object_options& options, written& current, const written& other) {
-    if (later(options, other, current)) current = other;
+    const bool wins_tie = !options.has("no-tie-break") && other.by > current.by;
+    if (other.time > current.time || (other.time == current.time && wins_tie)) current = other;
 }
 
 /// Each entry is written by its own node alone, and grows.
@@ -57,11 +52,6 @@ bool has(object_type type, update_kind kind) {
             return type == object_type::lww_register;
     }
     return false;
-}
-
-/// By the specification of counters.
-std::int64_t change_of(const request& update) {
-    return update.what == update_kind::decrement ? -update.amount : update.amount;
 }
 
 }  // namespace
@@ -166,12 +156,12 @@ std::set<std::string> values_of(object_type type, const update_history& all,
     for (const update_made* const each : updates) {
         const request& update = each->asked;
         const auto undone_by = [&](update_kind kind) {
-            return std::any_of(updates.begin(), updates.end(), [&](const update_made* other) {
+            return std::ranges::any_of(updates, [&](const update_made* other) {
                 return other->asked.what == kind && other->saw.contains(each->id) &&
                        (kind == update_kind::write || other->asked.value == update.value);
             });
         };
-        sum += change_of(update);
+        sum += update.what == update_kind::decrement ? -update.amount : update.amount;
         if (update.what == update_kind::add && !undone_by(update_kind::remove))
             elements.insert(update.value);
         if (update.what == update_kind::write && !undone_by(update_kind::write))

@@ -19,11 +19,7 @@ std::uint64_t weight(const std::string& key, node_id node) {
 }  // namespace
 
 void database::recover(const storage_port& disk) {
-    for (const std::string& name : disk.keys()) {
-        if (!name.starts_with(item_prefix)) continue;
-        if (auto content = common::kept_at<item>(disk, name))
-            held_[name.substr(item_prefix.size())] = std::move(*content);
-    }
+    held_ = common::load_all<item>(disk, item_prefix);
 }
 
 bool database::is_active(const item& content, time_point now) const {
@@ -47,11 +43,6 @@ const std::vector<node_id>& database::keepers(const std::string& key) {
     return entry->second;
 }
 
-bool database::is_keeper(node_id node, const std::string& key) {
-    const std::vector<node_id>& both = keepers(key);
-    return std::find(both.begin(), both.end(), node) != both.end();
-}
-
 std::optional<item> database::at(const std::string& key, time_point now) const {
     const auto found = held_.find(key);
     if (found == held_.end() || !is_active(found->second, now)) return std::nullopt;
@@ -65,15 +56,13 @@ items database::active(time_point now) const {
 }
 
 timestamp database::stamp(const std::string& key, time_point now) const {
-    const auto found = held_.find(key);
-    const std::int64_t latest = found == held_.end() ? 0 : found->second.when.time;
+    const std::int64_t latest = common::at_or_default(held_, key).when.time;
     return {std::max(nanoseconds(now), latest + 1), self_};
 }
 
 void database::keep(storage_port& disk, const std::string& key, const item& content) {
     held_[key] = content;
-    disk.put(disk_key(key), common::to_bytes(content));
-    disk.sync();
+    common::save(disk, disk_key(key), content);
 }
 
 arrival database::merge(storage_port& disk, const std::string& key, const item& other,
@@ -109,14 +98,13 @@ void database::tend(storage_port& disk, time_point now, const std::vector<node_i
     const items before = held_;
     for (const auto& [key, content] : before) {
         if (is_active(content, now)) continue;
-        const bool awaited =
-            std::any_of(laggards.begin(), laggards.end(),
-                        [&, &wanted = key](node_id each) { return is_keeper(each, wanted); });
+        const std::vector<node_id>& holders = keepers(key);
+        const bool awaited = std::ranges::find_first_of(laggards, holders) != laggards.end();
         if (careful && awaited) {
             item renewal = content;
             renewal.activated = nanoseconds(now);
             keep(disk, key, renewal);
-        } else if (!careful || !is_keeper(self_, key)) {
+        } else if (!careful || !common::contains(holders, self_)) {
             held_.erase(key);
             disk.erase(disk_key(key));
             disk.sync();

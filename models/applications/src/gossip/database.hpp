@@ -86,7 +86,6 @@ class database {
    private:
     [[nodiscard]] bool is_active(const item&, time_point now) const;
     [[nodiscard]] bool later(const timestamp&, const timestamp&) const;
-    [[nodiscard]] bool is_keeper(node_id, const std::string& key);
     void keep(storage_port&, const std::string& key, const item&);
 
     gossip_options options_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include "../common/clients.hpp"
@@ -23,24 +22,12 @@ gossip_options options_of(const settings& settings) {
             common::shared_nodes_of(settings)};
 }
 
-void start_node(node& here, const settings& settings) {
-    gossip_options options = options_of(settings);
-    const bool follows = common::follows_overlay(settings);
-    // The keepers of certificates must not change with membership, so each node keeps all.
-    if (follows) options.nodes = std::make_shared<const std::vector<node_id>>(1, here.id());
-    here.spawn<gossiper>(gossiper_name, options, here.id(), here.incarnation());
-    if (follows) here.spawn<common::member_watch>("", here, gossiper_name);
-}
-
 // ---- client commands ---------------------------------------------------------------------------
-
-/// The local node replies immediately unless it is paused or down.
-constexpr duration patience = std::chrono::seconds(20);
 
 template <described Request>
 response told(fiber_context& self, const Request& request) {
     return common::ok_or_timeout(
-        self.call<client_done>(self.local(gossiper_name), request, patience).has_value());
+        self.call<client_done>(self.local(gossiper_name), request, common::local_timeout));
 }
 
 response run_put(fiber_context& self, const command& request) {
@@ -55,8 +42,8 @@ response run_broadcast(fiber_context& self, const command& request) {
 }
 
 response run_read(fiber_context& self, const command& request) {
-    const auto found = self.call<client_value>(self.local(gossiper_name),
-                                               client_read{request.arguments[0]}, patience);
+    const auto found = self.call<client_value>(
+        self.local(gossiper_name), client_read{request.arguments[0]}, common::local_timeout);
     return found ? response::ok(found->value) : response::unknown("timeout");
 }
 
@@ -71,9 +58,10 @@ struct timed_update {
 /// The final state of a trial, derived from its notes.
 struct last_notes {
     std::set<node_id> up;
+    std::set<std::string> keys;
     std::vector<timed_update> made;
     std::map<node_id, items> held;
-    std::map<node_id, std::vector<update_id>> delivered;
+    std::map<node_id, std::set<update_id>> delivered;
 
     explicit last_notes(const trace& trace) {
         for (const traced_event& each : trace.events()) {
@@ -84,18 +72,17 @@ struct last_notes {
             if (auto note = common::note_in<node_holds>(trace, each))
                 held[each.node][note->key] = std::move(note->content);
             if (const auto note = common::note_in<message_delivered>(trace, each))
-                delivered[each.node].push_back(note->id);
+                delivered[each.node].insert(note->id);
         }
+        for (const timed_update& each : made) keys.insert(each.what.key);
     }
 };
 
 /// Returns the item that a read at this node would see; empty if deleted.
 const item& visible(const last_notes& notes, node_id id, const std::string& key) {
     static const item nothing;
-    const auto node = notes.held.find(id);
-    if (node == notes.held.end()) return nothing;
-    const auto found = node->second.find(key);
-    return found == node->second.end() || found->second.deleted ? nothing : found->second;
+    const item& content = common::at_or_default(common::at_or_default(notes.held, id), key);
+    return content.deleted ? nothing : content;
 }
 
 std::string in_words(const item& item) {
@@ -106,16 +93,9 @@ std::string in_words(const item& item) {
 enum class writers : std::uint8_t { all, up };
 
 bool is_meant(writers scope, const last_notes& notes, const std::string& key) {
-    return scope == writers::all ||
-           std::all_of(notes.made.begin(), notes.made.end(), [&](const timed_update& each) {
+    return scope == writers::all || std::ranges::all_of(notes.made, [&](const timed_update& each) {
                return each.what.key != key || notes.up.contains(each.by);
            });
-}
-
-std::set<std::string> keys_of(const last_notes& notes) {
-    std::set<std::string> all;
-    for (const timed_update& each : notes.made) all.insert(each.what.key);
-    return all;
 }
 
 std::optional<finding> nothing_is_created(const evidence& trial) {
@@ -148,13 +128,11 @@ std::optional<finding> all_deliver(const evidence& trial, writers scope) {
     for (const timed_update& each : notes.made) {
         if (!each.what.message || !is_meant(scope, notes, each.what.key)) continue;
         const auto has = [&](node_id id) {
-            const auto& all = notes.delivered[id];
-            return std::find(all.begin(), all.end(), each.what.content.id) != all.end();
+            return notes.delivered[id].contains(each.what.content.id);
         };
-        const bool is_required =
-            notes.up.contains(each.by) || std::any_of(notes.up.begin(), notes.up.end(), has);
+        const bool is_required = notes.up.contains(each.by) || std::ranges::any_of(notes.up, has);
         if (!is_required) continue;
-        const auto laggard = std::find_if_not(notes.up.begin(), notes.up.end(), has);
+        const auto laggard = std::ranges::find_if_not(notes.up, has);
         if (laggard == notes.up.end()) continue;
         return finding{"not delivered by all", each.by.name() + " broadcast " +
                                                    each.what.content.value + ", and " +
@@ -165,7 +143,7 @@ std::optional<finding> all_deliver(const evidence& trial, writers scope) {
 
 std::optional<finding> all_hold_the_same(const evidence& trial, writers scope) {
     const last_notes notes(trial.trace);
-    for (const std::string& key : keys_of(notes)) {
+    for (const std::string& key : notes.keys) {
         if (!is_meant(scope, notes, key) || notes.up.empty()) continue;
         const item& first = visible(notes, *notes.up.begin(), key);
         for (const node_id each : notes.up) {
@@ -186,7 +164,7 @@ bool clearly_later(time_point one, time_point other) {
 
 /// Returns true if no live node updated the key later.
 bool may_be_last(const last_notes& notes, const timed_update& update) {
-    return std::none_of(notes.made.begin(), notes.made.end(), [&](const timed_update& each) {
+    return std::ranges::none_of(notes.made, [&](const timed_update& each) {
         return each.what.key == update.what.key && notes.up.contains(each.by) &&
                clearly_later(each.at, update.at);
     });
@@ -209,7 +187,7 @@ std::set<std::string> last_values(const last_notes& notes, const std::string& ke
 
 std::optional<finding> the_last_update_stays(const evidence& trial, writers scope) {
     const last_notes notes(trial.trace);
-    for (const std::string& key : keys_of(notes)) {
+    for (const std::string& key : notes.keys) {
         if (!is_meant(scope, notes, key)) continue;
         const auto allowed = last_values(notes, key);
         for (const node_id each : notes.up) {
@@ -273,7 +251,9 @@ application demers() {
                  {"500ms", "2s", "10s"}})
         .option(bug::option())
         .option(common::members_option())
-        .on_start(start_node)
+        .on_start([](node& here, const settings& settings) {
+            start_node(here, settings, options_of(settings));
+        })
         .model(common::used_values{})
         .command(common::with_new_value(1, {.usage = "put KEY VALUE",
                                             .about = "KEY holds VALUE",

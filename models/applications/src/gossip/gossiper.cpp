@@ -1,8 +1,9 @@
 #include "gossiper.hpp"
 
 #include <algorithm>
-
-#include <partita/text/number.hpp>
+#include <map>
+#include <set>
+#include <utility>
 
 #include "../common/clients.hpp"
 
@@ -19,252 +20,291 @@ std::string owed_key(node_id node, const std::string& key) {
     return std::string(owed_prefix) + node.name() + "/" + key;
 }
 
-}  // namespace
+/// One node: accepts updates and propagates them with the configured protocol.
+class gossiper {
+   public:
+    using accepts = messages<client_put, client_broadcast, client_read, letter, letter_received,
+                             rumor, rumor_heard, compare, equal, database_is, mail_again,
+                             next_rumor_round, next_comparison, common::others_are>;
 
-void gossiper::on_start(context& self) {
-    held_.recover(self.storage());
-    messages_ = parse_number(self.storage().value_of(messages_key).value_or("0")).value_or(0);
-    for (const std::string& name : self.storage().keys()) {
-        if (!name.starts_with(owed_prefix)) continue;
-        const std::string rest = name.substr(owed_prefix.size());
-        const std::size_t slash = rest.find('/');
-        owed_.emplace(node_id(rest.substr(0, slash)), rest.substr(slash + 1));
+    gossiper(const gossip_options& options, node_id self, std::uint64_t incarnation)
+        : options_(options),
+          neighbours_(common::neighbours_of(self, *options.nodes)),
+          incarnation_(incarnation),
+          held_(options, self) {}
+
+    void on_start(context& self) {
+        held_.recover(self.storage());
+        messages_ = common::load_number(self.storage(), messages_key);
+        for (const std::string& name : self.storage().keys()) {
+            if (!name.starts_with(owed_prefix)) continue;
+            const std::string rest = name.substr(owed_prefix.size());
+            const std::size_t slash = rest.find('/');
+            owed_.emplace(node_id(rest.substr(0, slash)), rest.substr(slash + 1));
+        }
+        self.note(node_started{});
+        if (!owed_.empty()) mail_timer_.arm(self);
+        if (incarnation_ > 1) compare_with(self, neighbours_, {});
     }
-    self.note(node_started{});
-    if (!owed_.empty()) mail_timer_.arm(self);
-    if (incarnation_ > 1) compare_with(self, neighbours_, {});
-}
 
-/// Received only with dynamic membership.
-void gossiper::on_message(context& self, const common::others_are& peers) {
-    auto all = std::make_shared<std::vector<node_id>>(peers.all);
-    all->insert(std::lower_bound(all->begin(), all->end(), self.node()), self.node());
-    options_.nodes = std::move(all);
-    neighbours_ = peers.near;
-    for (const node_id each : peers.gone) {
-        std::erase(to_compare_, each);
-        forget_messages_to(self, each);
+    /// Received only with dynamic membership.
+    void on_message(context& self, const common::others_are& peers) {
+        auto all = std::make_shared<std::vector<node_id>>(peers.all);
+        all->insert(std::lower_bound(all->begin(), all->end(), self.node()), self.node());
+        options_.nodes = std::move(all);
+        neighbours_ = peers.near;
+        for (const node_id each : peers.gone) {
+            std::erase(to_compare_, each);
+            forget_messages_to(self, each);
+        }
+        compare_with(self, peers.fresh, {});
     }
-    compare_with(self, peers.fresh, {});
-}
 
-// ---- updates -----------------------------------------------------------------------------------
+    // ---- updates -------------------------------------------------------------------------------
 
-void gossiper::update(context& self, const std::string& key, const std::string& value,
-                      bool deleted) {
-    const bool was_there = held_.at(key, self.now()).has_value();
-    const item content{value,
-                       deleted,
-                       held_.stamp(key, self.now()),
-                       self.now().time_since_epoch().count(),
-                       {self.node(), incarnation_, ++updates_made_}};
-    // One sync stores the update and its pending mail, so a crash keeps both or neither.
-    owe_to_all(self, key);
-    held_.merge(self.storage(), key, content, self.now());
-    self.note(update_made{key, content, key.starts_with(message_prefix)});
-    say(self, key, was_there);
-    spread(self, key, {});
-}
-
-void gossiper::on_message(context& self, const client_put& put) {
-    update(self, put.key, put.value, put.deletes);
-    self.reply(self.caller(), client_done{});
-}
-
-void gossiper::on_message(context& self, const client_broadcast& request) {
-    const std::string number = std::to_string(messages_ + 1);
-    if (!options_.has("same-message-id")) ++messages_;
-    self.storage().put(messages_key, std::to_string(messages_));
-    update(self, std::string(message_prefix) + self.node().name() + "/" + number, request.value,
-           false);
-    self.reply(self.caller(), client_done{});
-}
-
-void gossiper::on_message(context& self, const client_read& request) {
-    const auto found = held_.at(request.key, self.now());
-    const bool nothing = !found || found->deleted;
-    self.reply(self.caller(),
-               client_value{nothing ? std::string(common::not_found) : found->value});
-}
-
-/// Returns true if the item was new.
-bool gossiper::learn(context& self, const std::string& key, const item& content) {
-    const bool was_there = held_.at(key, self.now()).has_value();
-    const arrival result = held_.merge(self.storage(), key, content, self.now());
-    if (result == arrival::known) return false;
-    say(self, key, was_there);
-    // The sender of an obsolete item must also receive the certificate.
-    spread(self, key, result == arrival::awakened ? node_id{} : self.sender().node);
-    return result == arrival::news;
-}
-
-void gossiper::say(context& self, const std::string& key, bool was_there) {
-    const item content = held_.at(key, self.now()).value_or(item{});
-    self.note(node_holds{key, content});
-    if (key.starts_with(message_prefix) && !was_there)
-        self.note(message_delivered{content.id, content.value});
-}
-
-/// Propagates the key to all nodes except `source`.
-void gossiper::spread(context& self, const std::string& key, node_id source) {
-    if (options_.mails()) {
-        if (source == node_id{}) mail(self, key);
-        return;
-    }
-    if (options_.protocol == protocol_kind::rumor_mongering) {
-        hot_[key] = 0;
-        if (!std::exchange(rumor_armed_, true)) self.send_after(rumor_round, next_rumor_round{});
-        if (options_.has("no-back-up")) return;
-    }
-    std::vector<node_id> targets = neighbours_;
-    const auto content = held_.at(key, self.now());
-    if (content && content->deleted) {
-        const std::vector<node_id>& keepers = held_.keepers(key);
-        targets.insert(targets.end(), keepers.begin(), keepers.end());
-    }
-    compare_with(self, targets, source);
-}
-
-// ---- direct mail -------------------------------------------------------------------------------
-
-void gossiper::owe_to_all(context& self, const std::string& key) {
-    if (options_.protocol != protocol_kind::direct_mail_acked) return;
-    for (const node_id each : *options_.nodes) {
-        if (each != self.node() && owed_.emplace(each, key).second)
-            self.storage().put(owed_key(each, key), {});
-    }
-}
-
-void gossiper::mail(context& self, const std::string& key) {
-    if (options_.protocol == protocol_kind::direct_mail_acked) {
+    void update(context& self, const std::string& key, const std::string& value, bool deleted) {
+        const bool was_there = held_.at(key, self.now()).has_value();
+        const item content{value,
+                           deleted,
+                           held_.stamp(key, self.now()),
+                           self.now().time_since_epoch().count(),
+                           {self.node(), incarnation_, ++updates_made_}};
+        // One sync stores the update and its pending mail, so a crash keeps both or neither.
         owe_to_all(self, key);
+        held_.merge(self.storage(), key, content, self.now());
+        self.note(update_made{key, content, key.starts_with(message_prefix)});
+        say(self, key, was_there);
+        spread(self, key, {});
+    }
+
+    void on_message(context& self, const client_put& put) {
+        update(self, put.key, put.value, put.deletes);
+        self.reply(self.caller(), client_done{});
+    }
+
+    void on_message(context& self, const client_broadcast& request) {
+        const std::string number = std::to_string(messages_ + 1);
+        if (!options_.has("same-message-id")) ++messages_;
+        self.storage().put(messages_key, std::to_string(messages_));
+        update(self, std::string(message_prefix) + self.node().name() + "/" + number, request.value,
+               false);
+        self.reply(self.caller(), client_done{});
+    }
+
+    void on_message(context& self, const client_read& request) {
+        const auto found = held_.at(request.key, self.now());
+        const bool nothing = !found || found->deleted;
+        self.reply(self.caller(),
+                   client_value{nothing ? std::string(common::not_found) : found->value});
+    }
+
+    /// Returns true if the item was new.
+    bool learn(context& self, const std::string& key, const item& content) {
+        const bool was_there = held_.at(key, self.now()).has_value();
+        const arrival result = held_.merge(self.storage(), key, content, self.now());
+        if (result == arrival::known) return false;
+        say(self, key, was_there);
+        // The sender of an obsolete item must also receive the certificate.
+        spread(self, key, result == arrival::awakened ? node_id{} : self.sender().node);
+        return result == arrival::news;
+    }
+
+    void say(context& self, const std::string& key, bool was_there) {
+        const item content = held_.at(key, self.now()).value_or(item{});
+        self.note(node_holds{key, content});
+        if (key.starts_with(message_prefix) && !was_there)
+            self.note(message_delivered{content.id, content.value});
+    }
+
+    /// Propagates the key to all nodes except `source`.
+    void spread(context& self, const std::string& key, node_id source) {
+        if (options_.mails()) {
+            if (source == node_id{}) mail(self, key);
+            return;
+        }
+        if (options_.protocol == protocol_kind::rumor_mongering) {
+            hot_[key] = 0;
+            if (!std::exchange(rumor_armed_, true))
+                self.send_after(rumor_round, next_rumor_round{});
+            if (options_.has("no-back-up")) return;
+        }
+        std::vector<node_id> targets = neighbours_;
+        const auto content = held_.at(key, self.now());
+        if (content && content->deleted) {
+            const std::vector<node_id>& keepers = held_.keepers(key);
+            targets.insert(targets.end(), keepers.begin(), keepers.end());
+        }
+        compare_with(self, targets, source);
+    }
+
+    // ---- direct mail ---------------------------------------------------------------------------
+
+    /// Marks the key as unacknowledged by all peers. Durable after the next sync.
+    void owe_to_all(context& self, const std::string& key) {
+        if (options_.protocol != protocol_kind::direct_mail_acked) return;
+        for (const node_id each : *options_.nodes) {
+            if (each != self.node() && owed_.emplace(each, key).second)
+                self.storage().put(owed_key(each, key), {});
+        }
+    }
+
+    void mail(context& self, const std::string& key) {
+        if (options_.protocol == protocol_kind::direct_mail_acked) {
+            owe_to_all(self, key);
+            self.storage().sync();
+            mail_timer_.hurry();
+            mail_timer_.arm(self);
+        }
+        const auto content = held_.at(key, self.now());
+        for (const node_id each : *options_.nodes) {
+            if (content && each != self.node()) self.send(self.peer(each), letter{key, *content});
+        }
+    }
+
+    void forget_messages_to(context& self, node_id peer) {
+        for (auto it = owed_.lower_bound({peer, {}}); it != owed_.end() && it->first == peer;) {
+            self.storage().erase(owed_key(peer, it->second));
+            it = owed_.erase(it);
+        }
+    }
+
+    void on_message(context& self, const letter& letter) {
+        (void)learn(self, letter.key, letter.content);
+        if (options_.protocol == protocol_kind::direct_mail_acked)
+            self.send(self.sender(), letter_received{letter.key, letter.content.when});
+    }
+
+    /// Ignores the acknowledgement if the key has a newer update to send.
+    void on_message(context& self, const letter_received& ack) {
+        const auto content = held_.at(ack.key, self.now());
+        if (content && content->when != ack.when) return;
+        if (owed_.erase({self.sender().node, ack.key}) == 0) return;
+        self.storage().erase(owed_key(self.sender().node, ack.key));
         self.storage().sync();
-        mail_timer_.hurry();
-        mail_timer_.arm(self);
     }
-    const auto content = held_.at(key, self.now());
-    for (const node_id each : *options_.nodes) {
-        if (content && each != self.node()) self.send(self.peer(each), letter{key, *content});
+
+    void on_message(context& self, const mail_again&) {
+        mail_timer_.fired();
+        for (const auto& [owner, key] : owed_) {
+            if (const auto content = held_.at(key, self.now()))
+                self.send(self.peer(owner), letter{key, *content});
+        }
+        if (!owed_.empty() && !options_.has("mailed-twice-only")) mail_timer_.arm(self);
     }
-}
 
-void gossiper::forget_messages_to(context& self, node_id peer) {
-    for (auto it = owed_.lower_bound({peer, {}}); it != owed_.end() && it->first == peer;) {
-        self.storage().erase(owed_key(peer, it->second));
-        it = owed_.erase(it);
+    // ---- rumors --------------------------------------------------------------------------------
+
+    void on_message(context& self, const next_rumor_round&) {
+        tend(self);
+        rumor_armed_ = false;
+        std::erase_if(hot_, [](const auto& each) { return each.second >= useless_contacts_most; });
+        const std::vector<node_id>& all = *options_.nodes;
+        if (hot_.empty() || all.size() == 1) return;
+        rumor message;
+        for (auto& [key, useless] : hot_) {
+            ++useless;  // reset if the reply reports it as new
+            if (const auto content = held_.at(key, self.now())) message.told[key] = *content;
+        }
+        const std::uint64_t other = self.random().below(all.size() - 1);
+        self.send(self.peer(all[all[other] < self.node() ? other : other + 1]), message);
+        rumor_armed_ = true;
+        self.send_after(rumor_round, next_rumor_round{});
     }
-}
 
-void gossiper::on_message(context& self, const letter& letter) {
-    (void)learn(self, letter.key, letter.content);
-    if (options_.protocol == protocol_kind::direct_mail_acked)
-        self.send(self.sender(), letter_received{letter.key, letter.content.when});
-}
-
-/// Ignores the acknowledgement if the key has a newer update to send.
-void gossiper::on_message(context& self, const letter_received& ack) {
-    const auto content = held_.at(ack.key, self.now());
-    if (content && content->when != ack.when) return;
-    if (owed_.erase({self.sender().node, ack.key}) == 0) return;
-    self.storage().erase(owed_key(self.sender().node, ack.key));
-    self.storage().sync();
-}
-
-void gossiper::on_message(context& self, const mail_again&) {
-    mail_timer_.fired();
-    for (const auto& [owner, key] : owed_) {
-        if (const auto content = held_.at(key, self.now()))
-            self.send(self.peer(owner), letter{key, *content});
+    void on_message(context& self, const rumor& rumor) {
+        tend(self);
+        rumor_heard answer;
+        for (const auto& [key, content] : rumor.told) {
+            if (learn(self, key, content)) answer.news.push_back(key);
+        }
+        self.send(self.sender(), answer);
     }
-    if (!owed_.empty() && !options_.has("mailed-twice-only")) mail_timer_.arm(self);
-}
 
-// ---- rumors ------------------------------------------------------------------------------------
-
-void gossiper::on_message(context& self, const next_rumor_round&) {
-    tend(self);
-    rumor_armed_ = false;
-    std::erase_if(hot_, [](const auto& each) { return each.second >= useless_contacts_most; });
-    const std::vector<node_id>& all = *options_.nodes;
-    if (hot_.empty() || all.size() == 1) return;
-    rumor message;
-    for (auto& [key, useless] : hot_) {
-        ++useless;  // reset if the reply reports it as new
-        if (const auto content = held_.at(key, self.now())) message.told[key] = *content;
+    void on_message(context&, const rumor_heard& answer) {
+        for (const std::string& key : answer.news) {
+            if (const auto found = hot_.find(key); found != hot_.end()) found->second = 0;
+        }
     }
-    const std::uint64_t other = self.random().below(all.size() - 1);
-    self.send(self.peer(all[all[other] < self.node() ? other : other + 1]), message);
-    rumor_armed_ = true;
-    self.send_after(rumor_round, next_rumor_round{});
-}
 
-void gossiper::on_message(context& self, const rumor& rumor) {
-    tend(self);
-    rumor_heard answer;
-    for (const auto& [key, content] : rumor.told) {
-        if (learn(self, key, content)) answer.news.push_back(key);
+    // ---- anti-entropy --------------------------------------------------------------------------
+
+    void tend(context& self) { held_.tend(self.storage(), self.now(), to_compare_); }
+
+    void compare_with(context& self, const std::vector<node_id>& nodes, node_id source) {
+        if (options_.mails()) return;
+        for (const node_id each : nodes) {
+            const bool waits = common::contains(to_compare_, each);
+            if (each != source && each != self.node() && !waits) to_compare_.push_back(each);
+        }
+        self.random().shuffle(to_compare_);
+        comparison_timer_.hurry();
+        if (!to_compare_.empty()) comparison_timer_.arm(self);
     }
-    self.send(self.sender(), answer);
-}
 
-void gossiper::on_message(context&, const rumor_heard& answer) {
-    for (const std::string& key : answer.news) {
-        if (const auto found = hot_.find(key); found != hot_.end()) found->second = 0;
+    void on_message(context& self, const next_comparison&) {
+        tend(self);
+        comparison_timer_.fired();
+        if (to_compare_.empty()) return;
+        // Rotate, so that an unresponsive peer does not block the others.
+        std::rotate(to_compare_.begin(), to_compare_.begin() + 1, to_compare_.end());
+        self.send(self.peer(to_compare_.back()), compare{held_.digest(self.now())});
+        comparison_timer_.arm(self);
     }
-}
 
-// ---- anti-entropy ------------------------------------------------------------------------------
-
-void gossiper::tend(context& self) { held_.tend(self.storage(), self.now(), to_compare_); }
-
-void gossiper::compare_with(context& self, const std::vector<node_id>& nodes, node_id source) {
-    if (options_.mails()) return;
-    for (const node_id each : nodes) {
-        const bool waits =
-            std::find(to_compare_.begin(), to_compare_.end(), each) != to_compare_.end();
-        if (each != source && each != self.node() && !waits) to_compare_.push_back(each);
-    }
-    self.random().shuffle(to_compare_);
-    comparison_timer_.hurry();
-    if (!to_compare_.empty()) comparison_timer_.arm(self);
-}
-
-void gossiper::on_message(context& self, const next_comparison&) {
-    tend(self);
-    comparison_timer_.fired();
-    if (to_compare_.empty()) return;
-    // Rotate, so that an unresponsive peer does not block the others.
-    std::rotate(to_compare_.begin(), to_compare_.begin() + 1, to_compare_.end());
-    self.send(self.peer(to_compare_.back()), compare{held_.digest(self.now())});
-    comparison_timer_.arm(self);
-}
-
-void gossiper::on_message(context& self, const compare& remote) {
-    tend(self);
-    const std::uint64_t digest = held_.digest(self.now());
-    if (digest != remote.digest)
-        return self.send(self.sender(), database_is{held_.active(self.now()), true});
-    std::erase(to_compare_, self.sender().node);
-    self.send(self.sender(), equal{digest});
-}
-
-void gossiper::on_message(context& self, const equal& remote) {
-    tend(self);
-    comparison_timer_.hurry();
-    if (remote.digest == held_.digest(self.now())) std::erase(to_compare_, self.sender().node);
-}
-
-void gossiper::on_message(context& self, const database_is& remote) {
-    tend(self);
-    comparison_timer_.hurry();
-    for (const auto& [key, content] : remote.held) (void)learn(self, key, content);
-    const std::uint64_t digest = held_.digest(self.now());
-    if (digest == common::digest_of(remote.held)) std::erase(to_compare_, self.sender().node);
-    if (remote.answer_wanted) {
-        self.send(self.sender(), database_is{held_.active(self.now()), false});
-    } else {
+    void on_message(context& self, const compare& remote) {
+        tend(self);
+        const std::uint64_t digest = held_.digest(self.now());
+        if (digest != remote.digest)
+            return self.send(self.sender(), database_is{held_.active(self.now()), true});
+        std::erase(to_compare_, self.sender().node);
         self.send(self.sender(), equal{digest});
     }
+
+    void on_message(context& self, const equal& remote) {
+        tend(self);
+        comparison_timer_.hurry();
+        if (remote.digest == held_.digest(self.now())) std::erase(to_compare_, self.sender().node);
+    }
+
+    void on_message(context& self, const database_is& remote) {
+        tend(self);
+        comparison_timer_.hurry();
+        for (const auto& [key, content] : remote.held) (void)learn(self, key, content);
+        const std::uint64_t digest = held_.digest(self.now());
+        if (digest == common::digest_of(remote.held)) std::erase(to_compare_, self.sender().node);
+        if (remote.answer_wanted) {
+            self.send(self.sender(), database_is{held_.active(self.now()), false});
+        } else {
+            self.send(self.sender(), equal{digest});
+        }
+    }
+
+   private:
+    gossip_options options_;
+    std::vector<node_id> neighbours_;  // not members(): see common::others_of
+    std::uint64_t incarnation_;
+    std::uint64_t updates_made_ = 0;  // in this incarnation
+    database held_;
+    std::uint64_t messages_ = 0;  // broadcast here so far; on disk
+
+    std::set<std::pair<node_id, std::string>> owed_;  // unacknowledged mail; on disk
+    common::slowing_timer<mail_again> mail_timer_{std::chrono::milliseconds(500)};
+
+    std::map<std::string, int> hot_;  // consecutive useless contacts per rumor
+    bool rumor_armed_ = false;
+
+    std::vector<node_id> to_compare_;  // in this order
+    common::slowing_timer<next_comparison> comparison_timer_{std::chrono::milliseconds(250)};
+};
+
+}  // namespace
+
+void start_node(node& here, const settings& settings, gossip_options options) {
+    // The keepers of certificates must not change with membership, so each node keeps all.
+    if (common::follows_overlay(settings))
+        options.nodes = std::make_shared<const std::vector<node_id>>(1, here.id());
+    here.spawn<gossiper>(gossiper_name, options, here.id(), here.incarnation());
+    common::watch_members(here, settings, gossiper_name);
 }
 
 }  // namespace partita::gossip

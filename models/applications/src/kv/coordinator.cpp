@@ -1,211 +1,264 @@
-#include "coordinator.hpp"
-
 #include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <partita/runtime/node.hpp>
+
+#include "messages.hpp"
+#include "store.hpp"
 
 namespace partita::kv {
 namespace {
 
 actor_id replica_on(node_id id) { return actor_id::named(id, replica_name); }
 
-}  // namespace
+/// Runs quorum reads and writes (Gifford 1979) for local clients, as in Dynamo: sends to all owners
+/// and replies once a quorum has answered. With atomic=on, a read first stores its result on a
+/// write quorum, and a write first fetches the latest timestamp from a read quorum (Attiya,
+/// Bar-Noy, Dolev 1995; for several writers Lynch, Shvartsman 1997). An operation may time out, but
+/// never reports a definite failure.
+class coordinator {
+    struct open_operation {
+        operation_number id;
+        caller client;
+        std::string key;
+        std::vector<node_id> owners{};
+        std::optional<client_write> write{};  // none: a read
 
-coordinator::operations::iterator coordinator::find(const operation_number& id) {
-    return id.life == view_->life ? open_.find(id.number) : open_.end();
-}
+        std::set<node_id> heard{};  // owners that answered the read
+        std::vector<std::pair<node_id, object>> answers{};
+        object found{};  // folded() over the answers
 
-coordinator::open_operation& coordinator::begin(context& self, const std::string& key) {
-    const std::uint64_t number = ++last_number_;
-    open_operation& result = open_[number];
-    result.id = {view_->life, number};
-    result.client = self.caller();
-    result.key = key;
-    result.owners = view_->owners(key);
-    result.over = self.send_after(view_->options.timeout, operation_over{number});
-    return result;
-}
+        bool storing = false;
+        object content{};            // to be stored
+        std::set<node_id> stored{};  // owners that have it, or whose stand-in has
+        std::size_t acknowledged = 0;
+        std::size_t needed = 0;
+        std::set<node_id> stand_ins{};  // owners that a fallback node replaces
 
-// ---- reads -------------------------------------------------------------------------------------
+        bool answered = false;
+        timer_id late{};
+        timer_id over{};
+    };
+    using operations = std::map<std::uint64_t, open_operation>;
 
-void coordinator::on_message(context& self, const client_read& request) {
-    ask(self, begin(self, request.key));
-}
+   public:
+    using accepts = messages<client_read, client_write, client_echo, object_found, object_stored,
+                             late_replicas, operation_over>;
 
-void coordinator::ask(context& self, open_operation& open) {
-    for (const node_id owner : open.owners) {
-        self.send(replica_on(owner), get_object{open.id, open.key});
+    explicit coordinator(shared_view view) : view_(std::move(view)) {}
+
+    [[nodiscard]] operations::iterator find(const operation_number& id) {
+        return id.life == view_->life ? open_.find(id.number) : open_.end();
     }
-}
 
-void coordinator::on_message(context& self, const object_found& reply) {
-    const auto it = find(reply.of);
-    if (it == open_.end()) return;
-    open_operation& open = it->second;
-    const node_id replica = self.sender().node;
-    if (!open.heard.insert(replica).second && !has("duplicate-acks")) return;
-    open.answers.emplace_back(replica, reply.found);
-    view_->times.see(reply.found);
-    const std::size_t needed = std::min(view_->options.read_quorum, open.owners.size());
-    if (open.answers.size() <= needed)
-        open.found = folded(view_->options.versions, open.found, reply.found);
-    if (open.answers.size() == needed) decide(self, open);
-    finish_if_complete(self, it);
-}
-
-/// Called when a read quorum has replied.
-void coordinator::decide(context& self, open_operation& open) {
-    const version_vector past = past_of(open.found);
-    if (open.write) {
-        common::join(past_[open.key], past);
-        return write(self, open, written_last(open.found).time);
+    open_operation& begin(context& self, const std::string& key) {
+        const std::uint64_t number = ++last_number_;
+        open_operation& result = open_[number];
+        result.id = {view_->life, number};
+        result.client = self.caller();
+        result.key = key;
+        result.owners = view_->owners(key);
+        result.over = self.send_after(view_->options.timeout, operation_over{number});
+        return result;
     }
-    if (view_->options.atomic && !has("no-write-back")) return write_back(self, open);
-    answer(self, open);
-}
 
-/// Stores a read's result on a write quorum before replying; otherwise the next read may miss it.
-void coordinator::write_back(context& self, open_operation& open) {
-    open.content = open.found;
-    for (const auto& [node, content] : open.answers) {
-        if (covers(view_->options.versions, content, open.content)) open.stored.insert(node);
+    // ---- reads ---------------------------------------------------------------------------------
+
+    void on_message(context& self, const client_read& request) {
+        ask(self, begin(self, request.key));
     }
-    open.acknowledged = open.stored.size();
-    put(self, open);
-}
 
-void coordinator::on_message(context& self, const client_echo& request) {
-    const auto owners = view_->owners(request.text);
-    if (!owners.empty()) self.send(replica_on(owners.front()), echo{request.text, self.caller()});
-}
-
-// ---- writes ------------------------------------------------------------------------------------
-
-void coordinator::on_message(context& self, const client_write& request) {
-    open_operation& open = begin(self, request.key);
-    open.write = request;
-    open.late = self.send_after(view_->options.timeout / 2, late_replicas{open.id.number});
-    if (view_->options.atomic && !has("no-query")) return ask(self, open);
-    write(self, open, 0);
-}
-
-/// An atomic store uses one more than the latest time it has seen, instead of the clock.
-timestamp coordinator::stamp(context& self, std::int64_t clock, std::int64_t latest) {
-    last_time_ = view_->options.atomic ? after(std::max(last_time_, latest)) : clock;
-    return {last_time_, view_->life, self.node()};
-}
-
-void coordinator::write(context& self, open_operation& open, std::int64_t latest) {
-    const std::int64_t clock = view_->times.next(self.now());
-    const timestamp time = stamp(self, clock, latest);
-    version_vector& past = past_[open.key];
-    // Use the clock, so that the count keeps increasing after a restart loses it.
-    std::uint64_t& count = past[self.node()];
-    count = std::max(count + 1, static_cast<std::uint64_t>(clock));
-    version update{open.write->deletes ? "" : open.write->value, open.write->deletes, time, past,
-                   0};
-    if (view_->options.versions == versioning::timestamps) update.past.clear();
-    if (view_->options.checksum) seal(update, open.key);
-    self.note(version_made{open.key, update});
-    open.content = object{{std::move(update)}};
-    put(self, open);
-}
-
-void coordinator::put(context& self, open_operation& open) {
-    open.storing = true;
-    // Require at least one acknowledgement, so that a write to an empty ring cannot succeed.
-    open.needed = std::clamp<std::size_t>(view_->options.write_quorum, 1,
-                                          std::max<std::size_t>(open.owners.size(), 1));
-    if (open.acknowledged >= open.needed) return answer(self, open);
-    for (const node_id owner : open.owners) {
-        if (open.stored.contains(owner)) continue;
-        self.send(replica_on(owner), put_object{open.id, open.key, open.content, node_id{}});
+    void ask(context& self, open_operation& open) {
+        for (const node_id owner : open.owners) {
+            self.send(replica_on(owner), get_object{open.id, open.key});
+        }
     }
-}
 
-void coordinator::on_message(context& self, const object_stored& ack) {
-    const auto it = find(ack.of);
-    if (it == open_.end()) return;
-    open_operation& open = it->second;
-    const bool stands_in = ack.hinted != node_id{};
-    if (stands_in) {
+    void on_message(context& self, const object_found& reply) {
+        const auto it = find(reply.of);
+        if (it == open_.end()) return;
+        open_operation& open = it->second;
+        const node_id replica = self.sender().node;
+        if (!open.heard.insert(replica).second && !has("duplicate-acks")) return;
+        open.answers.emplace_back(replica, reply.found);
+        view_->times.see(reply.found);
+        const std::size_t needed = std::min(view_->options.read_quorum, open.owners.size());
+        if (open.answers.size() <= needed)
+            open.found = folded(view_->options.versions, open.found, reply.found);
+        if (open.answers.size() == needed) decide(self, open);
+        finish_if_complete(self, it);
+    }
+
+    /// Called when a read quorum has replied.
+    void decide(context& self, open_operation& open) {
+        if (open.write) {
+            common::join(past_[open.key], past_of(open.found));
+            return write(self, open, written_last(open.found).time);
+        }
+        if (view_->options.atomic && !has("no-write-back")) return write_back(self, open);
+        answer(self, open);
+    }
+
+    /// Stores a read's result on a write quorum before replying; otherwise the next read may miss
+    /// it.
+    void write_back(context& self, open_operation& open) {
+        open.content = open.found;
+        for (const auto& [node, content] : open.answers) {
+            if (covers(view_->options.versions, content, open.content)) open.stored.insert(node);
+        }
+        open.acknowledged = open.stored.size();
+        put(self, open);
+    }
+
+    void on_message(context& self, const client_echo& request) {
+        const auto owners = view_->owners(request.text);
+        if (!owners.empty())
+            self.send(replica_on(owners.front()), echo{request.text, self.caller()});
+    }
+
+    // ---- writes --------------------------------------------------------------------------------
+
+    void on_message(context& self, const client_write& request) {
+        open_operation& open = begin(self, request.key);
+        open.write = request;
+        open.late = self.send_after(view_->options.timeout / 2, late_replicas{open.id.number});
+        if (view_->options.atomic && !has("no-query")) return ask(self, open);
+        write(self, open, 0);
+    }
+
+    void write(context& self, open_operation& open, std::int64_t latest) {
+        const std::int64_t clock = view_->times.next(self.now());
+        // An atomic store uses one more than the latest time it has seen, instead of the clock.
+        last_time_ = view_->options.atomic ? after(std::max(last_time_, latest)) : clock;
+        const timestamp time{last_time_, view_->life, self.node()};
+        version_vector& past = past_[open.key];
+        // Use the clock, so that the count keeps increasing after a restart loses it.
+        std::uint64_t& count = past[self.node()];
+        count = std::max(count + 1, static_cast<std::uint64_t>(clock));
+        version update{open.write->deletes ? "" : open.write->value, open.write->deletes, time,
+                       past, 0};
+        if (view_->options.versions == versioning::timestamps) update.past.clear();
+        if (view_->options.checksum) seal(update, open.key);
+        self.note(version_made{open.key, update});
+        open.content = object{{std::move(update)}};
+        put(self, open);
+    }
+
+    void put(context& self, open_operation& open) {
+        open.storing = true;
+        // Require at least one acknowledgement, so that a write to an empty ring cannot succeed.
+        open.needed = std::clamp<std::size_t>(view_->options.write_quorum, 1,
+                                              std::max<std::size_t>(open.owners.size(), 1));
+        if (open.acknowledged >= open.needed) return answer(self, open);
+        for (const node_id owner : open.owners) {
+            if (open.stored.contains(owner)) continue;
+            self.send(replica_on(owner), put_object{open.id, open.key, open.content, node_id{}});
+        }
+    }
+
+    void on_message(context& self, const object_stored& ack) {
+        const auto it = find(ack.of);
+        if (it == open_.end()) return;
+        open_operation& open = it->second;
+        const bool stands_in = ack.hinted != node_id{};
         // A hint does not count toward the quorum in an atomic store, or if the coordinator keeps
         // it as a last resort.
-        const auto fallback = open.stand_ins.find(ack.hinted);
-        if (fallback == open.stand_ins.end() || view_->options.atomic) return;
+        if (stands_in && (!open.stand_ins.contains(ack.hinted) || view_->options.atomic)) return;
+        const bool fresh = open.stored.insert(stands_in ? ack.hinted : self.sender().node).second;
+        if (fresh || has("duplicate-acks")) ++open.acknowledged;
+        if (!open.answered && open.acknowledged >= open.needed) answer(self, open);
+        finish_if_complete(self, it);
     }
-    const bool fresh = open.stored.insert(stands_in ? ack.hinted : self.sender().node).second;
-    if (fresh || has("duplicate-acks")) ++open.acknowledged;
-    if (!open.answered && open.acknowledged >= open.needed) answer(self, open);
-    finish_if_complete(self, it);
-}
 
-/// After half the timeout, fallback nodes replace owners that have not replied (Dynamo, 4.6).
-void coordinator::on_message(context& self, const late_replicas& timer) {
-    const auto it = open_.find(timer.number);
-    if (it == open_.end() || !it->second.storing) return;
-    open_operation& open = it->second;
-    if (has("shrinking-quorum")) {
-        open.needed = open.acknowledged;
-        if (!open.answered && open.needed != 0) answer(self, open);
-    }
-    if (!view_->options.handoff) return;
-    const auto others = view_->ring.fallbacks(open.key, view_->options.replicas);
-    auto next = others.begin();
-    for (const node_id owner : open.owners) {
-        if (open.stored.contains(owner) || next == others.end()) continue;
-        open.stand_ins[owner] = *next;
-        hint(self, open, owner, *next++);
-    }
-}
-
-void coordinator::hint(context& self, open_operation& open, node_id owner, node_id holder) {
-    self.send(replica_on(holder), put_object{open.id, open.key, open.content, owner});
-}
-
-// ---- completion --------------------------------------------------------------------------------
-
-void coordinator::answer(context& self, open_operation& open) {
-    open.answered = true;
-    if (open.write) return self.reply(open.client, client_done{});
-    common::join(past_[open.key], past_of(open.found));
-    self.reply(open.client, client_value{open.found});
-}
-
-/// Closes the operation once no relevant reply is outstanding.
-void coordinator::finish_if_complete(context& self, operations::iterator entry) {
-    const open_operation& open = entry->second;
-    const bool all_known = open.heard.size() == open.owners.size();
-    const bool all_stored = open.stored.size() == open.owners.size();
-    if (!open.answered || !(open.write ? all_stored : all_known)) return;
-    if (!open.write) repair_stale(self, open);
-    self.cancel(open.over);
-    self.cancel(open.late);
-    open_.erase(entry);
-}
-
-void coordinator::on_message(context& self, const operation_over& timer) {
-    const auto it = open_.find(timer.number);
-    if (it == open_.end()) return;
-    open_operation& open = it->second;
-    if (!open.answered) self.reply(open.client, client_timeout{});
-    if (!open.write) repair_stale(self, open);
-    if (open.write && open.storing && view_->options.handoff) {
+    /// After half the timeout, fallback nodes replace owners that have not replied (Dynamo, 4.6).
+    void on_message(context& self, const late_replicas& timer) {
+        const auto it = open_.find(timer.number);
+        if (it == open_.end() || !it->second.storing) return;
+        open_operation& open = it->second;
+        if (has("shrinking-quorum")) {
+            open.needed = open.acknowledged;
+            if (!open.answered && open.needed != 0) answer(self, open);
+        }
+        if (!view_->options.handoff) return;
+        const auto others = view_->ring.fallbacks(open.key, view_->options.replicas);
+        auto next = others.begin();
         for (const node_id owner : open.owners) {
-            if (!open.stored.contains(owner)) hint(self, open, owner, self.node());
+            if (open.stored.contains(owner) || next == others.end()) continue;
+            open.stand_ins.insert(owner);
+            hint(self, open, owner, *next++);
         }
     }
-    open_.erase(it);
-}
 
-void coordinator::repair_stale(context& self, const open_operation& open) {
-    if (!view_->options.repair) return;
-    const versioning mode = view_->options.versions;
-    object latest;
-    for (const auto& [node, content] : open.answers) latest = merged(mode, latest, content);
-    for (const auto& [node, content] : open.answers) {
-        if (!covers(mode, content, latest)) {
-            self.send(replica_on(node), repair_object{open.key, latest});
+    void hint(context& self, open_operation& open, node_id owner, node_id holder) {
+        self.send(replica_on(holder), put_object{open.id, open.key, open.content, owner});
+    }
+
+    // ---- completion ----------------------------------------------------------------------------
+
+    void answer(context& self, open_operation& open) {
+        open.answered = true;
+        if (open.write) return self.reply(open.client, client_done{});
+        common::join(past_[open.key], past_of(open.found));
+        self.reply(open.client, client_value{open.found});
+    }
+
+    /// Closes the operation once no relevant reply is outstanding.
+    void finish_if_complete(context& self, operations::iterator entry) {
+        const open_operation& open = entry->second;
+        const bool all_known = open.heard.size() == open.owners.size();
+        const bool all_stored = open.stored.size() == open.owners.size();
+        if (!open.answered || !(open.write ? all_stored : all_known)) return;
+        if (!open.write) repair_stale(self, open);
+        self.cancel(open.over);
+        self.cancel(open.late);
+        open_.erase(entry);
+    }
+
+    void on_message(context& self, const operation_over& timer) {
+        const auto it = open_.find(timer.number);
+        if (it == open_.end()) return;
+        open_operation& open = it->second;
+        if (!open.answered) self.reply(open.client, client_timeout{});
+        if (!open.write) repair_stale(self, open);
+        if (open.write && open.storing && view_->options.handoff) {
+            for (const node_id owner : open.owners) {
+                if (!open.stored.contains(owner)) hint(self, open, owner, self.node());
+            }
+        }
+        open_.erase(it);
+    }
+
+    void repair_stale(context& self, const open_operation& open) {
+        if (!view_->options.repair) return;
+        const versioning mode = view_->options.versions;
+        object latest;
+        for (const auto& [node, content] : open.answers) latest = merged(mode, latest, content);
+        for (const auto& [node, content] : open.answers) {
+            if (!covers(mode, content, latest)) {
+                self.send(replica_on(node), repair_object{open.key, latest});
+            }
         }
     }
+
+   private:
+    [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
+
+    shared_view view_;
+    std::uint64_t last_number_ = 0;
+    std::int64_t last_time_ = 0;
+    operations open_;
+    std::map<std::string, version_vector> past_;  // what clients here have seen or written
+};
+
+}  // namespace
+
+void spawn_coordinator(node& here, shared_view view) {
+    here.spawn<coordinator>(coordinator_name, std::move(view));
 }
 
 }  // namespace partita::kv

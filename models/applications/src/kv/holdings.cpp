@@ -20,26 +20,20 @@ holdings holdings::recovered(const storage_port& disk, bool durable) {
     result.durable_ = durable;
     result.members_ = common::kept_at<roster>(disk, members_key);
     if (!durable) return result;
-    for (const std::string& name : disk.keys()) {
-        const bool is_debt = name.starts_with(debt_prefix);
-        if (!is_debt && !name.starts_with(object_prefix)) continue;
-        auto content = common::kept_at<object>(disk, name);
-        if (!content) continue;
-        if (!is_debt) {
-            result.objects_[name.substr(object_prefix.size())] = std::move(*content);
-            continue;
-        }
-        const std::string rest = name.substr(debt_prefix.size());
-        const std::size_t slash = rest.find('/');
-        result.debts_[node_id(rest.substr(0, slash))][rest.substr(slash + 1)] = std::move(*content);
+    result.objects_.merge(common::load_all<object>(disk, object_prefix));
+    for (auto& [name, content] : common::load_all<object>(disk, debt_prefix)) {
+        const std::size_t slash = name.find('/');
+        result.debts_[node_id(name.substr(0, slash))][name.substr(slash + 1)] = std::move(content);
     }
     return result;
 }
 
 const object& holdings::at(std::string_view key) const {
-    static const object absent;
-    const auto found = objects_.find(key);
-    return found == objects_.end() ? absent : found->second;
+    return common::at_or_default(objects_, key);
+}
+
+const object* holdings::find_transfer(node_id creditor, const std::string& key) const {
+    return common::lookup(common::at_or_default(debts_, creditor), key);
 }
 
 void holdings::keep(storage_port& disk, const std::string& key, const object& content) {

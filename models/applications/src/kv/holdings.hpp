@@ -29,6 +29,8 @@ class holdings {
     [[nodiscard]] const std::map<node_id, by_key>& debts() const { return debts_; }
     [[nodiscard]] const std::optional<roster>& members() const { return members_; }
     [[nodiscard]] const object& at(std::string_view key) const;
+    /// Returns null if there is none.
+    [[nodiscard]] const object* find_transfer(node_id creditor, const std::string& key) const;
 
     /// Storing an absent object erases the key.
     void keep(storage_port&, const std::string& key, const object&);

@@ -22,72 +22,28 @@ namespace {
 // After settling, all live owners of a key hold the same object, which contains or supersedes every
 // acknowledged write. A write may be lost if at least a write quorum of nodes is down.
 
-/// A version as its coordinator made it.
-struct made_version {
-    node_id by;
-    time_point at;
-    version what;
-};
-
-/// The final state of coordinators and replicas, derived from their notes.
-class last_notes {
-   public:
-    explicit last_notes(const trace& trace) {
-        for (const traced_event& each : trace.events()) {
-            if (each.kind == event_kind::crash) up_.erase(each.node);
-            if (each.kind == event_kind::note) take(trace, each);
-        }
-    }
-
-    [[nodiscard]] const std::set<node_id>& up() const { return up_; }
-    /// Returns the members of the node's roster, merged with the rosters of those members.
-    [[nodiscard]] std::set<node_id> members_by(node_id node) const {
-        const auto own = rosters_.find(node);
-        if (own == rosters_.end()) return {};
-        roster all = own->second;
-        for (const node_id each : own->second.members()) {
-            const auto other = rosters_.find(each);
-            if (other != rosters_.end()) all.merge(other->second);
-        }
-        return all.members();
-    }
-    /// The versions of each key, in creation order.
-    [[nodiscard]] const std::map<std::string, std::vector<made_version>>& versions() const {
-        return versions_;
-    }
-    [[nodiscard]] const object& held(node_id node, const std::string& key) const {
-        static const object absent;
-        const auto found = held_.find({node, key});
-        return found == held_.end() ? absent : found->second;
-    }
-
-   private:
-    void take(const trace& trace, const traced_event& note) {
-        if (common::note_in<replica_started>(trace, note)) {
-            up_.insert(note.node);
-            std::erase_if(held_, [&](const auto& each) { return each.first.first == note.node; });
-        }
-        if (auto ring = common::note_in<ring_is>(trace, note))
-            rosters_[note.node] = std::move(ring->members);
-        if (auto state = common::note_in<replica_holds>(trace, note))
-            held_[{note.node, state->key}] = std::move(state->content);
-        if (auto update = common::note_in<version_made>(trace, note))
-            versions_[update->key].push_back({note.node, note.at, std::move(update->what)});
-    }
-
-    std::set<node_id> up_;
-    std::map<node_id, roster> rosters_;
-    std::map<std::pair<node_id, std::string>, object> held_;
-    std::map<std::string, std::vector<made_version>> versions_;
-};
-
 class convergence {
    public:
+    /// Derives the final state of coordinators and replicas from their notes.
     explicit convergence(const evidence& trial)
-        : trial_(trial), options_(options_of(trial.settings)), notes_(trial.trace) {}
+        : trial_(trial), options_(options_of(trial.settings)) {
+        for (const traced_event& each : trial.trace.events()) {
+            if (each.kind == event_kind::crash) up_.erase(each.node);
+            if (common::note_in<replica_started>(trial.trace, each)) {
+                up_.insert(each.node);
+                objects_.erase(each.node);
+            }
+            if (auto note = common::note_in<ring_is>(trial.trace, each))
+                rosters_[each.node] = std::move(note->members);
+            if (auto note = common::note_in<replica_holds>(trial.trace, each))
+                objects_[each.node][note->key] = std::move(note->content);
+            if (auto note = common::note_in<version_made>(trial.trace, each))
+                versions_[note->key].push_back({each.node, each.at, std::move(note->what)});
+        }
+    }
 
     std::optional<finding> check() {
-        for (const node_id each : notes_.up()) {
+        for (const node_id each : up_) {
             if (auto violation = unequal_by(each)) return violation;
         }
         for (const operation& each : trial_.history) {
@@ -103,29 +59,28 @@ class convergence {
     }
 
    private:
-    using holders_of_key = std::vector<node_id>;
-    /// Returns the owners of `key` according to the ring of `node`.
-    [[nodiscard]] holders_of_key owners(node_id node, const std::string& key) {
-        const auto members = notes_.members_by(node);
-        auto it = rings_.find(members);
-        if (it == rings_.end())
-            it = rings_.emplace(members, ring(members, options_.partitions)).first;
+    /// Returns the owners of `key` by the roster of `node`, merged with those of its members.
+    [[nodiscard]] std::vector<node_id> owners(node_id node, const std::string& key) {
+        roster all = rosters_[node];
+        for (const node_id each : rosters_[node].members()) all.merge(rosters_[each]);
+        const std::set<node_id> members = all.members();
+        const auto it = rings_.try_emplace(members, members, options_.partitions).first;
         return it->second.owners(key, options_.replicas);
     }
     /// Returns the live owners.
-    [[nodiscard]] holders_of_key holders(node_id node, const std::string& key) {
+    [[nodiscard]] std::vector<node_id> holders(node_id node, const std::string& key) {
         auto all = owners(node, key);
-        std::erase_if(all, [this](node_id each) { return !notes_.up().contains(each); });
+        std::erase_if(all, [this](node_id each) { return !up_.contains(each); });
         return all;
     }
-    [[nodiscard]] holders_of_key holders(const command& write) {
+    [[nodiscard]] std::vector<node_id> holders(const command& write) {
         return holders(node_id(write.node), write.arguments[0]);
     }
     [[nodiscard]] std::optional<finding> unequal_by(node_id node) {
-        for (const auto& [key, versions] : notes_.versions()) {
+        for (const auto& [key, versions] : versions_) {
             const auto all = holders(node, key);
             for (const node_id each : all) {
-                if (notes_.held(each, key) == notes_.held(all.front(), key)) continue;
+                if (objects_[each][key] == objects_[all.front()][key]) continue;
                 return finding{"replicas differ", "of " + key + ", " + in_words(all, key)};
             }
         }
@@ -136,39 +91,39 @@ class convergence {
         const std::size_t quorum =
             std::min(options_.write_quorum, owners(node_id(write.node), write.arguments[0]).size());
         return (!options_.durable && !trial_.crashed.empty()) ||
-               trial_.nodes.size() - notes_.up().size() >= quorum;
-    }
-    [[nodiscard]] object final_of(const command& write) {
-        const auto all = holders(write);
-        return all.empty() ? object{} : notes_.held(all.front(), write.arguments[0]);
+               trial_.nodes.size() - up_.size() >= quorum;
     }
     /// Returns true if the write is stored or superseded. An absent key satisfies a delete.
     [[nodiscard]] bool kept(const operation& write, bool deletes) {
         const std::string& key = write.command.arguments[0];
-        const auto versions = notes_.versions().find(key);
-        if (versions == notes_.versions().end()) return false;
-        const object last = final_of(write.command);
+        const auto versions = versions_.find(key);
+        if (versions == versions_.end()) return false;
+        const auto all = holders(write.command);
+        const object last = all.empty() ? object{} : objects_[all.front()][key];
         if (deletes && last.absent()) return true;
-        return std::any_of(
-            versions->second.begin(), versions->second.end(), [&](const made_version& each) {
-                // Values are unique; deletes are identified by their time.
-                const bool same = deletes ? each.what.deleted && each.at >= write.invoked &&
-                                                each.at <= write.responded
-                                          : each.what.value == write.command.arguments[1];
-                if (each.by != node_id(write.command.node)) return false;
-                return same && covers(options_.versions, last, each.what);
-            });
+        return std::ranges::any_of(versions->second, [&](const trace::noted<version>& each) {
+            // Values are unique; deletes are identified by their time.
+            const bool same = deletes ? each.value.deleted && each.at >= write.invoked &&
+                                            each.at <= write.responded
+                                      : each.value.value == write.command.arguments[1];
+            if (each.node != node_id(write.command.node)) return false;
+            return same && covers(options_.versions, last, each.value);
+        });
     }
-    [[nodiscard]] std::string in_words(const holders_of_key& all, const std::string& key) const {
+    [[nodiscard]] std::string in_words(const std::vector<node_id>& all, const std::string& key) {
         return joined_names(all, [&](node_id each) {
-            const object& content = notes_.held(each, key);
+            const object& content = objects_[each][key];
             return each.name() + " holds " + (content.absent() ? "nothing" : text_of(content));
         });
     }
 
     const evidence& trial_;
     store_options options_;
-    last_notes notes_;
+    std::set<node_id> up_;
+    std::map<node_id, roster> rosters_;
+    std::map<node_id, std::map<std::string, object>> objects_;
+    std::map<std::string, std::vector<trace::noted<version>>>
+        versions_;  // by key, in creation order
     std::map<std::set<node_id>, ring> rings_;
 };
 
@@ -194,28 +149,23 @@ bool overlap(const operation& one, const operation& other) {
            other.invoked_position < one.responded_position;
 }
 
-/// The expected result of a read. Not certain if a write is concurrent.
-struct expectation {
-    std::string value{common::not_found};
-    bool certain = true;
-};
-
-expectation expected_of(const operation& read, const history& all) {
+/// Returns the expected result of a read, or nullopt if concurrent writes make it uncertain.
+std::optional<std::string> expected_of(const operation& read, const history& all) {
     const std::string& key = read.command.arguments[0];
     const operation* last = nullptr;
     for (const operation& each : all) {
         if (!writes(each, key)) continue;
-        if (overlap(each, read)) return {{}, false};
+        if (overlap(each, read)) return std::nullopt;
         if (each.response.kind != response_kind::ok ||
             each.responded_position > read.invoked_position)
             continue;
         if (last == nullptr || each.responded_position > last->responded_position) last = &each;
     }
-    if (last == nullptr) return {};
-    const bool alone = std::none_of(all.begin(), all.end(), [&](const operation& each) {
+    if (last == nullptr) return std::string(common::not_found);
+    const bool alone = std::ranges::none_of(all, [&](const operation& each) {
         return &each != last && writes(each, key) && overlap(each, *last);
     });
-    return {value_written(*last), alone};
+    return alone ? std::optional(value_written(*last)) : std::nullopt;
 }
 
 std::string_view kind_of_difference(const operation& read, const history& all) {
@@ -255,11 +205,11 @@ std::vector<cut_time> cuts_in(const trace& trace) {
 std::optional<finding> reads_give_acknowledged(const evidence& trial) {
     for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response.kind != response_kind::ok) continue;
-        const expectation expected = expected_of(each, trial.history);
-        if (!expected.certain || each.response.value == expected.value) continue;
+        const auto expected = expected_of(each, trial.history);
+        if (!expected || each.response.value == *expected) continue;
         return finding{std::string(kind_of_difference(each, trial.history)),
                        "'" + to_text(each.command) + "' gave " + each.response.value + " where " +
-                           expected.value + " was acknowledged last"};
+                           *expected + " was acknowledged last"};
     }
     return std::nullopt;
 }
@@ -294,9 +244,7 @@ names promised(const store_options& options) {
 
 names checked(const settings& settings) {
     const std::string& level = settings.value("consistency");
-    if (level == "eventual") return {"eventual"};
-    if (level == "causal") return {"causal"};
-    if (level == "sequential") return {"sequential"};
+    if (level == "eventual" || level == "causal" || level == "sequential") return {level};
     if (level == "strong") return {"linearizable"};
     if (level == "deck") return {"strong-reads", "available"};
     if (level == "sessions")
@@ -324,10 +272,6 @@ const history_checker& checker(std::string_view consistency) {
     throw std::logic_error("no checker of registers: " + std::string(consistency));
 }
 
-std::optional<finding> found_by(std::string_view consistency, const client_history& all) {
-    return finding_of(checker(consistency).check(all, {}));
-}
-
 /// Returns a property that is checked if the parameters select it.
 property asked(const std::string& name, std::string summary,
                std::function<std::optional<finding>(const evidence&)> check) {
@@ -341,7 +285,8 @@ property by_checker(const std::string& name, std::string summary) {
     return asked(name, std::move(summary), [name](const evidence& trial) {
         client_history all = common::registers_of(trial.history);
         const bool any_order = name == "linearizable" || name == "sequential";
-        return found_by(name, any_order ? all : without_deleted(std::move(all)));
+        if (!any_order) all = without_deleted(std::move(all));
+        return finding_of(checker(name).check(all, {}));
     });
 }
 

@@ -1,336 +1,375 @@
-#include "replica.hpp"
-
 #include <algorithm>
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
+
+#include <partita/runtime/node.hpp>
+
+#include "holdings.hpp"
+#include "messages.hpp"
+#include "store.hpp"
 
 namespace partita::kv {
 namespace {
 
 const send_options on_transfer{.channel = transfer};
 
-}  // namespace
+/// Stores the data of all virtual nodes of one node. It answers coordinators, keeps and delivers
+/// hints for absent owners, and moves keys when the ring changes. After each change it compares its
+/// data with the other owners, retrying until they reply. With storage=durable, it syncs before it
+/// acknowledges.
+class replica {
+    using digests = std::map<std::string, std::uint64_t>;
+    using debt = std::pair<node_id /*creditor*/, std::string /*key*/>;
 
-// ---- holdings ----------------------------------------------------------------------------------
+   public:
+    using accepts = messages<get_object, put_object, repair_object, echo, hand_over, handed_over,
+                             compare_holdings, holdings_compared, admit_node, retire_node,
+                             ring_changed, pay_debts, compare_again, damage>;
 
-void replica::on_start(context& self) {
-    held_ = holdings::recovered(self.storage(), view_->options.durable);
-    view_->become(held_.members().value_or(first_));
-    self.note(replica_started{view_->life});
-    self.note(ring_is{view_->members});
-    for (const auto& [key, content] : held_.objects()) {
-        view_->times.see(content);
+    replica(shared_view view, roster first) : view_(std::move(view)), first_(std::move(first)) {}
+
+    // ---- holdings ------------------------------------------------------------------------------
+
+    void on_start(context& self) {
+        held_ = holdings::recovered(self.storage(), view_->options.durable);
+        view_->become(held_.members().value_or(first_));
+        self.note(replica_started{view_->life});
+        self.note(ring_is{view_->members});
+        for (const auto& [key, content] : held_.objects()) {
+            view_->times.see(content);
+            tell(self, key);
+        }
+        for (const auto& [creditor, pending] : held_.debts()) {
+            for (const auto& [key, content] : pending) view_->times.see(content);
+        }
+        if (view_->life == 1) return;
+        for (const node_id each : view_->members.members()) compare_with(self, each);
+        if (!held_.debts().empty()) arm_payment(self);
+    }
+
+    [[nodiscard]] bool owns(node_id id, std::string_view key) const {
+        return common::contains(view_->owners(key), id);
+    }
+
+    [[nodiscard]] object sound(const object& content, std::string_view key) const {
+        return view_->options.checksum ? intact(content, key) : content;
+    }
+
+    [[nodiscard]] object content_of(std::string_view key) const {
+        return sound(held_.at(key), key);
+    }
+
+    /// Returns the local object merged with `remote`.
+    [[nodiscard]] object merged_here(const std::string& key, const object& remote) const {
+        return merged(view_->options.versions, content_of(key), sound(remote, key));
+    }
+
+    void sync(context& self) {
+        if (!has("no-sync")) self.storage().sync();
+    }
+
+    void tell(context& self, const std::string& key) {
+        self.note(replica_holds{key, held_.at(key)});
+    }
+
+    /// Stores the object and schedules a comparison with all other owners except `source`.
+    void keep(context& self, const std::string& key, const object& content, node_id source) {
+        object value = content;
+        if (has("no-tombstone") &&
+            std::ranges::all_of(value.siblings, [](const version& each) { return each.deleted; })) {
+            value = {};
+        }
+        if (value == held_.at(key)) return;
+        view_->times.see(value);
+        held_.keep(self.storage(), key, value);
+        sync(self);
         tell(self, key);
+        if (!owns(self.node(), key)) return move_away(self, {key});
+        for (const node_id owner : view_->owners(key)) {
+            if (owner != source) compare_with(self, owner);
+        }
     }
-    for (const auto& [creditor, pending] : held_.debts()) {
-        for (const auto& [key, content] : pending) view_->times.see(content);
+
+    void on_message(context& self, const get_object& request) {
+        self.send(actor_id::named(self.sender().node, coordinator_name),
+                  object_found{request.of, content_of(request.key)});
     }
-    if (view_->life == 1) return;
-    for (const node_id each : view_->members.members()) compare_with(self, each);
-    if (!held_.debts().empty()) arm_payment(self);
-}
 
-bool replica::owns(node_id id, std::string_view key) const {
-    const auto owners = view_->owners(key);
-    return std::find(owners.begin(), owners.end(), id) != owners.end();
-}
-
-object replica::sound(const object& content, std::string_view key) const {
-    return view_->options.checksum ? intact(content, key) : content;
-}
-
-object replica::content_of(std::string_view key) const { return sound(held_.at(key), key); }
-
-/// Returns the local object merged with `remote`.
-object replica::merged_here(const std::string& key, const object& remote) const {
-    return merged(view_->options.versions, content_of(key), sound(remote, key));
-}
-
-void replica::sync(context& self) {
-    if (!has("no-sync")) self.storage().sync();
-}
-
-void replica::tell(context& self, const std::string& key) {
-    self.note(replica_holds{key, held_.at(key)});
-}
-
-/// Stores the object and schedules a comparison with all other owners except `source`.
-void replica::keep(context& self, const std::string& key, const object& content, node_id source) {
-    object value = content;
-    if (has("no-tombstone") && std::all_of(value.siblings.begin(), value.siblings.end(),
-                                           [](const version& each) { return each.deleted; })) {
-        value = {};
+    void on_message(context& self, const put_object& put) {
+        if (put.hinted == node_id{}) {
+            keep(self, put.key, merged_here(put.key, put.content), node_id{});
+        } else {
+            write_down_debt(self, put.hinted, put.key, sound(put.content, put.key));
+            sync(self);
+            arm_payment(self);
+        }
+        self.send(actor_id::named(self.sender().node, coordinator_name),
+                  object_stored{put.of, put.hinted});
     }
-    if (value == held_.at(key)) return;
-    view_->times.see(value);
-    held_.keep(self.storage(), key, value);
-    sync(self);
-    tell(self, key);
-    if (!owns(self.node(), key)) return move_away(self, {key});
-    for (const node_id owner : view_->owners(key)) {
-        if (owner != source) compare_with(self, owner);
+
+    void on_message(context& self, const repair_object& repair) {
+        keep(self, repair.key,
+             has("blind-repair") ? repair.content : merged_here(repair.key, repair.content),
+             node_id{});
     }
-}
 
-void replica::on_message(context& self, const get_object& request) {
-    self.send(actor_id::named(self.sender().node, coordinator_name),
-              object_found{request.of, content_of(request.key)});
-}
-
-void replica::on_message(context& self, const put_object& put) {
-    if (put.hinted == node_id{}) {
-        keep(self, put.key, merged_here(put.key, put.content), node_id{});
-    } else {
-        record_debt(self, put.hinted, put.key, sound(put.content, put.key));
+    void on_message(context& self, const echo& request) {
+        self.reply(request.client, echoed{request.text});
     }
-    self.send(actor_id::named(self.sender().node, coordinator_name),
-              object_stored{put.of, put.hinted});
-}
 
-void replica::on_message(context& self, const repair_object& repair) {
-    keep(self, repair.key,
-         has("blind-repair") ? repair.content : merged_here(repair.key, repair.content), node_id{});
-}
-
-void replica::on_message(context& self, const echo& request) {
-    self.reply(request.client, echoed{request.text});
-}
-
-void replica::on_message(context& self, const damage& fault) {
-    const holdings::by_key before = held_.objects();
-    if (fault.erases) held_.lose_all(self.storage());
-    for (const auto& [key, content] : before) {
-        if (!fault.erases) {
-            object flipped = content;
-            for (version& each : flipped.siblings) {
-                each.value = "-1";
-                each.written = {};
+    void on_message(context& self, const damage& fault) {
+        const holdings::by_key before = held_.objects();
+        if (fault.erases) held_.lose_all(self.storage());
+        for (const auto& [key, content] : before) {
+            if (!fault.erases) {
+                object flipped = content;
+                for (version& each : flipped.siblings) {
+                    each.value = "-1";
+                    each.written = {};
+                }
+                held_.keep(self.storage(), key, flipped);
             }
-            held_.keep(self.storage(), key, flipped);
+            tell(self, key);
         }
+        self.storage().sync();
+    }
+
+    // ---- debts: hints, and keys that move ------------------------------------------------------
+
+    /// Merges with any existing debt for this node and key.
+    void write_down_debt(context& self, node_id creditor, const std::string& key,
+                         const object& update) {
+        view_->times.see(update);
+        const object* const pending = held_.find_transfer(creditor, key);
+        held_.owe(self.storage(), creditor, key,
+                  pending == nullptr ? update : merged(view_->options.versions, *pending, update));
+    }
+
+    /// Syncs once for all debts, because a sync costs the same for one key as for thousands.
+    void owe(context& self, const std::vector<debt>& all) {
+        if (all.empty()) return;
+        for (const auto& [creditor, key] : all)
+            write_down_debt(self, creditor, key, content_of(key));
+        sync(self);
+        arm_payment(self);
+        for (const auto& [creditor, key] : all) {
+            self.send(self.peer(creditor),
+                      hand_over{key, held_.debts().at(creditor).at(key), view_->members},
+                      on_transfer);
+        }
+    }
+
+    /// Transfers keys that this node does not own to their owners, then drops them.
+    void move_away(context& self, const std::vector<std::string>& keys) {
+        std::vector<debt> due;
+        for (const std::string& key : keys) {
+            for (const node_id owner : view_->owners(key)) due.emplace_back(owner, key);
+        }
+        if (!has("hasty-hand-over")) return owe(self, due);
+        for (const auto& [owner, key] : due) {
+            self.send(self.peer(owner), hand_over{key, content_of(key), view_->members},
+                      on_transfer);
+        }
+        for (const std::string& key : keys) forget_if_moved(self, key);
+    }
+
+    void forget_if_moved(context& self, const std::string& key) {
+        const bool moves = !owns(self.node(), key) && !view_->owners(key).empty();
+        if (!moves || held_.at(key).absent()) return;
+        for (const auto& [creditor, pending] : held_.debts()) {
+            if (pending.contains(key)) return;
+        }
+        held_.keep(self.storage(), key, {});
+        sync(self);
         tell(self, key);
     }
-    self.storage().sync();
-}
 
-// ---- debts: hints, and keys that move ----------------------------------------------------------
-
-/// Merges with any existing debt for this node and key.
-void replica::write_down_debt(context& self, node_id creditor, const std::string& key,
-                              const object& update) {
-    view_->times.see(update);
-    object pending = update;
-    if (const auto debts = held_.debts().find(creditor); debts != held_.debts().end()) {
-        const auto it = debts->second.find(key);
-        if (it != debts->second.end())
-            pending = merged(view_->options.versions, it->second, update);
+    void arm_payment(context& self) {
+        if (payment_timer_.armed()) return;
+        payment_timer_.hurry();
+        payment_timer_.arm(self);
     }
-    held_.owe(self.storage(), creditor, key, pending);
-}
 
-void replica::record_debt(context& self, node_id creditor, const std::string& key,
-                          const object& update) {
-    write_down_debt(self, creditor, key, update);
-    sync(self);
-    arm_payment(self);
-}
-
-/// Syncs once for all debts, because a sync costs the same for one key as for thousands.
-void replica::owe(context& self, const std::vector<debt>& all) {
-    if (all.empty()) return;
-    for (const auto& [creditor, key] : all) write_down_debt(self, creditor, key, content_of(key));
-    sync(self);
-    arm_payment(self);
-    for (const auto& [creditor, key] : all) {
-        self.send(self.peer(creditor),
-                  hand_over{key, held_.debts().at(creditor).at(key), view_->members}, on_transfer);
-    }
-}
-
-/// Transfers keys that this node does not own to their owners, then drops them.
-void replica::move_away(context& self, const std::vector<std::string>& keys) {
-    std::vector<debt> due;
-    for (const std::string& key : keys) {
-        for (const node_id owner : view_->owners(key)) due.emplace_back(owner, key);
-    }
-    if (!has("hasty-hand-over")) return owe(self, due);
-    for (const auto& [owner, key] : due) {
-        self.send(self.peer(owner), hand_over{key, content_of(key), view_->members}, on_transfer);
-    }
-    for (const std::string& key : keys) forget_if_moved(self, key);
-}
-
-void replica::forget_if_moved(context& self, const std::string& key) {
-    const bool moves = !owns(self.node(), key) && !view_->owners(key).empty();
-    if (!moves || held_.at(key).absent()) return;
-    for (const auto& [creditor, pending] : held_.debts()) {
-        if (pending.contains(key)) return;
-    }
-    held_.keep(self.storage(), key, {});
-    sync(self);
-    tell(self, key);
-}
-
-void replica::arm_payment(context& self) {
-    if (payment_timer_.armed()) return;
-    payment_timer_.hurry();
-    payment_timer_.arm(self);
-}
-
-void replica::on_message(context& self, const pay_debts&) {
-    payment_timer_.fired();
-    const auto debts = held_.debts();
-    for (const auto& [creditor, pending] : debts) {
-        for (const auto& [key, content] : pending) {
-            self.send(self.peer(creditor), hand_over{key, content, view_->members}, on_transfer);
-            if (has("forgetful-hint")) held_.pay(self.storage(), creditor, key);
+    void on_message(context& self, const pay_debts&) {
+        payment_timer_.fired();
+        const auto debts = held_.debts();
+        for (const auto& [creditor, pending] : debts) {
+            for (const auto& [key, content] : pending) {
+                self.send(self.peer(creditor), hand_over{key, content, view_->members},
+                          on_transfer);
+                if (has("forgetful-hint")) held_.pay(self.storage(), creditor, key);
+            }
         }
+        if (!held_.debts().empty()) payment_timer_.arm(self);
     }
-    if (!held_.debts().empty()) payment_timer_.arm(self);
-}
 
-void replica::on_message(context& self, const hand_over& message) {
-    adopt(self, message.members);
-    keep(self, message.key, merged_here(message.key, message.content), self.sender().node);
-    self.send(self.sender(), handed_over{message.key, common::digest_of(message.content)},
-              on_transfer);
-}
-
-void replica::on_message(context& self, const handed_over& ack) {
-    const node_id creditor = self.sender().node;
-    const auto debts = held_.debts().find(creditor);
-    if (debts == held_.debts().end()) return;
-    const auto pending = debts->second.find(ack.key);
-    if (pending == debts->second.end() || common::digest_of(pending->second) != ack.digest) return;
-    // Not synced: after a crash it is only offered once more.
-    held_.pay(self.storage(), creditor, ack.key);
-    forget_if_moved(self, ack.key);
-    answer_waiting(self);
-}
-
-// ---- comparison of what replicas hold ----------------------------------------------------------
-
-void replica::compare_with(context& self, node_id peer) {
-    if (!view_->options.exchange || peer == self.node()) return;
-    to_compare_.insert(peer);
-    asked_.erase(peer);  // an outstanding comparison is now stale
-    comparison_timer_.hurry();
-    arm_comparison(self);
-}
-
-void replica::arm_comparison(context& self) {
-    if (comparison_timer_.armed()) return;
-    // Add jitter, so that the first node to compare saves the others the work.
-    comparison_timer_.arm(self,
-                          duration(self.random().between(0, duration(first_pause / 2).count())));
-}
-
-replica::digests replica::shared_with(node_id peer, node_id self) const {
-    digests shared;
-    for (const auto& [key, content] : held_.objects()) {
-        if (owns(peer, key) && owns(self, key)) shared[key] = common::digest_of(content_of(key));
-    }
-    return shared;
-}
-
-void replica::on_message(context& self, const compare_again&) {
-    comparison_timer_.fired();
-    std::erase_if(to_compare_, [this](node_id each) { return !view_->members.has(each); });
-    if (to_compare_.empty()) return;
-    asked_ = to_compare_;
-    for (const node_id each : to_compare_) {
-        self.send(self.peer(each), compare_holdings{shared_with(each, self.node()), view_->members},
+    void on_message(context& self, const hand_over& message) {
+        adopt(self, message.members);
+        keep(self, message.key, merged_here(message.key, message.content), self.sender().node);
+        self.send(self.sender(), handed_over{message.key, common::digest_of(message.content)},
                   on_transfer);
     }
-    arm_comparison(self);
-}
 
-void replica::on_message(context& self, const compare_holdings& remote) {
-    const node_id peer = self.sender().node;
-    adopt(self, remote.members);
-    const digests local = shared_with(peer, self.node());
-    holdings_compared answer{{}, {}, view_->members};
-    for (const auto& [key, digest] : local) {
-        const auto other = remote.digests.find(key);
-        if (other == remote.digests.end() || other->second != digest)
-            answer.mine[key] = content_of(key);
+    void on_message(context& self, const handed_over& ack) {
+        const node_id creditor = self.sender().node;
+        const object* const pending = held_.find_transfer(creditor, ack.key);
+        if (pending == nullptr || common::digest_of(*pending) != ack.digest) return;
+        // Not synced: after a crash it is only offered once more.
+        held_.pay(self.storage(), creditor, ack.key);
+        forget_if_moved(self, ack.key);
+        answer_waiting(self);
     }
-    for (const auto& [key, digest] : remote.digests) {
-        const auto own = local.find(key);
-        if (own == local.end() || own->second != digest) answer.wanted.push_back(key);
+
+    // ---- comparison of what replicas hold ------------------------------------------------------
+
+    void compare_with(context& self, node_id peer) {
+        if (!view_->options.exchange || peer == self.node()) return;
+        to_compare_.insert(peer);
+        asked_.erase(peer);  // an outstanding comparison is now stale
+        comparison_timer_.hurry();
+        arm_comparison(self);
     }
-    if (answer.mine.empty() && answer.wanted.empty()) to_compare_.erase(peer);
-    self.send(self.sender(), answer, on_transfer);
-}
 
-void replica::on_message(context& self, const holdings_compared& answer) {
-    const node_id peer = self.sender().node;
-    if (asked_.erase(peer) != 0) to_compare_.erase(peer);
-    adopt(self, answer.members);
-    for (const auto& [key, content] : answer.mine) keep(self, key, merged_here(key, content), peer);
-    std::vector<debt> due;
-    for (const std::string& key : answer.wanted) {
-        if (!content_of(key).absent()) due.emplace_back(peer, key);
+    void arm_comparison(context& self) {
+        if (comparison_timer_.armed()) return;
+        // Add jitter, so that the first node to compare saves the others the work.
+        comparison_timer_.arm(
+            self, duration(self.random().between(0, duration(first_pause / 2).count())));
     }
-    owe(self, due);
-}
 
-// ---- the ring ----------------------------------------------------------------------------------
-
-/// Keys move as soon as a node learns of it.
-void replica::adopt(context& self, const roster& update) {
-    roster members = view_->members;
-    members.merge(update);
-    if (members == view_->members) return;
-    const ring before = view_->ring;
-    view_->become(members);
-    held_.remember(self.storage(), members);
-    self.storage().sync();
-    self.note(ring_is{members});
-    const holdings::by_key objects = held_.objects();
-    std::vector<std::string> moving;
-    std::vector<debt> due;
-    for (const auto& [key, content] : objects) {
-        if (!owns(self.node(), key)) {
-            moving.push_back(key);
-            continue;
+    [[nodiscard]] digests shared_with(node_id peer, node_id self) const {
+        digests shared;
+        for (const auto& [key, content] : held_.objects()) {
+            if (owns(peer, key) && owns(self, key))
+                shared[key] = common::digest_of(content_of(key));
         }
-        const auto old = before.owners(key, view_->options.replicas);
-        for (const node_id owner : view_->owners(key)) {
-            const bool is_new = std::find(old.begin(), old.end(), owner) == old.end();
-            if (is_new && owner != self.node()) due.emplace_back(owner, key);
+        return shared;
+    }
+
+    void on_message(context& self, const compare_again&) {
+        comparison_timer_.fired();
+        std::erase_if(to_compare_, [this](node_id each) { return !view_->members.has(each); });
+        if (to_compare_.empty()) return;
+        asked_ = to_compare_;
+        for (const node_id each : to_compare_) {
+            self.send(self.peer(each),
+                      compare_holdings{shared_with(each, self.node()), view_->members},
+                      on_transfer);
+        }
+        arm_comparison(self);
+    }
+
+    void on_message(context& self, const compare_holdings& remote) {
+        const node_id peer = self.sender().node;
+        adopt(self, remote.members);
+        const digests local = shared_with(peer, self.node());
+        holdings_compared answer{{}, {}, view_->members};
+        for (const auto& [key, digest] : local) {
+            const auto other = remote.digests.find(key);
+            if (other == remote.digests.end() || other->second != digest)
+                answer.mine[key] = content_of(key);
+        }
+        for (const auto& [key, digest] : remote.digests) {
+            const auto own = local.find(key);
+            if (own == local.end() || own->second != digest) answer.wanted.push_back(key);
+        }
+        if (answer.mine.empty() && answer.wanted.empty()) to_compare_.erase(peer);
+        self.send(self.sender(), answer, on_transfer);
+    }
+
+    void on_message(context& self, const holdings_compared& answer) {
+        const node_id peer = self.sender().node;
+        if (asked_.erase(peer) != 0) to_compare_.erase(peer);
+        adopt(self, answer.members);
+        for (const auto& [key, content] : answer.mine)
+            keep(self, key, merged_here(key, content), peer);
+        std::vector<debt> due;
+        for (const std::string& key : answer.wanted) {
+            if (!content_of(key).absent()) due.emplace_back(peer, key);
+        }
+        owe(self, due);
+    }
+
+    // ---- the ring ------------------------------------------------------------------------------
+
+    /// Keys move as soon as a node learns of it.
+    void adopt(context& self, const roster& update) {
+        roster members = view_->members;
+        members.merge(update);
+        if (members == view_->members) return;
+        const ring before = view_->ring;
+        view_->become(members);
+        held_.remember(self.storage(), members);
+        self.storage().sync();
+        self.note(ring_is{members});
+        std::vector<std::string> moving;
+        std::vector<debt> due;
+        for (const auto& [key, content] : held_.objects()) {
+            if (!owns(self.node(), key)) {
+                moving.push_back(key);
+                continue;
+            }
+            const auto old = before.owners(key, view_->options.replicas);
+            for (const node_id owner : view_->owners(key)) {
+                const bool is_new = !common::contains(old, owner);
+                if (is_new && owner != self.node()) due.emplace_back(owner, key);
+            }
+        }
+        move_away(self, moving);
+        owe(self, due);
+        for (const node_id each : members.members()) compare_with(self, each);
+    }
+
+    void on_message(context& self, const admit_node& request) {
+        roster members = view_->members;
+        members.set(request.who, true);
+        adopt(self, members);
+        self.reply(self.caller(), ring_members{view_->members});
+    }
+
+    /// The last member cannot leave, because the keys need an owner.
+    void on_message(context& self, const retire_node& request) {
+        roster members = view_->members;
+        members.set(request.who, false);
+        if (!members.members().empty()) adopt(self, members);
+        self.reply(self.caller(), ring_members{view_->members});
+    }
+
+    void on_message(context& self, const ring_changed& update) {
+        adopt(self, update.members);
+        waiting_.push_back(self.caller());
+        answer_waiting(self);
+    }
+
+    void answer_waiting(context& self) {
+        if (!held_.debts().empty()) return;
+        for (const caller& each : std::exchange(waiting_, {})) {
+            self.reply(each, ring_members{view_->members});
         }
     }
-    move_away(self, moving);
-    owe(self, due);
-    for (const node_id each : members.members()) compare_with(self, each);
-}
 
-void replica::on_message(context& self, const admit_node& request) {
-    roster members = view_->members;
-    members.set(request.who, true);
-    adopt(self, members);
-    self.reply(self.caller(), ring_members{view_->members});
-}
+   private:
+    /// The initial retry interval for hand-off and comparison.
+    static constexpr duration first_pause = std::chrono::seconds(1);
 
-/// The last member cannot leave, because the keys need an owner.
-void replica::on_message(context& self, const retire_node& request) {
-    roster members = view_->members;
-    members.set(request.who, false);
-    if (!members.members().empty()) adopt(self, members);
-    self.reply(self.caller(), ring_members{view_->members});
-}
+    [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
 
-void replica::on_message(context& self, const ring_changed& update) {
-    adopt(self, update.members);
-    waiting_.push_back(self.caller());
-    answer_waiting(self);
-}
+    shared_view view_;
+    roster first_;  // the ring of a node that has no other on disk
+    holdings held_;
+    std::set<node_id> to_compare_;  // peers not compared with since the last change
+    std::set<node_id> asked_;       // those with an outstanding request
+    std::vector<caller> waiting_;   // for all debts to be paid
+    common::slowing_timer<pay_debts> payment_timer_{first_pause};
+    common::slowing_timer<compare_again> comparison_timer_{first_pause};
+};
 
-void replica::answer_waiting(context& self) {
-    if (!held_.debts().empty()) return;
-    for (const caller& each : std::exchange(waiting_, {})) {
-        self.reply(each, ring_members{view_->members});
-    }
+}  // namespace
+
+void spawn_replica(node& here, shared_view view, const roster& first) {
+    here.spawn<replica>(replica_name, std::move(view), first);
 }
 
 }  // namespace partita::kv

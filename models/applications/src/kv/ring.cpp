@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "../common/containers.hpp"
+
 namespace partita::kv {
 namespace {
 
@@ -26,7 +28,7 @@ std::vector<node_id> walk(const std::vector<token>& circle, std::uint64_t start,
     std::vector<node_id> nodes;
     for (std::size_t steps = 0; steps < circle.size() && nodes.size() < members; ++steps, ++i) {
         const node_id next = circle[i % circle.size()].second;
-        if (std::find(nodes.begin(), nodes.end(), next) == nodes.end()) nodes.push_back(next);
+        if (!common::contains(nodes, next)) nodes.push_back(next);
     }
     return nodes;
 }

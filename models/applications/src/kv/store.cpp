@@ -10,8 +10,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include "../common/clients.hpp"
-#include "coordinator.hpp"
-#include "replica.hpp"
+#include "messages.hpp"
 
 namespace partita::kv {
 namespace {
@@ -33,18 +32,13 @@ response run_read(fiber_context& self, const command& request) {
     return response::ok(text_of(std::get<client_value>(*found).found));
 }
 
-response write_through(fiber_context& self, const client_write& request) {
+/// Runs `write` and `delete`.
+response run_write(fiber_context& self, const command& input) {
+    const bool deletes = input.name == "delete";
+    const client_write request{input.arguments[0], deletes ? "" : input.arguments[1], deletes};
     const auto reply =
         self.call<client_done, client_timeout>(self.local(coordinator_name), request, patience);
     return common::ok_or_timeout(reply && std::holds_alternative<client_done>(*reply));
-}
-
-response run_write(fiber_context& self, const command& request) {
-    return write_through(self, {request.arguments[0], request.arguments[1], false});
-}
-
-response run_delete(fiber_context& self, const command& request) {
-    return write_through(self, {request.arguments[0], {}, true});
 }
 
 /// Like the echo service of Partisan's benchmarks: routed by the ring, without a quorum.
@@ -56,12 +50,12 @@ response run_echo(fiber_context& self, const command& request) {
 
 // ---- the ring ----------------------------------------------------------------------------------
 
-/// Sends the roster to all members and to `extra`, and waits for their key transfers. Returns their
-/// merged rosters, or nullopt if a node did not reply.
-std::optional<roster> spread(fiber_context& self, const roster& members, node_id extra) {
+/// Sends the roster to all members and to this node, and waits for their key transfers. Returns
+/// their merged rosters, or nullopt if a node did not reply.
+std::optional<roster> spread(fiber_context& self, const roster& members) {
     roster result = members;
     std::set<node_id> targets = members.members();
-    targets.insert(extra);
+    targets.insert(self.node());
     std::vector<actor_id> all;
     for (const node_id each : targets) all.push_back(actor_id::named(each, replica_name));
     for (const auto& each : self.multicall<ring_members>(all, ring_changed{members}, ring_patience,
@@ -77,7 +71,7 @@ response run_join(fiber_context& self, const command& request) {
         self.call<ring_members>(actor_id::named(node_id(request.arguments[0]), replica_name),
                                 admit_node{self.node()}, ring_patience);
     if (!reply) return response::unknown("timeout");
-    return common::ok_or_timeout(spread(self, reply->members, self.node()).has_value());
+    return common::ok_or_timeout(spread(self, reply->members));
 }
 
 response run_leave(fiber_context& self, const command&) {
@@ -85,13 +79,13 @@ response run_leave(fiber_context& self, const command&) {
         self.call<ring_members>(self.local(replica_name), retire_node{self.node()}, ring_patience);
     if (!reply) return response::unknown("timeout");
     if (reply->members.has(self.node())) return response::fail("the last member");
-    const auto result = spread(self, reply->members, self.node());
+    const auto result = spread(self, reply->members);
     if (result && result->members().empty()) {  // the last ones left at the same time
         (void)self.call<ring_members>(self.local(replica_name), admit_node{self.node()},
                                       ring_patience);
         return response::fail("the last member");
     }
-    return common::ok_or_timeout(result.has_value());
+    return common::ok_or_timeout(result);
 }
 
 // ---- the abstract model ------------------------------------------------------------------------
@@ -110,30 +104,9 @@ bool is_new(const told& state, const command& request) {
 }
 
 bool is_there(const told& state, const command& request) {
-    const auto found = state.keys.find(request.arguments[0]);
-    return found != state.keys.end() && found->second.acknowledged &&
-           found->second.acknowledged != common::not_found;
+    const auto& value = common::at_or_default(state.keys, request.arguments[0]).acknowledged;
+    return value && value != common::not_found;
 }
-
-}  // namespace
-
-std::string shown_read(const told& state, const command& request, const response& answer) {
-    if (answer.kind != response_kind::ok) return shown(answer);
-    const auto found = state.keys.find(request.arguments[0]);
-    const told_of_key key = found == state.keys.end() ? told_of_key{} : found->second;
-    const auto differs = [&](const std::string& expected) {
-        return "FAIL, {" + expected + ", " + answer.value + "}";
-    };
-    if (request.arguments.size() > 1 && request.arguments[1] != answer.value)
-        return differs(request.arguments[1]);
-    if (key.acknowledged == answer.value)
-        return answer.value == common::not_found ? answer.value : "OK";
-    const bool siblings = answer.value.find(" | ") != std::string::npos;
-    if (!key.acknowledged || key.perhaps.contains(answer.value) || siblings) return answer.value;
-    return differs(*key.acknowledged);
-}
-
-namespace {
 
 std::vector<command_definition> store_commands() {
     const argument_generator key = common::few_keys();
@@ -151,7 +124,7 @@ std::vector<command_definition> store_commands() {
          .next_state = then<told>(note_write)},
         {.usage = "delete KEY",
          .about = "KEY holds nothing from now on",
-         .run = run_delete,
+         .run = run_write,
          .arguments = key,
          .precondition = when<told>(is_there),
          .next_state = then<told>(note_write)},
@@ -205,7 +178,48 @@ std::vector<parameter> store_parameters() {
     };
 }
 
+// ---- the application ---------------------------------------------------------------------------
+
+void start_node(node& here, const settings& settings) {
+    const auto view = std::make_shared<node_view>();
+    view->options = options_of(settings);
+    view->life = here.incarnation();
+    roster first;
+    for (const node_id each : view->options.joined ? nodes_of(settings) : std::vector{here.id()})
+        first.set(each, true);
+    spawn_replica(here, view, first);
+    spawn_coordinator(here, view);
+}
+
+/// Corrupts or erases the node's data, so that the next read there sees the damage.
+result<void> strike(node& here, const std::vector<std::string>& args, bool ends) {
+    const bool erases = !args.empty() && args.front() == "diskloss";
+    if (!erases && !args.empty() && args.front() != "bitflip") {
+        return fail(error_code::bad_input,
+                    "fault byzantine: expected bitflip or diskloss, not '" + args.front() + "'");
+    }
+    if (ends) return {};  // the damage is permanent
+    here.spawn_fiber(
+        "", [erases](fiber_context& self) { self.send(self.local(replica_name), damage{erases}); });
+    return {};
+}
+
 }  // namespace
+
+std::string shown_read(const told& state, const command& request, const response& answer) {
+    if (answer.kind != response_kind::ok) return shown(answer);
+    const told_of_key& key = common::at_or_default(state.keys, request.arguments[0]);
+    const auto differs = [&](const std::string& expected) {
+        return "FAIL, {" + expected + ", " + answer.value + "}";
+    };
+    if (request.arguments.size() > 1 && request.arguments[1] != answer.value)
+        return differs(request.arguments[1]);
+    if (key.acknowledged == answer.value)
+        return answer.value == common::not_found ? answer.value : "OK";
+    const bool siblings = answer.value.find(" | ") != std::string::npos;
+    if (!key.acknowledged || key.perhaps.contains(answer.value) || siblings) return answer.value;
+    return differs(*key.acknowledged);
+}
 
 store_options options_of(const settings& settings) {
     store_options result;
@@ -226,44 +240,6 @@ store_options options_of(const settings& settings) {
     result.planted = bug(settings);
     return result;
 }
-
-// ---- the application ---------------------------------------------------------------------------
-
-namespace {
-
-/// The ring of a node that is new: with all others, or alone.
-roster first_roster(node_id here, const settings& settings, const store_options& options) {
-    roster result;
-    if (!options.joined) {
-        result.set(here, true);
-        return result;
-    }
-    for (const node_id each : nodes_of(settings)) result.set(each, true);
-    return result;
-}
-
-void start_node(node& here, const settings& settings) {
-    const auto view = std::make_shared<node_view>();
-    view->options = options_of(settings);
-    view->life = here.incarnation();
-    here.spawn<replica>(replica_name, view, first_roster(here.id(), settings, view->options));
-    here.spawn<coordinator>(coordinator_name, view);
-}
-
-/// Corrupts or erases the node's data, so that the next read there sees the damage.
-result<void> strike(node& here, const std::vector<std::string>& args, bool ends) {
-    const bool erases = !args.empty() && args.front() == "diskloss";
-    if (!erases && !args.empty() && args.front() != "bitflip") {
-        return fail(error_code::bad_input,
-                    "fault byzantine: expected bitflip or diskloss, not '" + args.front() + "'");
-    }
-    if (ends) return {};  // the damage is permanent
-    here.spawn_fiber(
-        "", [erases](fiber_context& self) { self.send(self.local(replica_name), damage{erases}); });
-    return {};
-}
-
-}  // namespace
 
 application store() {
     return define_application("kv")

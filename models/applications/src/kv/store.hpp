@@ -66,6 +66,10 @@ inline constexpr channel transfer{"transfer"};
 inline constexpr std::string_view replica_name = "replica";
 inline constexpr std::string_view coordinator_name = "kv";
 
+/// `first` is the ring of a node that has none on disk.
+void spawn_replica(node&, shared_view, const roster& first);
+void spawn_coordinator(node&, shared_view);
+
 /// The results that clients have received for one key.
 struct told_of_key {
     std::optional<std::string> acknowledged;  ///< the last write; NOT FOUND after a delete

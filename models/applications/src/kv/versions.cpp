@@ -15,7 +15,7 @@ namespace {
 
 /// Whether everything in `older` is in `newer`; equal vectors include each other.
 bool includes(const version_vector& newer, const version_vector& older) {
-    return std::all_of(older.begin(), older.end(), [&](const auto& each) {
+    return std::ranges::all_of(older, [&](const auto& each) {
         const auto found = newer.find(each.first);
         return found != newer.end() && found->second >= each.second;
     });

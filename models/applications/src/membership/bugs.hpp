@@ -1,6 +1,9 @@
 #pragma once
 
+#include <vector>
+
 #include <partita/applications/planted_bug.hpp>
+#include <partita/runtime/strategy_row.hpp>
 
 // The planted bugs of views(). Each is a faulty strategy, selected as the overlay of the same name.
 // Its schedule passes with the correct strategy.
@@ -64,5 +67,8 @@ inline constexpr planted_bug gossip_bugs[] = {
      "overlay=cyclon-youngest-first:view=5,shuffle=3,connected=3,every=5s\n"
      "fault crash n3\n"},
 };
+
+/// Returns the faulty strategies and the correct ones that they derive from.
+[[nodiscard]] std::vector<overlay_row> variants();
 
 }  // namespace partita::membership

@@ -14,7 +14,7 @@
 #include <partita/runtime/overlay_change.hpp>
 
 #include "../common/notes.hpp"
-#include "faulty.hpp"
+#include "bugs.hpp"
 
 namespace partita::membership {
 namespace {
@@ -77,16 +77,10 @@ class onlooker {
     bool belongs_ = true;
 };
 
-command_definition command_named(std::string usage, std::string summary, bool joins) {
-    command_definition result;
-    result.usage = std::move(usage);
-    result.about = std::move(summary);
-    result.arguments = no_arguments();
-    result.run = [joins](fiber_context& self, const command&) {
-        self.send(self.local(onlooker_name), belong{joins});
-        return response::ok();
-    };
-    return result;
+/// Runs `join` and `leave`.
+response run_change(fiber_context& self, const command& request) {
+    self.send(self.local(onlooker_name), belong{request.name == "join"});
+    return response::ok();
 }
 
 // ---- properties --------------------------------------------------------------------------------
@@ -98,10 +92,6 @@ all_views views_in(const evidence& trial) {
     all_views last = common::last_notes<node_views>(trial.trace);
     std::erase_if(last, [](const auto& each) { return !each.second.belongs; });
     return last;
-}
-
-bool has(const std::vector<node_id>& nodes, node_id one) {
-    return std::find(nodes.begin(), nodes.end(), one) != nodes.end();
 }
 
 /// Returns a node that is unreachable from the first, if any.
@@ -134,30 +124,21 @@ bool were_connected_lately(const evidence& trial) {
         if (each.kind == event_kind::crash) views.erase(each.node);
         auto note = common::note_in<node_views>(trial.trace, each);
         if (!note) continue;
-        note->belongs ? (void)(views[each.node] = std::move(*note)) : (void)views.erase(each.node);
+        views.erase(each.node);
+        if (note->belongs) views[each.node] = std::move(*note);
         if (end - each.at < window && !cut_off_in(views)) return true;
     }
     return false;
 }
 
-/// Returns the overlays named by `fault switch`.
-std::set<std::string> moves_in(const evidence& trial) {
-    std::set<std::string> all;
-    for (const traced_event& each : trial.trace.events()) {
-        if (each.kind != event_kind::fault) continue;
-        const std::string text(trial.trace.text(each));
-        if (text.starts_with("fault switch ")) all.insert(text.substr(text.rfind(' ') + 1));
-    }
-    return all;
-}
-
 bool has_used(const evidence& trial, const std::string& overlay) {
-    return trial.settings.is("overlay", overlay) || moves_in(trial).contains(overlay);
+    return trial.settings.is("overlay", overlay) ||
+           common::overlay_switches(trial).contains(overlay);
 }
 
 std::optional<finding> all_are_connected(const evidence& trial) {
     // `static` does not repair links, so a leaving node may remove the only path.
-    if (moves_in(trial).contains("static")) return std::nullopt;
+    if (common::overlay_switches(trial).contains("static")) return std::nullopt;
     const all_views views = views_in(trial);
     const bool lost_server = !views.contains(node_id("n1")) ||
                              std::ranges::any_of(trial.history, [](const operation& it) {
@@ -176,7 +157,7 @@ std::optional<finding> views_are_in_step(const evidence& trial) {
     // A ring never announces that a node leaves, and `static` only once.
     const bool keeps_leavers = has_used(trial, "ring") || has_used(trial, "static");
     for (const auto& [node, view] : views) {
-        if (has(view.neighbours, node) || has(view.known, node))
+        if (common::contains(view.neighbours, node) || common::contains(view.known, node))
             return finding{"has itself in its view", node.name()};
         if (keeps_leavers) continue;
         for (const node_id each : view.neighbours) {
@@ -205,7 +186,7 @@ bool has_changed_lately(const evidence& trial, node_id node) {
 
 /// The promises apply only to the initial overlay.
 std::optional<finding> promises_are_kept(const evidence& trial, const promises& limits) {
-    if (!moves_in(trial).empty()) return std::nullopt;
+    if (!common::overlay_switches(trial).empty()) return std::nullopt;
     const all_views views = views_in(trial);
     for (const auto& [node, view] : views) {
         if (view.neighbours.size() > limits.view_most || view.known.size() > limits.known_most)
@@ -217,10 +198,11 @@ std::optional<finding> promises_are_kept(const evidence& trial, const promises& 
                 return finding{"somebody is not forgotten", node.name() + " knows " + each.name()};
         }
         for (const node_id each : view.neighbours) {
-            if (limits.disjoint && has(view.known, each))
+            if (limits.disjoint && common::contains(view.known, each))
                 return finding{"in both views", node.name() + " has " + each.name() + " twice"};
             const auto other = views.find(each);
-            if (limits.symmetric && other != views.end() && !has(other->second.neighbours, node) &&
+            if (limits.symmetric && other != views.end() &&
+                !common::contains(other->second.neighbours, node) &&
                 !has_changed_lately(trial, node) && !has_changed_lately(trial, each))
                 return finding{"one-way link",
                                node.name() + " has " + each.name() + ", which does not have it"};
@@ -232,7 +214,7 @@ std::optional<finding> promises_are_kept(const evidence& trial, const promises& 
 /// All events of the trial count, of which most are messages of the overlay.
 std::optional<finding> is_quiet(const evidence& trial) {
     // All nodes join again after each overlay switch.
-    const double limit = 5'000 * static_cast<double>(1 + moves_in(trial).size());
+    const double limit = 5'000 * static_cast<double>(1 + common::overlay_switches(trial).size());
     constexpr double least_minutes = 1;
     if (trial.trace.events().empty()) return std::nullopt;
     const duration time = trial.trace.events().back().at.time_since_epoch();
@@ -254,8 +236,14 @@ application_builder tested_by(std::function<promises(const settings&)> limits) {
         .on_start([](node& here, const settings& settings) {
             here.spawn<onlooker>(onlooker_name, here, nodes_of(settings));
         })
-        .command(command_named("leave", "the node belongs no longer", false))
-        .command(command_named("join", "it belongs again", true))
+        .command({.usage = "leave",
+                  .about = "leaves the overlay",
+                  .run = run_change,
+                  .arguments = no_arguments()})
+        .command({.usage = "join",
+                  .about = "joins the overlay again",
+                  .run = run_change,
+                  .arguments = no_arguments()})
         .workload({"wait 10s"})
         .always("connected", "there is a way from each node to each", all_are_connected)
         .always("in-step", "no view contains a node that has left", views_are_in_step)
@@ -269,10 +257,6 @@ application_builder tested_by(std::function<promises(const settings&)> limits) {
                 is_quiet)
         .bounds(bounds);
 }
-
-}  // namespace
-
-namespace {
 
 /// If all nodes fit into one view, Cyclon's shuffles copy entries instead of exchanging them,
 /// including those of departed nodes.

@@ -23,45 +23,27 @@ constexpr duration patience = std::chrono::seconds(2);
 constexpr duration attempt_max = std::chrono::milliseconds(300);
 constexpr duration attempt_pause = std::chrono::milliseconds(100);
 
-/// Chooses the server to contact: first the local one, then the hinted leader, or the next server
-/// after a timeout.
-class search_for_leader {
-   public:
-    explicit search_for_leader(const fiber_context& self)
-        : all_(self.members()), target_(self.node()) {}
-    [[nodiscard]] node_id target() const { return target_; }
-    void try_next() {
-        const auto it = std::find(all_.begin(), all_.end(), target_);
-        target_ = it == all_.end() || it + 1 == all_.end() ? all_.front() : *(it + 1);
-    }
-    /// Follows a first hint at once; later ones may lead in a circle. Without one, waits for an
-    /// election.
-    void try_there(fiber_context& self, node_id hint) {
-        if (hinted_ || hint == node_id{}) self.sleep(attempt_pause);
-        hinted_ = hint != node_id{};
-        if (hinted_) target_ = hint;
-    }
-
-   private:
-    std::vector<node_id> all_;
-    node_id target_;
-    bool hinted_ = false;
-};
-
-/// Retries until a server executes or refuses the request. A timeout has an unknown outcome.
+/// Retries until a server executes or refuses the request. Contacts the local server first, then
+/// the hinted leader, or the next server after a timeout. A timeout has an unknown outcome.
 template <described Request>
 [[nodiscard]] response ask(fiber_context& self, const Request& message) {
-    search_for_leader search(self);
+    const std::vector<node_id> all = self.members();
+    node_id target = self.node();
+    bool hinted = false;
     const time_point end = later(self.now(), patience);
     while (self.now() < end) {
-        const node_id target = search.target();
         const auto answer =
             self.call<client_answer>(actor_id::named(target, replica_name), message, attempt_max);
         if (!answer) {
             self.send(self.local(replica_name), leader_silent{target});
-            search.try_next();
+            const auto it = std::ranges::find(all, target);
+            target = it == all.end() || it + 1 == all.end() ? all.front() : *(it + 1);
         } else if (answer->kind == answer_kind::elsewhere) {
-            search.try_there(self, answer->leader);
+            // Follow a first hint at once; later ones may lead in a circle. Without a hint, wait
+            // for an election.
+            if (hinted || answer->leader == node_id{}) self.sleep(attempt_pause);
+            hinted = answer->leader != node_id{};
+            if (hinted) target = answer->leader;
         } else {
             const bool done = answer->kind == answer_kind::done;
             return done ? response::ok(answer->text) : response::fail(answer->text);
@@ -187,16 +169,12 @@ std::optional<finding> committed_entries_stay(const evidence& trial) {
 
 // ---- clients -----------------------------------------------------------------------------------
 
-/// Converts numbers to strings, because append concatenates strings.
-void make_text(history_value& value) {
-    if (const auto* number = value.number()) value = {std::to_string(*number)};
-}
-
 std::optional<finding> operations_are_linearizable(const evidence& trial) {
     client_history all = common::registers_of(trial.history);
+    // Append concatenates strings.
     for (client_operation& each : all) {
-        make_text(each.argument);
-        make_text(each.result);
+        common::number_to_text(each.argument);
+        common::number_to_text(each.result);
     }
     return finding_of(check_stock_model("kv", kept_order::real_time, all));
 }
@@ -228,9 +206,9 @@ std::map<node_id, last_state> last_states(const evidence& trial) {
 /// Returns true if every server's configuration has a live majority. Configurations may differ
 /// during a membership change.
 bool majorities_are_up(const std::map<node_id, last_state>& all) {
-    return std::all_of(all.begin(), all.end(), [&](const auto& each) {
+    return std::ranges::all_of(all, [&](const auto& each) {
         const configuration& members = each.second.members;
-        const auto down = std::count_if(members.begin(), members.end(), [&](node_id id) {
+        const auto down = std::ranges::count_if(members, [&](node_id id) {
             const auto found = all.find(id);
             return found == all.end() || !found->second.is_up;
         });
@@ -241,9 +219,8 @@ bool majorities_are_up(const std::map<node_id, last_state>& all) {
 std::optional<finding> members_converge(const evidence& trial) {
     const auto all = last_states(trial);
     if (!majorities_are_up(all)) return std::nullopt;
-    const auto furthest = std::max_element(
-        all.begin(), all.end(),
-        [](const auto& a, const auto& b) { return a.second.reached < b.second.reached; });
+    const auto furthest = std::ranges::max_element(
+        all, [](const auto& a, const auto& b) { return a.second.reached < b.second.reached; });
     for (const node_id id : furthest->second.members) {
         const auto found = all.find(id);
         if (found == all.end()) continue;  // a client added a nonexistent server
@@ -268,8 +245,8 @@ configuration first_members(const settings& settings) {
 }
 
 void start_node(node& here, const settings& settings) {
-    here.spawn<replica>(replica_name, server::options{here.id(), first_members(settings),
-                                                      bug(settings), settings.is("lease", "yes")});
+    spawn_replica(here,
+                  {here.id(), first_members(settings), bug(settings), settings.is("lease", "yes")});
 }
 
 std::vector<command_definition> register_commands() {

@@ -1,6 +1,10 @@
 #include "replica.hpp"
 
 #include <algorithm>
+#include <utility>
+
+#include <partita/runtime/node.hpp>
+#include <partita/runtime/node_events.hpp>
 
 #include "../common/clients.hpp"
 #include "../common/replicas.hpp"
@@ -21,6 +25,222 @@ constexpr duration lease_time = promise_time * 4 / 5;
 /// The maximum number of times that the retry interval doubles.
 constexpr std::uint32_t doublings_most = 4;
 
+/// The actor of one server. It feeds messages and timeouts to the consensus module, syncs changes
+/// before sending, applies committed entries and replies to clients. A deposed leader redirects all
+/// waiting clients.
+class replica {
+   public:
+    using accepts = messages<request_vote, vote, append, appended, confirm, confirmed, not_a_member,
+                             client_request, change_members, leader_silent, campaign_now,
+                             ask_leader, time_out, lease_over, promise_over, node_up, node_down>;
+
+    explicit replica(server::options options) : options_(std::move(options)) {}
+
+    void on_start(context& self) {
+        const storage_port& disk = self.storage();
+        server_ = server(
+            options_, common::kept_at<ballot>(disk, ballot_key).value_or(ballot{}),
+            log(common::kept_at<std::vector<entry>>(disk, log_key).value_or(std::vector<entry>{})));
+        self.monitor_nodes();
+        carry_out(self);
+    }
+
+    // ---- input ---------------------------------------------------------------------------------
+
+    template <described Message>
+    void on_message(context& self, const Message& message) {
+        server_.receive(self.sender().node, message);
+        carry_out(self);
+    }
+    void on_message(context&, const node_up&) {}
+
+    void on_message(context& self, const client_request& message) {
+        if (!server_.leads()) return send_elsewhere(self, self.sender().node);
+        const request& input = message.request;
+        if (input.kind == request_kind::read) {
+            reads_[++last_token_] = {self.caller(), input.key};
+            const bool is_expired =
+                options_.planted == "lease-by-clock" && self.now() >= lease_until_;
+            server_.read(last_token_, options_.leases && !is_expired);
+        } else {
+            requests_[input.client] = self.caller();
+            server_.propose(input);
+        }
+        carry_out(self);
+    }
+
+    void on_message(context& self, const change_members& message) {
+        if (!server_.leads()) return send_elsewhere(self, self.sender().node);
+        const change_outcome outcome = server_.change(message.server, message.joins);
+        const caller waiter = self.caller();
+        if (outcome == change_outcome::begun) changes_[server_.log().last()] = waiter;
+        if (outcome == change_outcome::refused)
+            answer(self, waiter, answer_kind::refused, "it leads");
+        if (outcome == change_outcome::as_it_was) answer(self, waiter, answer_kind::done);
+        if (outcome == change_outcome::not_now) answer(self, waiter, answer_kind::elsewhere);
+        carry_out(self);
+    }
+
+    /// To avoid competing candidates, only the client's local server starts an election, unless
+    /// that server is not a member.
+    void send_elsewhere(context& self, node_id origin) {
+        answer(self, self.caller(), answer_kind::elsewhere);
+        const bool may_wake = origin == self.node() || !server_.members().contains(origin);
+        if (may_wake && server_.leader() == node_id{}) server_.wake();
+        carry_out(self);
+    }
+
+    void on_message(context& self, const leader_silent& event) {
+        server_.suspect(event.leader);
+        carry_out(self);
+    }
+
+    void on_message(context& self, const node_down& event) {
+        server_.suspect(event.node);
+        carry_out(self);
+    }
+
+    void on_message(context& self, const campaign_now&) {
+        server_.campaign();
+        carry_out(self);
+    }
+
+    void on_message(context& self, const ask_leader&) {
+        self.reply(self.caller(), leader_is{server_.leader()});
+    }
+
+    // ---- server output -------------------------------------------------------------------------
+
+    void carry_out(context& self) {
+        const server_output output = server_.take_output();
+        keep(self, output);
+        say(self, output);
+        if (output.promised) self.send_after(promise_time, promise_over{++promises_});
+        if (output.round != 0 && options_.leases) {
+            self.send_after(lease_time, lease_over{output.round});
+            lease_until_ = self.now() + lease_time;
+        }
+        for (const auto& [server, body] : output.messages) {
+            std::visit([&, id = server](const auto& message) { self.send(self.peer(id), message); },
+                       body);
+        }
+        apply_committed(self);
+        answer_reads(self, output);
+        if (!server_.leads()) give_up_lead(self);
+        arm(self, output.restart_timer);
+    }
+
+    /// Writes the persistent state (paper, figure 2: currentTerm, votedFor, log[]).
+    void keep(context& self, const server_output& output) {
+        storage_port& disk = self.storage();
+        if (output.ballot_changed && options_.planted != "ballot-in-memory") {
+            common::save(disk, ballot_key, server_.ballot());
+        }
+        if (output.log_changed) {
+            disk.put(log_key, common::to_bytes(server_.log().entries()));
+            if (options_.planted != "log-in-memory") disk.sync();
+        }
+    }
+
+    void say(context& self, const server_output& output) {
+        if (output.cut) self.note(log_cut{*output.cut});
+        if (output.members_changed) self.note(configured{server_.members()});
+        if (!output.elected) return;
+        elected event{server_.ballot().term, {}};
+        for (const entry& each : server_.log().entries()) event.log.push_back(each.term);
+        self.note(event);
+    }
+
+    void apply_committed(context& self) {
+        while (applied_ < std::min(server_.commit(), server_.log().last())) {
+            const entry& next = server_.log().at(++applied_);
+            self.note(applied{applied_, server_.ballot().term, next});
+            apply(self, next);
+        }
+    }
+
+    /// Applies the entry and replies to its client, if it is waiting on this server.
+    void apply(context& self, const entry& item) {
+        if (const auto change = changes_.extract(applied_)) {
+            answer(self, change.mapped(), answer_kind::done);
+        }
+        if (item.kind != entry_kind::request) return;
+        registers_.apply(item.request, options_.planted != "no-sessions");
+        if (const auto pending = requests_.extract(item.request.client)) {
+            answer(self, pending.mapped(), answer_kind::done);
+        }
+    }
+
+    void answer_reads(context& self, const server_output& output) {
+        for (const std::uint64_t token : output.reads) {
+            const auto pending = reads_.extract(token);
+            if (!pending) continue;
+            const auto& [waiter, key] = pending.mapped();
+            answer(self, waiter, answer_kind::done, registers_.value_of(key));
+        }
+    }
+
+    void answer(context& self, const caller& client, answer_kind kind, std::string text = {}) {
+        self.reply(client, client_answer{kind, std::move(text), server_.redirect_target()});
+    }
+
+    void give_up_lead(context& self) {
+        for (const auto& [client, waiter] : std::exchange(requests_, {}))
+            answer(self, waiter, answer_kind::elsewhere);
+        for (const auto& [index, waiter] : std::exchange(changes_, {}))
+            answer(self, waiter, answer_kind::elsewhere);
+        for (const auto& [token, read] : std::exchange(reads_, {}))
+            answer(self, read.first, answer_kind::elsewhere);
+    }
+
+    // ---- time ----------------------------------------------------------------------------------
+
+    void on_message(context& self, const time_out&) {
+        if (pace_ == pace::heartbeat) server_.beat();
+        if (pace_ == pace::election) server_.campaign();
+        pace_ = pace::asleep;
+        carry_out(self);
+    }
+
+    /// Timers are not affected by clock jumps.
+    void on_message(context&, const lease_over& lease) {
+        if (options_.planted != "lease-by-clock") server_.end_lease(lease.round);
+    }
+
+    void on_message(context&, const promise_over& expiry) {
+        if (expiry.number == promises_) server_.end_promise();
+    }
+
+    void arm(context& self, bool restart) {
+        const pace next = server_.next();
+        if (next == pace_ && !restart) return;
+        if (std::exchange(pace_, next) != pace::asleep) self.cancel(timer_);
+        if (next != pace::asleep) timer_ = self.send_after(pause(self), time_out{});
+    }
+
+    /// Election timeouts are randomized to make split votes rare (paper, 5.2).
+    [[nodiscard]] duration pause(context& self) const {
+        const auto factor = std::int64_t{1} << std::min(server_.failures(), doublings_most);
+        if (pace_ == pace::heartbeat) return heartbeat_interval * factor;
+        const auto jitter = self.random().between(0, election_timeout_min.count());
+        return (election_timeout_min + duration(jitter)) * factor;
+    }
+
+   private:
+    server::options options_;
+    server server_{{}, {}, {}};
+    registers registers_;
+    log_index applied_ = 0;
+    std::map<actor_id, caller> requests_;                            // by client
+    std::map<log_index, caller> changes_;                            // by log index
+    std::map<std::uint64_t, std::pair<caller, std::string>> reads_;  // by token: caller, key
+    std::uint64_t last_token_ = 0;
+    std::uint64_t promises_ = 0;
+    time_point lease_until_;
+    pace pace_ = pace::asleep;
+    timer_id timer_;
+};
+
 }  // namespace
 
 void registers::apply(const request& input, bool sessions) {
@@ -36,186 +256,8 @@ std::string registers::value_of(const std::string& key) const {
     return found == values_.end() ? std::string(common::not_found) : found->second;
 }
 
-void replica::on_start(context& self) {
-    const storage_port& disk = self.storage();
-    server_ = server(
-        options_, common::kept_at<ballot>(disk, ballot_key).value_or(ballot{}),
-        log(common::kept_at<std::vector<entry>>(disk, log_key).value_or(std::vector<entry>{})));
-    self.monitor_nodes();
-    carry_out(self);
-}
-
-// ---- input -------------------------------------------------------------------------------------
-
-void replica::on_message(context& self, const client_request& message) {
-    if (!server_.leads()) return send_elsewhere(self, self.sender().node);
-    const request& input = message.request;
-    if (input.kind == request_kind::read) {
-        reads_[++last_token_] = {self.caller(), input.key};
-        const bool is_expired = options_.planted == "lease-by-clock" && self.now() >= lease_until_;
-        server_.read(last_token_, options_.leases && !is_expired);
-    } else {
-        requests_[input.client] = self.caller();
-        server_.propose(input);
-    }
-    carry_out(self);
-}
-
-void replica::on_message(context& self, const change_members& message) {
-    if (!server_.leads()) return send_elsewhere(self, self.sender().node);
-    const change_outcome outcome = server_.change(message.server, message.joins);
-    const caller waiter = self.caller();
-    if (outcome == change_outcome::begun) changes_[server_.log().last()] = waiter;
-    if (outcome == change_outcome::refused) answer(self, waiter, answer_kind::refused, "it leads");
-    if (outcome == change_outcome::as_it_was) answer(self, waiter, answer_kind::done);
-    if (outcome == change_outcome::not_now) answer(self, waiter, answer_kind::elsewhere);
-    carry_out(self);
-}
-
-/// To avoid competing candidates, only the client's local server starts an election, unless that
-/// server is not a member.
-void replica::send_elsewhere(context& self, node_id origin) {
-    answer(self, self.caller(), answer_kind::elsewhere);
-    const bool may_wake = origin == self.node() || !server_.members().contains(origin);
-    if (may_wake && server_.leader() == node_id{}) server_.wake();
-    carry_out(self);
-}
-
-void replica::on_message(context& self, const leader_silent& event) {
-    server_.suspect(event.leader);
-    carry_out(self);
-}
-
-void replica::on_message(context& self, const node_down& event) {
-    server_.suspect(event.node);
-    carry_out(self);
-}
-
-void replica::on_message(context& self, const campaign_now&) {
-    server_.campaign();
-    carry_out(self);
-}
-
-void replica::on_message(context& self, const ask_leader&) {
-    self.reply(self.caller(), leader_is{server_.leader()});
-}
-
-// ---- server output -----------------------------------------------------------------------------
-
-void replica::carry_out(context& self) {
-    const server_output output = server_.take_output();
-    keep(self, output);
-    say(self, output);
-    if (output.promised) self.send_after(promise_time, promise_over{++promises_});
-    if (output.round != 0 && options_.leases) {
-        self.send_after(lease_time, lease_over{output.round});
-        lease_until_ = self.now() + lease_time;
-    }
-    for (const auto& [server, body] : output.messages) {
-        std::visit([&, id = server](const auto& message) { self.send(self.peer(id), message); },
-                   body);
-    }
-    apply_committed(self);
-    answer_reads(self, output);
-    if (!server_.leads()) give_up_lead(self);
-    arm(self, output.restart_timer);
-}
-
-/// Writes the persistent state (paper, figure 2: currentTerm, votedFor, log[]).
-void replica::keep(context& self, const server_output& output) {
-    storage_port& disk = self.storage();
-    if (output.ballot_changed && options_.planted != "ballot-in-memory") {
-        disk.put(ballot_key, common::to_bytes(server_.ballot()));
-        disk.sync();
-    }
-    if (output.log_changed) {
-        disk.put(log_key, common::to_bytes(server_.log().entries()));
-        if (options_.planted != "log-in-memory") disk.sync();
-    }
-}
-
-void replica::say(context& self, const server_output& output) {
-    if (output.cut) self.note(log_cut{*output.cut});
-    if (output.members_changed) self.note(configured{server_.members()});
-    if (!output.elected) return;
-    elected event{server_.ballot().term, {}};
-    for (const entry& each : server_.log().entries()) event.log.push_back(each.term);
-    self.note(event);
-}
-
-void replica::apply_committed(context& self) {
-    while (applied_ < std::min(server_.commit(), server_.log().last())) {
-        const entry& next = server_.log().at(++applied_);
-        self.note(applied{applied_, server_.ballot().term, next});
-        apply(self, next);
-    }
-}
-
-/// Applies the entry and replies to its client, if it is waiting on this server.
-void replica::apply(context& self, const entry& item) {
-    if (const auto change = changes_.extract(applied_)) {
-        answer(self, change.mapped(), answer_kind::done);
-    }
-    if (item.kind != entry_kind::request) return;
-    registers_.apply(item.request, options_.planted != "no-sessions");
-    if (const auto pending = requests_.extract(item.request.client)) {
-        answer(self, pending.mapped(), answer_kind::done);
-    }
-}
-
-void replica::answer_reads(context& self, const server_output& output) {
-    for (const std::uint64_t token : output.reads) {
-        const auto pending = reads_.extract(token);
-        if (!pending) continue;
-        const auto& [waiter, key] = pending.mapped();
-        answer(self, waiter, answer_kind::done, registers_.value_of(key));
-    }
-}
-
-void replica::answer(context& self, const caller& client, answer_kind kind, std::string text) {
-    self.reply(client, client_answer{kind, std::move(text), server_.redirect_target()});
-}
-
-void replica::give_up_lead(context& self) {
-    for (const auto& [client, waiter] : std::exchange(requests_, {}))
-        answer(self, waiter, answer_kind::elsewhere);
-    for (const auto& [index, waiter] : std::exchange(changes_, {}))
-        answer(self, waiter, answer_kind::elsewhere);
-    for (const auto& [token, read] : std::exchange(reads_, {}))
-        answer(self, read.first, answer_kind::elsewhere);
-}
-
-// ---- time --------------------------------------------------------------------------------------
-
-void replica::on_message(context& self, const time_out&) {
-    if (pace_ == pace::heartbeat) server_.beat();
-    if (pace_ == pace::election) server_.campaign();
-    pace_ = pace::asleep;
-    carry_out(self);
-}
-
-/// Timers are not affected by clock jumps.
-void replica::on_message(context&, const lease_over& lease) {
-    if (options_.planted != "lease-by-clock") server_.end_lease(lease.round);
-}
-
-void replica::on_message(context&, const promise_over& expiry) {
-    if (expiry.number == promises_) server_.end_promise();
-}
-
-void replica::arm(context& self, bool restart) {
-    const pace next = server_.next();
-    if (next == pace_ && !restart) return;
-    if (std::exchange(pace_, next) != pace::asleep) self.cancel(timer_);
-    if (next != pace::asleep) timer_ = self.send_after(pause(self), time_out{});
-}
-
-/// Election timeouts are randomized to make split votes rare (paper, 5.2).
-duration replica::pause(context& self) const {
-    const auto factor = std::int64_t{1} << std::min(server_.failures(), doublings_most);
-    if (pace_ == pace::heartbeat) return heartbeat_interval * factor;
-    const auto jitter = self.random().between(0, election_timeout_min.count());
-    return (election_timeout_min + duration(jitter)) * factor;
+void spawn_replica(node& here, const server::options& options) {
+    here.spawn<replica>(replica_name, options);
 }
 
 }  // namespace partita::raft

@@ -16,7 +16,7 @@ server::server(options config, raft::ballot state, raft::log entries)
 
 pace server::next() const {
     if (role_ != role::leader) return awake_ ? pace::election : pace::asleep;
-    const bool lags = std::any_of(followers_.begin(), followers_.end(), [this](const auto& each) {
+    const bool lags = std::ranges::any_of(followers_, [this](const auto& each) {
         return lacks_entries(each.second) || each.second.commit < commit_;
     });
     return lags || !reads_.empty() ? pace::heartbeat : pace::asleep;
@@ -291,8 +291,8 @@ void server::place_reads() {
 }
 
 void server::ask_followers() {
-    const bool waits = std::any_of(reads_.begin(), reads_.end(),
-                                   [](const waiting_read& each) { return each.round != 0; });
+    const bool waits =
+        std::ranges::any_of(reads_, [](const waiting_read& each) { return each.round != 0; });
     if (!waits) return;
     for (const auto& [id, each] : followers_) {
         if (each.round < round_) send(id, confirm{ballot_.term, round_});
@@ -342,7 +342,7 @@ void server::answer_reads() {
 
 bool server::is_majority(const configuration& subset, const configuration& all) {
     const auto count =
-        std::count_if(all.begin(), all.end(), [&](node_id each) { return subset.contains(each); });
+        std::ranges::count_if(all, [&](node_id each) { return subset.contains(each); });
     return 2 * static_cast<std::size_t>(count) > all.size();
 }
 

@@ -35,14 +35,14 @@ response run_read(fiber_context& self, const command& request) {
 response run_write(fiber_context& self, const command& request) {
     const client_write message{request.arguments[0], request.arguments[1]};
     return common::ok_or_timeout(
-        self.call<answered>(self.local(replica_name), message, client_time).has_value());
+        self.call<answered>(self.local(replica_name), message, client_time));
 }
 
 // ---- properties --------------------------------------------------------------------------------
 
 /// Returns the replica whose log a view change would choose. Requires: `up` is not empty.
 const std::pair<const node_id, replica_is>& newest_of(const std::map<node_id, replica_is>& up) {
-    return *std::max_element(up.begin(), up.end(), [](const auto& one, const auto& other) {
+    return *std::ranges::max_element(up, [](const auto& one, const auto& other) {
         return one.second.known.rank() < other.second.known.rank();
     });
 }
@@ -54,7 +54,7 @@ std::optional<finding> linearizable(const evidence& trial) {
 
 /// How many writes of one value to one key there were.
 std::ptrdiff_t equal_writes(const history& all, const command& write) {
-    return std::count_if(all.begin(), all.end(), [&](const operation& each) {
+    return std::ranges::count_if(all, [&](const operation& each) {
         return each.command.name == write.name && each.command.arguments == write.arguments;
     });
 }
@@ -64,7 +64,7 @@ std::optional<finding> wrong_in(const evidence& trial, node_id node,
                                 const std::vector<entry>& log) {
     for (const operation& each : trial.history) {
         if (each.command.name != "write") continue;
-        const auto times = std::count_if(log.begin(), log.end(), [&](const entry& item) {
+        const auto times = std::ranges::count_if(log, [&](const entry& item) {
             return item.key == each.command.arguments[0] && item.value == each.command.arguments[1];
         });
         command plain = each.command;
@@ -118,11 +118,7 @@ std::optional<finding> quiet(const evidence& trial) {
     // Overlays that optimize their neighbours never stop their timers.
     const std::set<std::string> quiet_overlays{"none", "full-mesh", "client-server", "static",
                                                "ring"};
-    const auto& events = trial.trace.events();
-    const bool was_changed = std::any_of(events.begin(), events.end(), [&](const auto& each) {
-        return each.kind == event_kind::fault &&
-               trial.trace.text(each).starts_with("fault switch ");
-    });
+    const bool was_changed = !common::overlay_switches(trial).empty();
     if (was_changed || !quiet_overlays.contains(trial.settings.value("overlay")))
         return std::nullopt;
     if (trial.quiescent || common::last_notes<replica_is>(trial.trace).size() != trial.nodes.size())
@@ -143,8 +139,7 @@ application primary_backup() {
              {"plain", "acked", "membership"}})
         .option(bug::option())
         .on_start([](node& here, const settings& settings) {
-            here.spawn<replica>(replica_name, options_of(settings), nodes_of(settings),
-                                here.incarnation());
+            spawn_replica(here, options_of(settings), nodes_of(settings));
         })
         .model(common::used_values{})
         .command(common::with_new_value(

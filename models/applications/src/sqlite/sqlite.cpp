@@ -114,7 +114,11 @@ class keeper {
             self.note(committing{answer.answer});
             answer = run("COMMIT");
         }
-        answer.done ? self.note(committed{}) : (void)run("ROLLBACK");
+        if (answer.done) {
+            self.note(committed{});
+        } else {
+            (void)run("ROLLBACK");
+        }
         self.reply(self.caller(), answer);
     }
 

@@ -1,11 +1,14 @@
-// HyParView and X-BOT with known bugs.
+// HyParView, X-BOT, Cyclon and SCAMP with known bugs.
 
 #include <algorithm>
 #include <vector>
 
+#include <partita/runtime/cyclon.hpp>
 #include <partita/runtime/hyparview.hpp>
+#include <partita/runtime/scamp.hpp>
+#include <partita/runtime/strategy_row.hpp>
 
-#include "faulty.hpp"
+#include "bugs.hpp"
 
 namespace partita::membership {
 namespace {
@@ -144,7 +147,7 @@ class no_far_link final : public two_places {
         const auto nearer = [this](const peer_address& one, const peer_address& other) {
             return distance_to(one) < distance_to(other);
         };
-        const auto farthest = std::max_element(view().begin(), view().end(), nearer);
+        const auto farthest = std::ranges::max_element(view(), nearer);
         return farthest == view().end() || !distance_to(*farthest) ? nullptr : &*farthest;
     }
     void look_for_islands() override {}
@@ -156,9 +159,56 @@ hyparview_options with_xbot() {
     return result;
 }
 
+/// H13: shuffles with the youngest entry, not the oldest, so it never detects dead nodes.
+class youngest_first final : public cyclon {
+   public:
+    using cyclon::cyclon;
+
+   protected:
+    [[nodiscard]] entry take_partner() override {
+        const auto youngest = std::ranges::min_element(
+            entries(), [](const entry& one, const entry& other) { return one.age < other.age; });
+        const entry partner = *youngest;
+        entries().erase(youngest);
+        return partner;
+    }
+};
+
+/// H9: keeps a subscription with a fixed probability, regardless of view size.
+class fair_coin final : public scamp {
+   public:
+    using scamp::scamp;
+
+   protected:
+    [[nodiscard]] bool keeps(const views&) override { return random().chance(2, 5); }
+};
+
+/// H11: the replacement's index is a 1-based quotient instead of a remainder.
+class miscounted_leave final : public scamp {
+   public:
+    using scamp::scamp;
+    void leave() override {
+        const views& here = at(0);
+        for (std::size_t number = 1; number <= here.in.size(); ++number) {
+            const held& other = here.out.at(number / here.out.size() - 1);
+            say({here.in[number - 1], {}}, scamp_words::replace{other.peer, 0});
+        }
+        scamp::leave();
+    }
+};
+
+/// H12: uses milliseconds instead of seconds.
+class impatient final : public scamp {
+   public:
+    using scamp::scamp;
+
+   protected:
+    [[nodiscard]] duration patience() const override { return scamp::patience() / 1000; }
+};
+
 }  // namespace
 
-std::vector<overlay_row> variants_of_hyparview() {
+std::vector<overlay_row> variants() {
     return {
         strategy_row<published>("hyparview-published"),
         strategy_row<one_way_join>("hyparview-one-way-join"),
@@ -169,6 +219,10 @@ std::vector<overlay_row> variants_of_hyparview() {
         strategy_row<two_places, &with_xbot>("xbot-two-places"),
         strategy_row<one_sided_exchange, &with_xbot>("xbot-one-sided"),
         strategy_row<no_far_link, &with_xbot>("xbot-no-far-link"),
+        strategy_row<youngest_first>("cyclon-youngest-first"),
+        strategy_row<fair_coin>("scamp-fair-coin"),
+        strategy_row<miscounted_leave>("scamp-miscounted-leave"),
+        strategy_row<impatient>("scamp-impatient"),
     };
 }
 
