@@ -9,7 +9,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-#include "told_trials.hpp"
+#include "trial_helpers.hpp"
 
 namespace {
 

@@ -68,9 +68,9 @@ item deleted_at(duration when, node_id by) {
 /// One node's database, and its disk.
 struct site {
     explicit site(node_id node) : held(options_for(protocol_kind::anti_entropy), node) {}
-    arrival merge(const item& it, duration now) { return held.merge(disk, "x", it, at(now)); }
-    void tend(duration now, const std::vector<node_id>& behind = {}) {
-        held.tend(disk, at(now), behind);
+    merge_result merge(const item& it, duration now) { return held.merge(disk, "x", it, at(now)); }
+    void expire_certificates(duration now, const std::vector<node_id>& behind = {}) {
+        held.expire_certificates(disk, at(now), behind);
     }
     [[nodiscard]] std::optional<item> x(duration now) const { return held.at("x", at(now)); }
 
@@ -80,23 +80,23 @@ struct site {
 
 bool keeps_dormant(site& of) {
     (void)of.merge(deleted_at(1s, n1), 1s);
-    of.tend(10s);
-    return of.merge(put_at(0s, n1, "old"), 10s) == arrival::awakened;
+    of.expire_certificates(10s);
+    return of.merge(put_at(0s, n1, "old"), 10s) == merge_result::reactivated;
 }
 
 TEST(gossip_database, keeps_the_later_of_two_and_of_equal_times_that_of_the_greater_node) {
     site here(n1);
-    EXPECT_EQ(here.merge(put_at(2s, n1, "a"), 2s), arrival::news);
-    EXPECT_EQ(here.merge(put_at(1s, n2, "b"), 2s), arrival::known);
+    EXPECT_EQ(here.merge(put_at(2s, n1, "a"), 2s), merge_result::stored);
+    EXPECT_EQ(here.merge(put_at(1s, n2, "b"), 2s), merge_result::ignored);
     EXPECT_EQ(here.x(2s)->value, "a");
-    EXPECT_EQ(here.merge(put_at(2s, n2, "c"), 2s), arrival::news);
+    EXPECT_EQ(here.merge(put_at(2s, n2, "c"), 2s), merge_result::stored);
     EXPECT_EQ(here.x(2s)->value, "c");
 }
 
 TEST(gossip_database, a_certificate_keeps_what_is_older_out) {
     site here(n1);
     (void)here.merge(deleted_at(2s, n1), 2s);
-    EXPECT_EQ(here.merge(put_at(1s, n2, "old"), 2100ms), arrival::known);
+    EXPECT_EQ(here.merge(put_at(1s, n2, "old"), 2100ms), merge_result::ignored);
     EXPECT_TRUE(here.x(2100ms)->deleted);
 }
 
@@ -114,7 +114,7 @@ TEST(gossip_database, an_awakened_certificate_gives_way_to_a_later_update) {
         site here(each);
         if (!keeps_dormant(here)) continue;
         EXPECT_EQ(here.x(10s)->when, (timestamp{duration(1s).count(), n1}));
-        EXPECT_EQ(here.merge(put_at(5s, n2, "new"), 10s), arrival::news);
+        EXPECT_EQ(here.merge(put_at(5s, n2, "new"), 10s), merge_result::stored);
         EXPECT_EQ(here.x(10s)->value, "new");
     }
 }
@@ -123,7 +123,7 @@ TEST(gossip_database, activates_a_certificate_anew_for_a_keeper_that_may_not_hav
     for (const node_id each : {n1, n2, n3}) {
         site here(each);
         (void)here.merge(deleted_at(1s, n1), 1s);
-        here.tend(10s, {n1, n2, n3});
+        here.expire_certificates(10s, {n1, n2, n3});
         ASSERT_TRUE(here.x(10s));
         EXPECT_EQ(here.x(10s)->activated, duration(10s).count());
     }

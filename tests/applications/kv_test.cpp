@@ -17,7 +17,7 @@
 #include <partita/trials/scenario.hpp>
 
 #include "common/clients.hpp"
-#include "kv/holdings.hpp"
+#include "kv/local_store.hpp"
 #include "kv/ring.hpp"
 #include "kv/store.hpp"
 
@@ -201,52 +201,52 @@ class disk final : public storage_port {
     std::map<std::string, std::string> all_;
 };
 
-TEST(kv_holdings, are_recovered_with_debts_and_ring) {
+TEST(kv_local_store, is_recovered_with_transfers_and_ring) {
     disk kept;
     roster ring_then;
     ring_then.set(node_id("n1"), true);
     const object x{{at_time(1, "1")}};
-    holdings first = holdings::recovered(kept, true);
-    first.keep(kept, "x", x);
-    first.keep(kept, "gone", x);
-    first.keep(kept, "gone", {});
-    first.owe(kept, node_id("n2"), "with/slash", x);
-    first.owe(kept, node_id("n3"), "paid", x);
-    first.pay(kept, node_id("n3"), "paid");
-    first.remember(kept, ring_then);
+    local_store first = local_store::recovered(kept, true);
+    first.put(kept, "x", x);
+    first.put(kept, "gone", x);
+    first.put(kept, "gone", {});
+    first.add_transfer(kept, node_id("n2"), "with/slash", x);
+    first.add_transfer(kept, node_id("n3"), "paid", x);
+    first.remove_transfer(kept, node_id("n3"), "paid");
+    first.set_members(kept, ring_then);
 
-    const holdings again = holdings::recovered(kept, true);
+    const local_store again = local_store::recovered(kept, true);
     EXPECT_EQ(again.objects(), first.objects());
     EXPECT_EQ(again.at("x"), x);
     EXPECT_TRUE(again.at("gone").absent());
-    EXPECT_EQ(again.debts(), first.debts());
-    EXPECT_EQ(again.debts().at(node_id("n2")).at("with/slash"), x);
+    EXPECT_EQ(again.transfers(), first.transfers());
+    EXPECT_EQ(again.transfers().at(node_id("n2")).at("with/slash"), x);
     EXPECT_EQ(again.members(), ring_then);
 }
 
-TEST(kv_holdings, in_memory_leave_the_ring_and_nothing_else) {
+TEST(kv_local_store, persists_only_the_ring_if_not_durable) {
     disk kept;
-    holdings first = holdings::recovered(kept, false);
-    first.keep(kept, "x", object{{at_time(1, "1")}});
-    first.remember(kept, {});
+    local_store first = local_store::recovered(kept, false);
+    first.put(kept, "x", object{{at_time(1, "1")}});
+    first.set_members(kept, {});
     EXPECT_THAT(kept.keys(), ElementsAre("kv/members"));
-    EXPECT_TRUE(holdings::recovered(kept, false).objects().empty());
+    EXPECT_TRUE(local_store::recovered(kept, false).objects().empty());
 }
 
-TEST(kv_holdings, take_a_damaged_entry_for_none) {
+TEST(kv_local_store, skips_corrupt_entries) {
     disk kept;
     kept.put("kv/object/x", "no object");
     kept.put("kv/members", "no roster");
-    const holdings found = holdings::recovered(kept, true);
+    const local_store found = local_store::recovered(kept, true);
     EXPECT_TRUE(found.at("x").absent());
     EXPECT_FALSE(found.members());
 }
 
 // ---- how a read is shown -----------------------------------------------------------------------
 
-std::string shown_after(const told_of_key& what, const std::string& value,
+std::string shown_after(const key_model& what, const std::string& value,
                         std::vector<std::string> arguments = {"x"}) {
-    told state;
+    store_model state;
     state.keys["x"] = what;
     return shown_read(state, command{"n1", "read", std::move(arguments)}, response::ok(value));
 }

@@ -8,7 +8,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/explore.hpp>
 
-#include "told_trials.hpp"
+#include "trial_helpers.hpp"
 
 namespace {
 

@@ -14,7 +14,7 @@
 
 #include "common/clients.hpp"
 #include "raft/replica.hpp"
-#include "told_trials.hpp"
+#include "trial_helpers.hpp"
 
 namespace {
 
@@ -35,9 +35,9 @@ request write_of(const std::string& value) {
 
 /// Servers that talk to each other without a world: messages arrive in the order sent, unless the
 /// receiver is cut off.
-class talk {
+class test_cluster {
    public:
-    explicit talk(const configuration& members, bug planted = bug{}) {
+    explicit test_cluster(const configuration& members, bug planted = bug{}) {
         for (const node_id each : members)
             servers_.try_emplace(each, server::options{each, members, planted}, ballot{},
                                  raft::log{});
@@ -114,7 +114,7 @@ TEST(raft_registers, do_a_request_once_for_each_client) {
 // ---- the consensus module ----------------------------------------------------------------------
 
 TEST(raft_server, leads_with_a_majority_and_not_without) {
-    talk three({n1, n2, n3});
+    test_cluster three({n1, n2, n3});
     three.cut_off = {n2, n3};
     three.elect(n1);
     EXPECT_FALSE(three.at(n1).leads());
@@ -137,23 +137,23 @@ TEST(raft_server, votes_once_in_a_term) {
 }
 
 TEST(raft_server, sleeps_once_all_have_everything) {
-    talk three({n1, n2, n3});
+    test_cluster three({n1, n2, n3});
     three.elect(n1);
-    EXPECT_EQ(three.at(n1).next(), pace::asleep);
+    EXPECT_EQ(three.at(n1).next(), timer_kind::none);
     three.at(n1).propose(write_of("a"));
     three.settle();
-    EXPECT_EQ(three.at(n1).next(), pace::heartbeat);
-    EXPECT_EQ(three.at(n2).next(), pace::election);
-    three.at(n1).beat();
+    EXPECT_EQ(three.at(n1).next(), timer_kind::heartbeat);
+    EXPECT_EQ(three.at(n2).next(), timer_kind::election);
+    three.at(n1).heartbeat();
     three.settle();
     for (const node_id each : {n1, n2, n3}) {
         EXPECT_EQ(three.at(each).commit(), 1U) << each.name();
-        EXPECT_EQ(three.at(each).next(), pace::asleep) << each.name();
+        EXPECT_EQ(three.at(each).next(), timer_kind::none) << each.name();
     }
 }
 
 TEST(raft_server, gives_way_to_the_log_of_a_later_leader) {
-    talk three({n1, n2, n3});
+    test_cluster three({n1, n2, n3});
     three.elect(n1);
     three.cut_off = {n1};
     three.at(n1).propose(write_of("a"));
@@ -163,7 +163,7 @@ TEST(raft_server, gives_way_to_the_log_of_a_later_leader) {
     three.settle();
     EXPECT_TRUE(three.at(n1).leads());
     three.cut_off = {};
-    three.at(n2).beat();
+    three.at(n2).heartbeat();
     three.settle();
     EXPECT_FALSE(three.at(n1).leads());
     EXPECT_EQ(three.at(n1).log().entries(), three.at(n2).log().entries());
@@ -171,45 +171,45 @@ TEST(raft_server, gives_way_to_the_log_of_a_later_leader) {
 }
 
 TEST(raft_server, reads_only_while_a_majority_follows) {
-    talk three({n1, n2, n3});
+    test_cluster three({n1, n2, n3});
     three.elect(n1);
     three.cut_off = {n1};
     three.at(n1).read(5);
     three.settle();
     EXPECT_THAT(three.reads, IsEmpty());
     three.cut_off = {n2};
-    three.at(n1).beat();
+    three.at(n1).heartbeat();
     three.settle();
     EXPECT_THAT(three.reads, ElementsAre(5));
 }
 
 TEST(raft_server, changes_members_one_at_a_time_and_not_before_a_commit_of_its_term) {
-    talk four({n1, n2, n3, n4});
+    test_cluster four({n1, n2, n3, n4});
     four.elect(n1);
-    EXPECT_EQ(four.at(n1).change(n4, false), change_outcome::not_now);
+    EXPECT_EQ(four.at(n1).change(n4, false), change_outcome::retry_later);
     four.settle();
     EXPECT_EQ(four.at(n1).change(n1, false), change_outcome::refused);
-    EXPECT_EQ(four.at(n1).change(n4, true), change_outcome::as_it_was);
+    EXPECT_EQ(four.at(n1).change(n4, true), change_outcome::unchanged);
     EXPECT_EQ(four.at(n1).change(n4, false), change_outcome::begun);
-    EXPECT_EQ(four.at(n1).change(n3, false), change_outcome::not_now);
+    EXPECT_EQ(four.at(n1).change(n3, false), change_outcome::retry_later);
     four.settle();
     EXPECT_EQ(four.at(n1).change(n3, false), change_outcome::begun);
     EXPECT_EQ(four.at(n1).members(), (configuration{n1, n2}));
 }
 
 TEST(raft_server, does_not_listen_to_a_candidate_that_was_removed) {
-    talk three({n1, n2, n3});
+    test_cluster three({n1, n2, n3});
     three.elect(n1);
-    ASSERT_EQ(three.at(n1).change(n3, false), change_outcome::not_now);
+    ASSERT_EQ(three.at(n1).change(n3, false), change_outcome::retry_later);
     three.settle();
     ASSERT_EQ(three.at(n1).change(n3, false), change_outcome::begun);
     three.settle();
-    three.at(n1).beat();
+    three.at(n1).heartbeat();
     three.settle();
     three.elect(n3);
     EXPECT_TRUE(three.at(n1).leads());
     EXPECT_EQ(three.at(n1).ballot().term, 1U);
-    EXPECT_EQ(three.at(n3).next(), pace::asleep);
+    EXPECT_EQ(three.at(n3).next(), timer_kind::none);
     EXPECT_NE(three.at(n3).redirect_target(), node_id{});
 }
 

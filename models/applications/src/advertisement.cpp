@@ -38,7 +38,7 @@ constexpr planted_bug planted[] = {
      "fault partition { n2 } { n1 n3 }\n"
      "wait 12s\n"},
 };
-using bug = common::planted_in<planted>;
+using bug = common::bug_selector<planted>;
 
 constexpr std::string_view client_name = "advertisement";
 constexpr std::string_view shown_key = "advertisement/shown";
@@ -86,7 +86,7 @@ PARTITA_MESSAGE(knows_of, total)
 
 struct client_options {
     std::uint64_t threshold = 0;
-    duration every{};
+    duration interval{};
     bug planted{};
 };
 
@@ -104,14 +104,14 @@ class client {
         noted_ = total_;
         self.note(knows_of{total_});
         self.monitor_nodes();
-        const auto period = static_cast<std::uint64_t>(options_.every.count());
+        const auto period = static_cast<std::uint64_t>(options_.interval.count());
         self.send_after(duration(self.random().below(period)), next_time{});
     }
 
     void on_message(context& self, const next_time&) {
         if (total_ >= options_.threshold) return;
-        self.send_after(options_.every, next_time{});
-        if (options_.planted != "does-not-wait" && !all_converged()) return;
+        self.send_after(options_.interval, next_time{});
+        if (options_.planted != "does-not-wait" && !all_acknowledged()) return;
         // With this bug, the count includes the impressions of other clients.
         const bool one = options_.planted == "one-number";
         own_count_ = one ? total_ + 1 : own_count_ + 1;
@@ -130,15 +130,15 @@ class client {
     }
     void on_message(context& self, const heard& answer) {
         const auto found = neighbours_.find(self.sender().node);
-        if (found == neighbours_.end() || found->second.life != answer.life) return;
-        found->second.heard = std::max(found->second.heard, answer.position);
+        if (found == neighbours_.end() || found->second.incarnation != answer.life) return;
+        found->second.acknowledged = std::max(found->second.acknowledged, answer.position);
     }
     /// Batches updates into one note, because each client receives updates from all clients.
     void on_message(context& self, const tell_again&) {
         timer_.fired();
         if (std::exchange(noted_, total_) != total_) self.note(knows_of{total_});
-        for (auto& [id, each] : neighbours_) tell(self, id, each);
-        if (!all_converged() && !neighbours_.empty()) timer_.arm(self);
+        for (auto& [id, each] : neighbours_) send_changes(self, id, each);
+        if (!all_acknowledged() && !neighbours_.empty()) timer_.arm(self);
     }
 
     void on_message(context& self, const node_up& up) {
@@ -155,12 +155,12 @@ class client {
 
    private:
     struct neighbour {
-        std::uint64_t life = 0;
-        std::size_t heard = 0;  // acknowledged prefix of log_
+        std::uint64_t incarnation = 0;
+        std::size_t acknowledged = 0;  // length of a prefix of log_
     };
     struct change {
-        node_id whose;
-        node_id told_by;
+        node_id client;
+        node_id source;
     };
 
     void learn(const impressions& update, node_id sender) {
@@ -171,18 +171,19 @@ class client {
         log_.push_back({update.by, sender});
     }
     /// Sends the changes that the peer has neither acknowledged nor supplied.
-    void tell(context& self, node_id id, neighbour& peer) {
+    void send_changes(context& self, node_id id, neighbour& peer) {
         news update{{}, log_.size()};
-        for (std::size_t i = peer.heard; i < log_.size(); ++i) {
-            if (log_[i].told_by != id)
-                update.counts.push_back({log_[i].whose, *counts_.find(log_[i].whose.bits())});
+        for (std::size_t i = peer.acknowledged; i < log_.size(); ++i) {
+            if (log_[i].source != id)
+                update.counts.push_back({log_[i].client, *counts_.find(log_[i].client.bits())});
         }
         if (!update.counts.empty()) self.send(self.peer(id), update);
-        if (update.counts.empty() || options_.planted == "told-once") peer.heard = log_.size();
+        if (update.counts.empty() || options_.planted == "told-once")
+            peer.acknowledged = log_.size();
     }
-    [[nodiscard]] bool all_converged() const {
+    [[nodiscard]] bool all_acknowledged() const {
         return !neighbours_.empty() && std::ranges::all_of(neighbours_, [&](const auto& each) {
-            return each.second.heard == log_.size();
+            return each.second.acknowledged == log_.size();
         });
     }
 
@@ -194,7 +195,7 @@ class client {
     digest_table<std::uint64_t> counts_;  // by client
     std::vector<change> log_;             // of counts_
     std::map<node_id, neighbour> neighbours_;
-    common::slowing_timer<tell_again> timer_{std::chrono::milliseconds(200)};
+    common::backoff_timer<tell_again> timer_{std::chrono::milliseconds(200)};
 };
 
 response run_read(fiber_context& self, const command&) {
@@ -220,19 +221,19 @@ std::optional<finding> all_agree(const evidence& trial) {
 std::optional<finding> each_counts_once(const evidence& trial) {
     const std::set<node_id> down(trial.down.begin(), trial.down.end());
     std::uint64_t all = 0;
-    std::uint64_t by_those_up = 0;
+    std::uint64_t live_total = 0;
     std::uint64_t crashes = 0;  // each may leave an impression stored but not shown
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) ++crashes;
         if (!common::note_in<shown>(trial.trace, each)) continue;
         ++all;
-        by_those_up += down.contains(each.node) ? 0 : 1;
+        live_total += down.contains(each.node) ? 0 : 1;
     }
     for (const auto& [node, note] : common::last_notes<knows_of>(trial.trace)) {
         const std::string detail = node.name() + " knows of " + std::to_string(note.total) +
                                    " impressions in the end, where there were " +
                                    std::to_string(all);
-        if (note.total < by_those_up) return finding{"impressions lost", detail};
+        if (note.total < live_total) return finding{"impressions lost", detail};
         if (note.total > all + crashes) return finding{"impressions counted twice", detail};
     }
     return std::nullopt;
@@ -240,7 +241,7 @@ std::optional<finding> each_counts_once(const evidence& trial) {
 
 /// A client needs a neighbour's acknowledgement before its next impression, so only groups of at
 /// least two make progress. Each disconnected group may reach the threshold.
-std::optional<finding> is_enough(const evidence& trial) {
+std::optional<finding> within_threshold(const evidence& trial) {
     const std::size_t times = trial.trace.notes<shown>().size();
     const bool apart = !trial.trace.notes<neighbour_lost>().empty();
     const std::uint64_t groups = apart ? std::max<std::uint64_t>(trial.nodes.size() / 2, 1) : 1;
@@ -284,7 +285,7 @@ application counter() {
         .always("enough",
                 "at most one a life of a client more than were paid for, by each group of "
                 "clients that lost the others",
-                is_enough);
+                within_threshold);
 }
 
 }  // namespace partita::advertisement

@@ -39,11 +39,11 @@ n2 add
 crash n1 at receive n2 -> n1 ask #1 for 10ms
 )"},
 };
-using bug = common::planted_in<planted>;
+using bug = common::bug_selector<planted>;
 
 constexpr duration lease_time = seconds(2);
 constexpr duration work_time = milliseconds(1500);
-constexpr duration patience = seconds(10);
+constexpr duration lock_timeout = seconds(10);
 
 struct ask {};
 PARTITA_MESSAGE(ask)
@@ -75,45 +75,45 @@ struct written {
 };
 PARTITA_MESSAGE(written, done)
 
-void keep(context& self, std::string_view key, std::uint64_t number) {
+void save_number(context& self, std::string_view key, std::uint64_t number) {
     self.storage().put(key, std::to_string(number));
     self.storage().sync();
 }
 
 /// The lock service, on the first node.
-class locker {
+class lock_service {
    public:
     using accepts = messages<ask, give_back>;
-    explicit locker(bug mistake) : bug_(mistake) {}
+    explicit lock_service(bug defect) : bug_(defect) {}
 
     void on_start(context& self) {
         if (bug_ != "forgets-number") last_ = common::load_number(self.storage(), "lease");
         // A lease from the previous incarnation may still be valid.
-        if (last_ != 0) until_ = self.now() + lease_time;
+        if (last_ != 0) expiry_ = self.now() + lease_time;
     }
     void on_message(context& self, const ask&) {
-        if (self.now() < until_) return self.reply(self.caller(), lease{});
-        keep(self, "lease", ++last_);
-        until_ = self.now() + lease_time;
+        if (self.now() < expiry_) return self.reply(self.caller(), lease{});
+        save_number(self, "lease", ++last_);
+        expiry_ = self.now() + lease_time;
         const bool sends_expiry = bug_ == "trusts-clock";
         self.reply(self.caller(),
-                   lease{last_, sends_expiry ? until_.time_since_epoch().count() : 0});
+                   lease{last_, sends_expiry ? expiry_.time_since_epoch().count() : 0});
     }
     void on_message(context&, const give_back& release) {
-        if (release.number == last_) until_ = {};
+        if (release.number == last_) expiry_ = {};
     }
 
    private:
     bug bug_;
     std::uint64_t last_ = 0;
-    time_point until_;
+    time_point expiry_;
 };
 
 /// Stores the number, on the second node.
-class guarded_store {
+class fenced_store {
    public:
     using accepts = messages<read_number, write_number>;
-    explicit guarded_store(bug mistake) : bug_(mistake) {}
+    explicit fenced_store(bug defect) : bug_(defect) {}
 
     void on_message(context& self, const read_number& request) {
         if (bug_ != "late-fence" && !admit(self, request.lease)) return;
@@ -121,7 +121,7 @@ class guarded_store {
     }
     void on_message(context& self, const write_number& request) {
         const bool done = admit(self, request.lease);
-        if (done) keep(self, "number", request.number);
+        if (done) save_number(self, "number", request.number);
         self.reply(self.caller(), written{done});
     }
 
@@ -130,7 +130,7 @@ class guarded_store {
     bool admit(context& self, std::uint64_t number) {
         if (bug_ == "no-fence" || bug_ == "trusts-clock") return true;
         const std::uint64_t newest = common::load_number(self.storage(), "newest");
-        if (number > newest) keep(self, "newest", number);
+        if (number > newest) save_number(self, "newest", number);
         return number >= newest;
     }
 
@@ -145,10 +145,10 @@ struct places {
     node_id store{"n2"};
 };
 PARTITA_MESSAGE(places, lock, store)
-class guide {
+class locator {
    public:
     using accepts = messages<ask_places>;
-    explicit guide(const places& nodes) : nodes_(nodes) {}
+    explicit locator(const places& nodes) : nodes_(nodes) {}
     void on_message(context& self, const ask_places&) { self.reply(self.caller(), nodes_); }
 
    private:
@@ -158,10 +158,10 @@ class guide {
 void start_node(node& here, const settings& settings) {
     const std::vector<node_id> all = nodes_of(settings);
     const places nodes{all[0], all[1]};
-    if (here.id() == nodes.lock) here.spawn<locker>("lock", bug(settings));
-    if (here.id() == nodes.store) here.spawn<guarded_store>("store", bug(settings));
+    if (here.id() == nodes.lock) here.spawn<lock_service>("lock", bug(settings));
+    if (here.id() == nodes.store) here.spawn<fenced_store>("store", bug(settings));
     if (nodes.lock != places{}.lock || nodes.store != places{}.store)
-        here.spawn<guide>("guide", nodes);
+        here.spawn<locator>("guide", nodes);
 }
 
 response run_add(fiber_context& self, const command&) {
@@ -170,7 +170,7 @@ response run_add(fiber_context& self, const command&) {
         nodes = self.call<places>(self.local("guide"), ask_places{}, seconds(1)).value_or(nodes);
     const actor_id lock = actor_id::named(nodes.lock, "lock");
     const actor_id store = actor_id::named(nodes.store, "store");
-    const time_point deadline = self.now() + patience;
+    const time_point deadline = self.now() + lock_timeout;
     lease grant;
     while (grant.number == 0) {
         if (self.now() > deadline) return response::fail("no lock");

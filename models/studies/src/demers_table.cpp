@@ -46,12 +46,12 @@ enum class variant : std::uint8_t {
 [[nodiscard]] constexpr bool compares(variant mode) { return mode >= variant::compare_push; }
 
 /// The parameters and statistics of one rumour, shared by all nodes.
-struct spreading {
-    variant how;
+struct epidemic {
+    variant mode;
     std::uint32_t k = 1;
     std::vector<node_id> nodes;
     std::size_t infective = 0;
-    std::size_t knowing = 0;
+    std::size_t informed = 0;
     std::size_t sent = 0;
     std::size_t arrived = 0;
     std::int64_t last = 0;  ///< the cycle in which the last node learned it
@@ -60,49 +60,51 @@ struct spreading {
 class monger {
    public:
     using accepts = messages<new_cycle, rumour, pull, feedback>;
-    explicit monger(spreading& all) : all_(&all) {}
+    explicit monger(epidemic& all) : epidemic_(&all) {}
 
     void on_start(context& self) {
-        if (self.node() == all_->nodes.front()) learn(self);
-        if (goes_on()) wait_for_next(self);
+        if (self.node() == epidemic_->nodes.front()) learn(self);
+        if (acts_every_cycle()) wait_for_next(self);
     }
     void on_message(context& self, const new_cycle&) {
-        if (compares(all_->how)) return compare(self);
-        if (all_->how == variant::pull_feedback_counter) {
-            judge_cycle();
+        if (compares(epidemic_->mode)) return compare(self);
+        if (epidemic_->mode == variant::pull_feedback_counter) {
+            count_pulls();
             self.send(partner(self), pull{!knew(self)});
             return wait_for_next(self);
         }
         if (!infective_) return;
-        ++all_->sent;
+        ++epidemic_->sent;
         self.send(partner(self), rumour{});
-        if (all_->how == variant::push_blind_coin && self.random().chance(1, all_->k)) stop();
+        if (epidemic_->mode == variant::push_blind_coin && self.random().chance(1, epidemic_->k))
+            stop();
         if (infective_) wait_for_next(self);
     }
     void on_message(context& self, const rumour&) {
-        ++all_->arrived;
+        ++epidemic_->arrived;
         const bool useful = !knew(self);
         if (!knows_) learn(self);
-        if (all_->how == variant::push_feedback_counter) self.send(self.sender(), feedback{useful});
+        if (epidemic_->mode == variant::push_feedback_counter)
+            self.send(self.sender(), feedback{useful});
     }
     void on_message(context& self, const pull& request) {
         if (!infective_ || !knew(self)) return;
-        ++all_->sent;
-        asked_ = true;
-        wanted_ = wanted_ || request.needy;
+        ++epidemic_->sent;
+        was_pulled_ = true;
+        was_needed_ = was_needed_ || request.needy;
         self.send(self.sender(), rumour{});
     }
-    void on_message(context&, const feedback& message) { judge(message.useful); }
+    void on_message(context&, const feedback& message) { count_contact(message.useful); }
 
    private:
     /// Returns true if the node acts in every cycle, even when not infective.
-    [[nodiscard]] bool goes_on() const {
-        return compares(all_->how) || all_->how == variant::pull_feedback_counter;
+    [[nodiscard]] bool acts_every_cycle() const {
+        return compares(epidemic_->mode) || epidemic_->mode == variant::pull_feedback_counter;
     }
     void compare(context& self) {
         const actor_id other = partner(self);
-        if (knows_ && all_->how != variant::compare_pull) self.send(other, rumour{});
-        if (!knows_ && all_->how != variant::compare_push) self.send(other, pull{true});
+        if (knows_ && epidemic_->mode != variant::compare_pull) self.send(other, rumour{});
+        if (!knows_ && epidemic_->mode != variant::compare_push) self.send(other, pull{true});
         wait_for_next(self);
     }
     [[nodiscard]] static std::int64_t cycle_of(const context& self) {
@@ -112,7 +114,7 @@ class monger {
         return knows_ && learned_ < cycle_of(self);
     }
     [[nodiscard]] actor_id partner(context& self) const {
-        const std::vector<node_id>& nodes = all_->nodes;
+        const std::vector<node_id>& nodes = epidemic_->nodes;
         for (;;) {
             const node_id peer = nodes[self.random().below(nodes.size())];
             if (peer != self.node()) return self.peer(peer);
@@ -124,35 +126,35 @@ class monger {
     void learn(context& self) {
         knows_ = infective_ = true;
         learned_ = cycle_of(self);
-        ++all_->knowing;
-        ++all_->infective;
-        all_->last = std::max(all_->last, learned_);
-        if (!goes_on()) wait_for_next(self);
+        ++epidemic_->informed;
+        ++epidemic_->infective;
+        epidemic_->last = std::max(epidemic_->last, learned_);
+        if (!acts_every_cycle()) wait_for_next(self);
     }
     /// All pulls in one cycle count as one contact (footnote to table 3).
-    void judge_cycle() {
-        if (std::exchange(asked_, false)) judge(std::exchange(wanted_, false));
+    void count_pulls() {
+        if (std::exchange(was_pulled_, false)) count_contact(std::exchange(was_needed_, false));
     }
-    void judge(bool useful) {
+    void count_contact(bool useful) {
         useless_ = useful ? 0 : useless_ + 1;
-        if (useless_ >= all_->k) stop();
+        if (useless_ >= epidemic_->k) stop();
     }
     void stop() {
-        if (std::exchange(infective_, false)) --all_->infective;
+        if (std::exchange(infective_, false)) --epidemic_->infective;
     }
 
-    spreading* all_;
+    epidemic* epidemic_;
     bool knows_ = false;
     bool infective_ = false;
     std::int64_t learned_ = 0;
     std::uint32_t useless_ = 0;
-    bool asked_ = false;   // in this cycle
-    bool wanted_ = false;  // by one that was needy
+    bool was_pulled_ = false;  // in this cycle
+    bool was_needed_ = false;  // by one that was needy
 };
 
-spreading spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t seed,
-                 workspace& space) {
-    spreading all{.how = mode, .k = k, .nodes = {}};
+epidemic spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t seed,
+                workspace& space) {
+    epidemic all{.mode = mode, .k = k, .nodes = {}};
     for (std::size_t number = 1; number <= nodes; ++number)
         all.nodes.emplace_back("n" + std::to_string(number));
     world_options options;
@@ -164,7 +166,7 @@ spreading spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t
     cluster.start(all.nodes, [&](node& fresh) { fresh.spawn<monger>(monger_name, all); });
     (void)cluster.run_until(
         [&] {
-            return compares(mode) ? all.knowing == nodes
+            return compares(mode) ? all.informed == nodes
                                   : all.infective == 0 && all.sent == all.arrived;
         },
         time_point::max());
@@ -173,8 +175,8 @@ spreading spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t
 
 void make_comparisons(const study_options& options) {
     struct line {
-        std::string what;
-        variant how;
+        std::string label;
+        variant mode;
         double expected;
         double band;
     };
@@ -187,12 +189,13 @@ void make_comparisons(const study_options& options) {
         double last = 0;
         for (std::size_t run = 0; run < runs; ++run) {
             const std::uint64_t seed = mix_bits(options.seed * 1000 + run);
-            last += static_cast<double>(spread(each.how, 0, nodes, seed, space).last);
+            last += static_cast<double>(spread(each.mode, 0, nodes, seed, space).last);
         }
         // log2 n + ln n + O(1), which is 22.5; the others have no closed form there.
-        options.row({each.what + ": cycles until all have it",
-                     each.how == variant::compare_push ? "22.5 + c" : "", each.expected - each.band,
-                     each.expected + each.band, last / static_cast<double>(runs), 1});
+        options.row({each.label + ": cycles until all have it",
+                     each.mode == variant::compare_push ? "22.5 + c" : "",
+                     each.expected - each.band, each.expected + each.band,
+                     last / static_cast<double>(runs), 1});
     }
 }
 
@@ -206,7 +209,7 @@ struct line {
     double last_band;
 };
 
-std::string in_words(double value) {
+std::string format_number(double value) {
     char text[32];
     (void)std::snprintf(text, sizeof text, "%.3g", value);
     return text;
@@ -221,9 +224,9 @@ void make_rumours(const study_options& options, variant mode, const std::vector<
         double last = 0;
         constexpr std::size_t nodes = 1000;
         for (std::size_t run = 0; run < runs; ++run) {
-            const spreading result =
+            const epidemic result =
                 spread(mode, each.k, nodes, mix_bits(options.seed * 1000 + run), space);
-            residue += 1 - static_cast<double>(result.knowing) / nodes;
+            residue += 1 - static_cast<double>(result.informed) / nodes;
             traffic += static_cast<double>(result.sent) / nodes;
             last += static_cast<double>(result.last);
         }
@@ -231,7 +234,7 @@ void make_rumours(const study_options& options, variant mode, const std::vector<
         const std::string k = "k = " + std::to_string(each.k) + ": ";
         const auto row = [&](const std::string& label, double published, double band, double value,
                              int digits) {
-            options.row({k + label, in_words(published), std::max(0.0, published - band),
+            options.row({k + label, format_number(published), std::max(0.0, published - band),
                          published + band, value, digits});
         };
         row("residue", each.residue, each.residue * each.residue_band, mean(residue), 5);

@@ -13,8 +13,8 @@ namespace partita {
 namespace {
 
 /// Returns the percentage of live nodes that each message reaches, sorted.
-std::vector<double> shares(overlay_study& study, const view_graph& views, std::size_t fanout,
-                           std::size_t messages) {
+std::vector<double> delivery_rates(overlay_study& study, const view_graph& views,
+                                   std::size_t fanout, std::size_t messages) {
     const std::vector<bool> down = study.gone();
     const auto up = static_cast<double>(study.up());
     std::vector<double> all;
@@ -48,10 +48,10 @@ void make_cyclon_gossip(const study_options& options) {
           fanout_line{6, "99.8", 99.7, 99.9}}) {
         options.row({"to " + std::to_string(each.fanout) + " each: delivered, %",
                      std::string(each.published), each.least, each.most,
-                     mean_of(shares(study, before, each.fanout, 30)), 2});
+                     mean_of(delivery_rates(study, before, each.fanout, 30)), 2});
     }
     study.crash(0.5);
-    const std::vector<double> after = shares(study, study.known(), 4, 60);
+    const std::vector<double> after = delivery_rates(study, study.known(), 4, 60);
     // Some messages die out in the first hops, so the median is more informative than the mean.
     options.add("half crash, to 4 each: mean, %", "73", 65, 82, mean_of(after), 1);
     options.add("half crash, to 4 each: median, %", "", 79, 83, after[after.size() / 2], 1);
@@ -64,10 +64,10 @@ void make_scamp_gossip(const study_options& options) {
     const double formula = 5 * std::log(static_cast<double>(study.names().size()));
     options.add("view, mean, c = 4: share of 5 ln n", "1", 0.8, 1.05, views.mean_degree() / formula,
                 3);
-    options.add("to 4 each: delivered, %", "96.3", 95, 97.5, mean_of(shares(study, views, 4, 30)),
-                2);
+    options.add("to 4 each: delivered, %", "96.3", 95, 97.5,
+                mean_of(delivery_rates(study, views, 4, 30)), 2);
     options.add("to all of the view: delivered, %", "", 100, 100,
-                mean_of(shares(study, views, views.size(), 5)), 3);
+                mean_of(delivery_rates(study, views, views.size(), 5)), 3);
 }
 
 }  // namespace

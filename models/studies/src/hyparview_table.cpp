@@ -9,7 +9,7 @@ namespace partita {
 namespace {
 
 /// Marks a random `share` of the nodes.
-std::vector<bool> chosen(std::size_t all, double share, random_source& random) {
+std::vector<bool> random_subset(std::size_t all, double share, random_source& random) {
     std::vector<char> down(all, 0);
     std::fill_n(down.begin(), static_cast<std::size_t>(share * static_cast<double>(all)), 1);
     random.shuffle(down);
@@ -30,7 +30,8 @@ void add_unrepaired(const study_options& options, const view_graph& views, rando
                               level{60, "56..84", 80.2, 88.2}, level{80, "0", 0, 1}}) {
         double reached = 0;
         for (std::size_t left = draws; left > 0; --left) {
-            const std::vector<bool> down = chosen(views.size(), each.percent / 100.0, random);
+            const std::vector<bool> down =
+                random_subset(views.size(), each.percent / 100.0, random);
             const auto up = static_cast<double>(std::count(down.begin(), down.end(), false));
             const std::vector<std::size_t> parts = views.without(down).parts();
             // Use the giant component if there is one, otherwise the mean over all sources.

@@ -31,10 +31,10 @@ PARTITA_MESSAGE(broadcast_word, number)
 constexpr std::string_view flooder_name = "flooder";
 
 /// Returns the number in a message of type Word, or 0 for any other message.
-template <described Word>
+template <described Message>
 std::uint64_t number_in(const envelope& message) {
-    Word body;
-    const bool is_one = *message.type == message_type_of<Word>;
+    Message body;
+    const bool is_one = *message.type == message_type_of<Message>;
     return is_one && decode(message.payload, body) ? body.number : 0;
 }
 
@@ -107,7 +107,7 @@ class overlay_study::watcher final : public observer {
         if (event.kind == event_kind::deliver) arrive(*event.message);
         return {};
     }
-    [[nodiscard]] const broadcast_result& seen() const { return result_; }
+    [[nodiscard]] const broadcast_result& totals() const { return result_; }
 
    private:
     void count(const envelope& message) {
@@ -240,7 +240,7 @@ overlay_study::broadcast_result overlay_study::broadcast(view_graph::place sourc
     world_.find(names_[source])->spawn_fiber("", [request](fiber_context& self) {
         self.send(self.local(flooder_name), request);
     });
-    const broadcast_result& result = watcher_->seen();
+    const broadcast_result& result = watcher_->totals();
     std::size_t before = 0;
     do {
         before = result.messages;

@@ -9,7 +9,7 @@
 namespace partita {
 namespace {
 
-double spread_of(const std::vector<std::size_t>& numbers) {
+double standard_deviation(const std::vector<std::size_t>& numbers) {
     const auto count = static_cast<double>(numbers.size());
     double sum = 0;
     double squares = 0;
@@ -57,7 +57,7 @@ void make_cyclon(const study_options& options) {
         overlay_study other = study_of(options, text);
         other.join_all();
         other.run(200);
-        spreads[basic ? 1 : 0] = spread_of(other.known().in_degrees());
+        spreads[basic ? 1 : 0] = standard_deviation(other.known().in_degrees());
     }
     options.add("20 known: deviation of in-degrees", "", 1.2, 1.8, spreads[0], 2);
     options.add("times as much by the basic shuffle", "", 2, 10, spreads[1] / spreads[0], 2);

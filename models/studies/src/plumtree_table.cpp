@@ -14,7 +14,7 @@ namespace partita {
 namespace {
 
 /// Sums over several broadcasts.
-struct averages {
+struct broadcast_sums {
     double count = 0;
     double delivered = 0;  ///< share of the nodes that are up
     double redundancy = 0;
@@ -59,7 +59,7 @@ void make_costs(const study_options& options) {
     study.run(warm_up);
     add_single_sender(options, study);
     // Broadcast once per cycle from a random node.
-    averages many;
+    broadcast_sums many;
     for (std::size_t left = broadcasts; left > 0; --left) {
         study.run(1);
         many.add(study.broadcast(), study.up());
@@ -75,7 +75,7 @@ void make_churn(const study_options& options) {
     overlay_study study = study_of(options, "hyparview", {});
     study.join_all();
     study.run(warm_up);
-    averages all;
+    broadcast_sums all;
     double least = 1;
     const std::size_t nodes = study.up();
     for (std::size_t number = 1; number <= cycles; ++number) {

@@ -15,15 +15,15 @@ namespace partita {
 namespace {
 
 /// Returns the node's position in the unit square.
-std::pair<double, double> place_of(node_id node) {
+std::pair<double, double> position_of(node_id node) {
     const std::uint64_t bits = mix_bits(node.bits());
     constexpr double most = 4294967296;
     return {static_cast<double>(bits >> 32) / most, static_cast<double>(bits & 0xffffffff) / most};
 }
 
 double distance_between(node_id one, node_id other) {
-    const auto [x, y] = place_of(one);
-    const auto [other_x, other_y] = place_of(other);
+    const auto [x, y] = position_of(one);
+    const auto [other_x, other_y] = position_of(other);
     return std::hypot(x - other_x, y - other_y);
 }
 

@@ -76,9 +76,9 @@ struct options {
 
 /// A library request and its caller. Freed with the server's memory.
 template <typename Request>
-struct waiting {
+struct pending_request {
     Request request;
-    caller who;
+    caller client;
 };
 
 class server final : public port {
@@ -114,7 +114,7 @@ class server final : public port {
         });
     }
     void on_message(context& ctx, const read&) {
-        enter(ctx, [&, this] { tell(ctx.caller(), 0, false, "[" + list_ + "]"); });
+        enter(ctx, [&, this] { respond(ctx.caller(), 0, false, "[" + list_ + "]"); });
     }
     void on_message(context& ctx, const transfer& message) {
         ask<struct raft_transfer>(ctx, [&](struct raft_transfer* request) {
@@ -133,16 +133,16 @@ class server final : public port {
     template <typename Request, typename Ask>
     void ask(context& ctx, Ask ask) {
         enter(ctx, [&, this] {
-            auto* const pending =
-                new (allocate(sizeof(waiting<Request>))) waiting<Request>{{}, ctx.caller()};
+            auto* const pending = new (allocate(sizeof(pending_request<Request>)))
+                pending_request<Request>{{}, ctx.caller()};
             pending->request.data = pending;
-            if (const int error = ask(&pending->request)) tell(pending->who, error, false);
+            if (const int error = ask(&pending->request)) respond(pending->client, error, false);
         });
     }
     template <typename Request>
     static void done(Request* request, int error, const std::string& text = {}) {
-        auto* const pending = static_cast<waiting<Request>*>(request->data);
-        entered<server>().tell(pending->who, error, true, text);
+        auto* const pending = static_cast<pending_request<Request>*>(request->data);
+        entered<server>().respond(pending->client, error, true, text);
     }
     /// The library also calls this after the election timeout.
     static void transfer_ended(struct raft_transfer* request) {
@@ -151,7 +151,7 @@ class server final : public port {
         raft_leader(&entered<server>().raft_, &leader, &address);
         done(request, leader == request->id ? 0 : RAFT_CANCELED);
     }
-    void tell(const caller& client, int error, bool begun, const std::string& text = {}) {
+    void respond(const caller& client, int error, bool begun, const std::string& text = {}) {
         raft_id id = 0;
         const char* leader = nullptr;
         raft_leader(&raft_, &id, &leader);
@@ -160,9 +160,9 @@ class server final : public port {
     }
 
     void returned() override {
-        if (raft_state(&raft_) != RAFT_LEADER || led_ == raft_.current_term) return;
-        led_ = raft_.current_term;
-        self().note(leads{led_, raft_last_index(&raft_)});
+        if (raft_state(&raft_) != RAFT_LEADER || last_led_term_ == raft_.current_term) return;
+        last_led_term_ = raft_.current_term;
+        self().note(leads{last_led_term_, raft_last_index(&raft_)});
     }
     int apply(const raft_buffer* entry, void** result) {
         const std::string value = text_of(*entry);
@@ -186,7 +186,7 @@ class server final : public port {
     options options_;
     raft_fsm machine_{};
     std::string list_;
-    raft_term led_ = 0;  // the term in which it led last
+    raft_term last_led_term_ = 0;  // the term in which it led last
 };
 
 // ---- clients -----------------------------------------------------------------------------------
@@ -195,11 +195,11 @@ class server final : public port {
 /// rejected requests, so that none is applied twice.
 template <described Request>
 response ask_leader(fiber_context& self, const Request& request) {
-    constexpr duration patience = std::chrono::seconds(5);
+    constexpr duration timeout = std::chrono::seconds(5);
     constexpr duration pause = std::chrono::milliseconds(100);
-    const time_point end = later(self.now(), patience);
+    const time_point end = later(self.now(), timeout);
     for (node_id target = self.node(); self.now() < end;) {
-        const auto reply = self.call<answer>(actor_id::named(target, "raft"), request, patience);
+        const auto reply = self.call<answer>(actor_id::named(target, "raft"), request, timeout);
         if (!reply) return response::unknown("timeout");
         if (reply->error == 0) return response::ok(reply->text);
         if (reply->begun) return response::unknown(reply->text);
@@ -246,7 +246,7 @@ std::optional<finding> state_machines_agree(const evidence& trial) {
     return std::nullopt;
 }
 
-std::optional<finding> one_leader_a_term(const evidence& trial) {
+std::optional<finding> one_leader_per_term(const evidence& trial) {
     std::map<raft_term, node_id> leaders;
     for (const auto& [node, time, note] : trial.trace.notes<leads>()) {
         const node_id first = leaders.try_emplace(note.term, node).first->second;
@@ -352,7 +352,7 @@ application replicated_list() {
         .workload({"n1 write 1", "n2 write 2", "n3 write 3"})
         .always("state-machines-agree", "no two nodes apply different entries at one index",
                 state_machines_agree)
-        .always("one-leader-a-term", "a term has one leader at most", one_leader_a_term)
+        .always("one-leader-a-term", "a term has one leader at most", one_leader_per_term)
         .always("acknowledged-writes-stay", "a leader has what was written in earlier terms",
                 acknowledged_writes_stay)
         .always("sends-have-addresses", "the library sends nothing to a null address",

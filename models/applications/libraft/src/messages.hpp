@@ -74,7 +74,7 @@ PARTITA_MESSAGE(sent_to_nobody, type)
 template <typename Message>
 struct plain_rpc {
     unsigned short type;
-    Message raft_message::*place;
+    Message raft_message::*member;
 };
 inline constexpr std::tuple plain_rpcs{
     plain_rpc<raft_request_vote>{RAFT_IO_REQUEST_VOTE, &raft_message::request_vote},

@@ -26,7 +26,7 @@ class port : public foreign_actor {
     template <typename Plain>
     void on_message(context& ctx, const Plain& rpc) {
         const auto& row = std::get<plain_rpc<Plain>>(plain_rpcs);
-        receive(ctx, row.type, [&](raft_message& message) { message.*row.place = rpc; });
+        receive(ctx, row.type, [&](raft_message& message) { message.*row.member = rpc; });
     }
     void on_message(context& ctx, const append_entries& rpc) {
         receive(ctx, RAFT_IO_APPEND_ENTRIES, [&](raft_message& message) {
@@ -78,9 +78,9 @@ class port : public foreign_actor {
     void begin(std::vector<node_id> nodes, std::size_t voters, Configure configure) {
         std::sort(nodes.begin(), nodes.end());
         nodes_ = std::move(nodes);
-        const auto log = common::kept_at<stored_log>(self().storage(), "log");
+        const auto log = common::load<stored_log>(self().storage(), "log");
         disk_ = log.value_or(stored_log{});
-        ballot_ = common::kept_at<ballot>(self().storage(), "ballot").value_or(ballot{});
+        ballot_ = common::load<ballot>(self().storage(), "ballot").value_or(ballot{});
         const std::string name = self().node().name();
         check(raft_init(&raft_, &io_, &machine_, id_of(self().node()), name.c_str()));
         configure(&raft_);
@@ -139,7 +139,7 @@ class port : public foreign_actor {
         if (done != nullptr) put_off([=] { done(request, 0); });  // null for TimeoutNow
         const actor_id peer = self().peer(node_id(rpc->server_address));
         const auto send_plain = [&](const auto& row) {
-            if (rpc->type == row.type) self().send(peer, rpc->*row.place);
+            if (rpc->type == row.type) self().send(peer, rpc->*row.member);
         };
         std::apply([&](const auto&... rows) { (send_plain(rows), ...); }, plain_rpcs);
         if (rpc->type == RAFT_IO_APPEND_ENTRIES) self().send(peer, message_of(rpc->append_entries));

@@ -41,17 +41,17 @@ class deliveries {
 };
 
 /// Delegates broadcasts to the runtime.
-class speaker {
+class runtime_broadcaster {
    public:
     using accepts = messages<client_broadcast, client_read, value, node_up, node_down>;
-    explicit speaker(node& home) : home_(&home), delivered_(home.incarnation()) {}
+    explicit runtime_broadcaster(node& here) : node_(&here), delivered_(here.incarnation()) {}
 
     void on_start(context& self) { self.monitor_nodes(); }
     void on_message(context& self, const client_broadcast& request) {
-        const bool to_each = home_->overlay().knows_all();
-        self.broadcast(
-            delivered_.make(self, request.text, to_each ? self.members() : std::vector<node_id>()),
-            {.reliable = true});
+        const bool is_direct = node_->overlay().knows_all();
+        self.broadcast(delivered_.make(self, request.text,
+                                       is_direct ? self.members() : std::vector<node_id>()),
+                       {.reliable = true});
         self.reply(self.caller(), client_done{});
     }
     void on_message(context& self, const client_read&) {
@@ -66,11 +66,11 @@ class speaker {
     }
 
    private:
-    node* home_;  // its overlay may change
+    node* node_;  // its overlay may change
     deliveries delivered_;
 };
 
-/// The timer message of tree_keeper.
+/// The timer message of tree_broadcaster.
 struct tree_due {};
 PARTITA_MESSAGE(tree_due)
 
@@ -82,17 +82,17 @@ broadcast_content_ptr content_of(const value& message) {
 
 /// Broadcasts to connected nodes with the runtime's plumtree. Plants bugs by altering the inputs
 /// and outputs of the tree.
-class tree_keeper {
+class tree_broadcaster {
    public:
     using accepts = messages<client_broadcast, client_read, value, i_have, graft, prune, summary,
                              tree_due, node_up, node_down>;
-    tree_keeper(bug planted, std::uint64_t incarnation)
-        : planted_(planted), delivered_(incarnation) {}
+    tree_broadcaster(bug planted, std::uint64_t incarnation)
+        : bug_(planted), delivered_(incarnation) {}
 
     void on_start(context& self) {
         broadcast_options options;
-        if (planted_ == "forgets-early") options.kept_for = 2 * options.graft_after;
-        if (planted_ == "asks-at-once") options.graft_after = duration{0};
+        if (bug_ == "forgets-early") options.kept_for = 2 * options.graft_after;
+        if (bug_ == "asks-at-once") options.graft_after = duration{0};
         tree_.emplace(options, self.random().next());
         self.monitor_nodes();
     }
@@ -101,7 +101,7 @@ class tree_keeper {
         const value message = delivered_.make(self, request.text, {});
         tree_->start(message.id, content_of(message), self.now());
         self.reply(self.caller(), client_done{});
-        proceed(self);
+        flush(self);
     }
 
     void on_message(context& self, const client_read&) {
@@ -117,49 +117,49 @@ class tree_keeper {
         } else {
             self.note(came_again{message.id, sender});
         }
-        proceed(self);
+        flush(self);
     }
 
     void on_message(context& self, const graft& message) {
         self.note(asked_for{message.wanted});
-        hear(self, message);
+        pass_to_tree(self, message);
     }
 
     void on_message(context& self, const prune& message) {
         self.note(told_to_stop{self.sender().node});
-        hear(self, message);
+        pass_to_tree(self, message);
     }
 
     void on_message(context& self, const i_have& message) {
         const node_id sender = self.sender().node;
-        if (planted_ == "asks-the-dead" && !departed_.contains(sender))
+        if (bug_ == "asks-the-dead" && !departed_.contains(sender))
             announced_[sender].push_back(message);
-        hear(self, message);
+        pass_to_tree(self, message);
     }
 
     void on_message(context& self, const summary& message) {
         const node_id sender = self.sender().node;
-        if (planted_ == "asks-the-dead" && !departed_.contains(sender)) {
+        if (bug_ == "asks-the-dead" && !departed_.contains(sender)) {
             for (const broadcast_id& each : message.kept)
                 announced_[sender].push_back({each, UINT32_MAX});
         }
-        hear(self, message);
+        pass_to_tree(self, message);
     }
 
     /// A neighbour's first messages may arrive before node_up, so unknown senders are accepted.
     /// Disconnected senders are ignored, or they would become neighbours again.
-    template <typename Word>
-    void hear(context& self, const Word& message) {
+    template <typename Message>
+    void pass_to_tree(context& self, const Message& message) {
         if (departed_.contains(self.sender().node)) return;
-        const bool is_ignored = std::is_same_v<Word, prune> && planted_ == "deaf-to-prune";
+        const bool is_ignored = std::is_same_v<Message, prune> && bug_ == "deaf-to-prune";
         if (!is_ignored) tree_->hear(self.sender().node, message, self.now());
-        proceed(self);
+        flush(self);
     }
 
     void on_message(context& self, const tree_due&) {
         timer_due_.reset();
         tree_->tick(self.now());
-        proceed(self);
+        flush(self);
     }
 
     void on_message(context& self, const node_up& up) {
@@ -169,7 +169,7 @@ class tree_keeper {
         entry->second = up.incarnation;
         departed_.erase(up.node);
         tree_->found(up.node);
-        proceed(self);
+        flush(self);
     }
 
     void on_message(context& self, const node_down& down) {
@@ -177,7 +177,7 @@ class tree_keeper {
         connected_.erase(down.node);
         departed_.insert(down.node);
         remove_neighbour(self, down.node);
-        proceed(self);
+        flush(self);
     }
 
     void remove_neighbour(context& self, node_id peer) {
@@ -186,7 +186,7 @@ class tree_keeper {
     }
 
     /// Sends the tree's pending messages and resets the timer.
-    void proceed(context& self) {
+    void flush(context& self) {
         for (const plumtree::answer& each : tree_->take_answers()) {
             const actor_id peer = self.peer(each.to);
             if (const auto* const push = std::get_if<plumtree::push>(&each.what)) {
@@ -198,7 +198,7 @@ class tree_keeper {
                 continue;
             }
             if (const auto* const request = std::get_if<graft>(&each.what)) {
-                if (planted_ == "asks-once" && request->wanted &&
+                if (bug_ == "asks-once" && request->wanted &&
                     !requested_.insert(*request->wanted).second)
                     continue;
                 self.note(asks{each.to});
@@ -218,7 +218,7 @@ class tree_keeper {
     }
 
    private:
-    bug planted_;
+    bug bug_;
     std::optional<plumtree> tree_;
     deliveries delivered_;
     std::map<node_id, std::uint64_t> connected_;  // peer to incarnation
@@ -233,9 +233,9 @@ class tree_keeper {
 
 void start_node(node& here, const settings& settings) {
     if (settings.is("by", "runtime")) {
-        here.spawn<speaker>(speaker_name, here);
+        here.spawn<runtime_broadcaster>(broadcaster_name, here);
     } else {
-        here.spawn<tree_keeper>(speaker_name, bug(settings), here.incarnation());
+        here.spawn<tree_broadcaster>(broadcaster_name, bug(settings), here.incarnation());
     }
 }
 

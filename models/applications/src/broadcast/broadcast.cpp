@@ -18,13 +18,14 @@ namespace {
 // ---- client commands ---------------------------------------------------------------------------
 
 response run_broadcast(fiber_context& self, const command& request) {
-    return common::ok_or_timeout(self.call<client_done>(
-        self.local(speaker_name), client_broadcast{request.arguments[0]}, common::local_timeout));
+    return common::ok_or_timeout(self.call<client_done>(self.local(broadcaster_name),
+                                                        client_broadcast{request.arguments[0]},
+                                                        common::local_timeout));
 }
 
 response run_delivered(fiber_context& self, const command&) {
-    const auto found =
-        self.call<client_values>(self.local(speaker_name), client_read{}, common::local_timeout);
+    const auto found = self.call<client_values>(self.local(broadcaster_name), client_read{},
+                                                common::local_timeout);
     return found ? response::ok("{" + joined(found->values, " ") + "}")
                  : response::unknown("timeout");
 }
@@ -42,7 +43,7 @@ std::optional<finding> nothing_is_created(const evidence& trial) {
     return std::nullopt;
 }
 
-std::optional<finding> nothing_comes_twice(const evidence& trial) {
+std::optional<finding> nothing_is_delivered_twice(const evidence& trial) {
     std::map<node_id, std::set<broadcast_id>> delivered;  // in this incarnation
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) delivered.erase(each.node);
@@ -54,7 +55,7 @@ std::optional<finding> nothing_comes_twice(const evidence& trial) {
 }
 
 /// Returns true for a fault, a recovery, a lost message or a connection change.
-bool is_trouble(const trace& trace, const traced_event& event) {
+bool is_disturbance(const trace& trace, const traced_event& event) {
     switch (event.kind) {
         case event_kind::fault:
         case event_kind::crash:
@@ -68,31 +69,31 @@ bool is_trouble(const trace& trace, const traced_event& event) {
 }
 
 /// The final state of a trial, derived from its notes.
-struct last_notes {
+struct final_state {
     struct broadcast {
-        value_made what;
+        value_made note;
         time_point at;
-        std::set<node_id> since;  ///< nodes that have been up since `at`
+        std::set<node_id> survivors;  ///< nodes that have been up since `at`
     };
-    std::vector<broadcast> made;
+    std::vector<broadcast> broadcasts;
     std::map<node_id, std::set<broadcast_id>> delivered;
     std::map<node_id, std::set<node_id>> links;
-    time_point trouble;  ///< time of the last disturbance
+    time_point last_disturbance;  ///< time of the last disturbance
 
-    explicit last_notes(const evidence& trial) {
+    explicit final_state(const evidence& trial) {
         const trace& trace = trial.trace;
         std::set<node_id> up(trial.nodes.begin(), trial.nodes.end());
         for (const traced_event& each : trace.events()) {
-            if (is_trouble(trace, each)) trouble = each.at;
+            if (is_disturbance(trace, each)) last_disturbance = each.at;
             if (each.kind == event_kind::restart) up.insert(each.node);
             if (each.kind == event_kind::crash) {
                 up.erase(each.node);
                 delivered.erase(each.node);
                 links.erase(each.node);
-                for (broadcast& before : made) before.since.erase(each.node);
+                for (broadcast& before : broadcasts) before.survivors.erase(each.node);
             }
             if (auto note = common::note_in<value_made>(trace, each))
-                made.push_back({std::move(*note), each.at, up});
+                broadcasts.push_back({std::move(*note), each.at, up});
             if (const auto note = common::note_in<value_delivered>(trace, each))
                 delivered[each.node].insert(note->id);
             if (const auto note = common::note_in<link_changed>(trace, each)) {
@@ -102,7 +103,7 @@ struct last_notes {
         }
     }
     /// Returns the nodes reachable from `first`.
-    [[nodiscard]] std::set<node_id> around(node_id first) const {
+    [[nodiscard]] std::set<node_id> reachable_from(node_id first) const {
         std::set<node_id> reached{first};
         std::vector<node_id> left{first};
         while (!left.empty()) {
@@ -118,25 +119,25 @@ struct last_notes {
 
 /// Returns how long after a broadcast faults are tolerated. Trees retain a message for a minute and
 /// announce it to one neighbour every 10 s.
-duration patience_of(const evidence& trial, bool to_each) {
-    if (to_each) return std::chrono::seconds(45);
+duration fault_window(const evidence& trial, bool is_direct) {
+    if (is_direct) return std::chrono::seconds(45);
     const auto neighbours = static_cast<std::int64_t>(trial.nodes.size()) - 1;
     return std::chrono::seconds(55 - 10 * neighbours);
 }
 
 std::optional<finding> all_deliver(const evidence& trial) {
-    last_notes notes(trial);
-    for (const last_notes::broadcast& each : notes.made) {
-        const bool to_each = !each.what.known.empty();
-        if (notes.trouble - each.at > patience_of(trial, to_each)) continue;
-        const auto has = [&](node_id node) { return notes.delivered[node].contains(each.what.id); };
-        for (const node_id witness : each.since) {
-            if (to_each ? witness != each.what.id.root : !has(witness)) continue;
-            const std::set<node_id> near = notes.around(witness);
-            for (const node_id other : each.since) {
-                const bool is_meant = !to_each || common::contains(each.what.known, other);
-                if (!is_meant || !near.contains(other) || has(other)) continue;
-                return finding{"not delivered by all", witness.name() + " has " + each.what.text +
+    final_state notes(trial);
+    for (const final_state::broadcast& each : notes.broadcasts) {
+        const bool is_direct = !each.note.known.empty();
+        if (notes.last_disturbance - each.at > fault_window(trial, is_direct)) continue;
+        const auto has = [&](node_id node) { return notes.delivered[node].contains(each.note.id); };
+        for (const node_id witness : each.survivors) {
+            if (is_direct ? witness != each.note.id.root : !has(witness)) continue;
+            const std::set<node_id> near = notes.reachable_from(witness);
+            for (const node_id other : each.survivors) {
+                const bool is_target = !is_direct || common::contains(each.note.known, other);
+                if (!is_target || !near.contains(other) || has(other)) continue;
+                return finding{"not delivered by all", witness.name() + " has " + each.note.text +
                                                            ", and " + other.name() +
                                                            " never delivered it"};
             }
@@ -147,7 +148,7 @@ std::optional<finding> all_deliver(const evidence& trial) {
 
 bool by_actor(const settings& settings) { return settings.is("by", "actor"); }
 
-std::optional<finding> only_live_nodes_count(const evidence& trial) {
+std::optional<finding> grafts_go_to_live_nodes(const evidence& trial) {
     std::map<node_id, std::set<node_id>> down;
     for (const traced_event& each : trial.trace.events()) {
         if (each.kind == event_kind::crash) down.erase(each.node);
@@ -164,39 +165,39 @@ std::optional<finding> only_live_nodes_count(const evidence& trial) {
 }
 
 /// One broadcast, and what it cost.
-struct round_trip {
+struct broadcast_cost {
     broadcast_id id;
     time_point at;
-    bool in_peace = true;                             ///< no other activity, no graft needed
-    std::map<node_id, node_id> delivered{};           ///< receiver to sender
-    std::set<std::pair<node_id, node_id>> in_vain{};  ///< duplicates: sender, receiver
-    std::set<std::pair<node_id, node_id>> told{};     ///< prunes: receiver, sender
+    bool undisturbed = true;                             ///< no other activity, no graft needed
+    std::map<node_id, node_id> delivered{};              ///< receiver to sender
+    std::set<std::pair<node_id, node_id>> duplicates{};  ///< duplicates: sender, receiver
+    std::set<std::pair<node_id, node_id>> prunes{};      ///< prunes: receiver, sender
 
     void add(const trace& trace, const traced_event& event) {
         constexpr duration quick = std::chrono::milliseconds(50);  // below the graft timeout
         if (const auto note = common::note_in<value_delivered>(trace, event)) {
-            in_peace = in_peace && note->id == id && event.at - at < quick;
+            undisturbed = undisturbed && note->id == id && event.at - at < quick;
             delivered[event.node] = note->by;
         } else if (const auto again = common::note_in<came_again>(trace, event)) {
-            in_peace = in_peace && again->id == id;
+            undisturbed = undisturbed && again->id == id;
             // Duplicates created by the network do not count.
-            if (delivered[event.node] != again->by) in_vain.emplace(again->by, event.node);
+            if (delivered[event.node] != again->by) duplicates.emplace(again->by, event.node);
         } else if (const auto stop = common::note_in<told_to_stop>(trace, event)) {
-            told.emplace(event.node, stop->by);
+            prunes.emplace(event.node, stop->by);
         } else if (const auto request = common::note_in<asked_for>(trace, event)) {
-            in_peace = in_peace && request->wanted == id;
-        } else if (is_trouble(trace, event)) {
-            in_peace = false;
+            undisturbed = undisturbed && request->wanted == id;
+        } else if (is_disturbance(trace, event)) {
+            undisturbed = false;
         }
     }
     /// Returns true if all nodes delivered and every redundant link was pruned at both ends.
     [[nodiscard]] bool makes_a_tree(std::size_t nodes) const {
-        return in_peace && delivered.size() == nodes && in_vain == told;
+        return undisturbed && delivered.size() == nodes && duplicates == prunes;
     }
 };
 
 /// Whether a copy of that broadcast arrives after the event, or an earlier message is lost then.
-bool is_under_way(const trace& trace, const broadcast_id& id, event_id event) {
+bool is_in_flight(const trace& trace, const broadcast_id& id, event_id event) {
     return std::ranges::any_of(trace.events(), [&](const traced_event& each) {
         if (each.id.value < event.value) return false;
         if (each.kind == event_kind::drop) return each.cause.value < event.value;
@@ -205,21 +206,21 @@ bool is_under_way(const trace& trace, const broadcast_id& id, event_id event) {
     });
 }
 
-std::optional<finding> one_message_a_node(const evidence& trial) {
-    round_trip last;
+std::optional<finding> one_message_per_node(const evidence& trial) {
+    broadcast_cost last;
     bool is_tree = false;  // after the previous broadcast
     for (const traced_event& each : trial.trace.events()) {
         if (const auto note = common::note_in<value_made>(trial.trace, each)) {
             is_tree = last.makes_a_tree(trial.nodes.size()) &&
-                      !is_under_way(trial.trace, last.id, each.id);
+                      !is_in_flight(trial.trace, last.id, each.id);
             last = {note->id, each.at};
             continue;
         }
         last.add(trial.trace, each);
-        if (!is_tree || !last.in_peace || last.in_vain.empty() ||
+        if (!is_tree || !last.undisturbed || last.duplicates.empty() ||
             last.delivered.size() != trial.nodes.size())
             continue;
-        const auto& [sender, receiver] = *last.in_vain.begin();
+        const auto& [sender, receiver] = *last.duplicates.begin();
         return finding{"a tree with a link too many",
                        sender.name() + " handed a value on to " + receiver.name() +
                            ", which had it, though all had the one before in peace"};
@@ -251,15 +252,15 @@ application to_all() {
         .workload({"n1 broadcast 1", "n2 broadcast 2", "n3 idle 1s", "n3 delivered"})
         .always("no-creation", "what is delivered was broadcast", nothing_is_created)
         .always("no-duplication", "a node delivers a value once in each of its lives",
-                nothing_comes_twice)
+                nothing_is_delivered_twice)
         .always("reliable",
                 "what a node that stays up has, all deliver that stay up and are connected with it",
                 all_deliver)
         .always(
             {{"thrifty", "when all had one broadcast in peace, the next costs a message a node",
-              one_message_a_node, by_actor},
+              one_message_per_node, by_actor},
              {"asks-the-living", "no node requests a message from a node that it knows has left",
-              only_live_nodes_count, by_actor}})
+              grafts_go_to_live_nodes, by_actor}})
         .bounds(bounds);
 }
 

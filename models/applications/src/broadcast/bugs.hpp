@@ -39,6 +39,6 @@ inline constexpr planted_bug bugs[] = {
      "n1 broadcast 1\n"
      "fault crash n1\n"},
 };
-using bug = common::planted_in<bugs>;
+using bug = common::bug_selector<bugs>;
 
 }  // namespace partita::broadcast

@@ -14,7 +14,7 @@
 namespace partita::broadcast {
 
 /// The name of the broadcasting actor on each node.
-constexpr std::string_view speaker_name = "speaker";
+constexpr std::string_view broadcaster_name = "speaker";
 
 // ---- between nodes -----------------------------------------------------------------------------
 

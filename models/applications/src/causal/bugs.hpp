@@ -42,6 +42,6 @@ inline constexpr planted_bug bugs[] = {
      "omit n1 -> n2 text #1\n"
      "omit n1 -> n2 text #2\n"},
 };
-using bug = common::planted_in<bugs>;
+using bug = common::bug_selector<bugs>;
 
 }  // namespace partita::causal_broadcast

@@ -74,15 +74,11 @@ class broadcaster {
                              common::others_are>;
 
     broadcaster(bug planted, std::uint64_t incarnation, std::vector<node_id> others)
-        : planted_(planted),
-          incarnation_(incarnation),
-          others_(std::move(others)),
-          order_(planted) {}
+        : bug_(planted), incarnation_(incarnation), peers_(std::move(others)), order_(planted) {}
 
     void on_start(context& self) {
-        while (auto message =
-                   common::kept_at<text>(self.storage(), key_of(delivered_.size() + 1))) {
-            if (planted_ != "clock-forgotten") order_.deliver(*message);
+        while (auto message = common::load<text>(self.storage(), key_of(delivered_.size() + 1))) {
+            if (bug_ != "clock-forgotten") order_.deliver(*message);
             delivered_.push_back(std::move(*message));
         }
         self.note(node_started{});
@@ -94,7 +90,7 @@ class broadcaster {
         common::save(self.storage(), key_of(delivered_.size()), message);
         self.note(message_delivered{message.id, message.value});
         unanswered_ = message.from != self.node();
-        timer_.hurry();
+        timer_.reset_backoff();
     }
 
     void broadcast(context& self, const std::string& value) {
@@ -105,7 +101,7 @@ class broadcaster {
         self.note(message_made{message.id, value});
         order_.deliver(message);
         deliver(self, message);
-        self.send_peers(others_, message);
+        self.send_peers(peers_, message);
     }
 
     void on_message(context& self, const client_broadcast& request) {
@@ -118,7 +114,7 @@ class broadcaster {
         arm_if_pending(self);
     }
 
-    void answer_waiting(context& self) {
+    void reply_to_waiting(context& self) {
         if (!unanswered_ || replies_.empty()) return;
         const waiting_reply first = replies_.front();
         replies_.erase(replies_.begin());
@@ -138,7 +134,7 @@ class broadcaster {
         order_.receive(message);
         while (const auto due = order_.take()) {
             deliver(self, *due);
-            answer_waiting(self);
+            reply_to_waiting(self);
         }
         self.send(self.sender(), delivered_so_far{order_.clock()});
         arm_if_pending(self);
@@ -150,7 +146,7 @@ class broadcaster {
     }
 
     /// Returns the messages that `peer` is not known to have delivered, in causal order.
-    [[nodiscard]] std::vector<text> lacking(node_id peer) const {
+    [[nodiscard]] std::vector<text> missing_at(node_id peer) const {
         const auto& clock = common::at_or_default(peer_clocks_, peer);
         std::vector<text> all = delivered_;
         std::erase_if(all, [&](const text& each) {
@@ -161,49 +157,49 @@ class broadcaster {
 
     void arm_if_pending(context& self) {
         if (timer_.armed()) return;
-        for (const node_id each : others_) {
-            if (!lacking(each).empty()) return timer_.arm(self);
+        for (const node_id each : peers_) {
+            if (!missing_at(each).empty()) return timer_.arm(self);
         }
     }
 
     void on_message(context& self, const tell_again&) {
-        if (planted_ != "told-once") timer_.fired();
-        for (const node_id each : others_) {
-            for (const text& message : lacking(each)) self.send(self.peer(each), message);
+        if (bug_ != "told-once") timer_.fired();
+        for (const node_id each : peers_) {
+            for (const text& message : missing_at(each)) self.send(self.peer(each), message);
         }
         arm_if_pending(self);
     }
 
     /// Received only with dynamic membership.
     void on_message(context& self, const common::others_are& peers) {
-        others_ = peers.near;
+        peers_ = peers.near;
         for (const node_id each : peers.fresh) peer_clocks_.erase(each);
         if (!peers.fresh.empty()) timer_.arm_soon(self);
     }
 
    private:
-    bug planted_;
+    bug bug_;
     std::uint64_t incarnation_;
-    std::vector<node_id> others_;
+    std::vector<node_id> peers_;
     std::uint64_t broadcasts_ = 0;  // in this incarnation
     causal_order order_;
     std::vector<text> delivered_;                          // in this order; all on disk
     std::map<node_id, common::vector_clock> peer_clocks_;  // last known
     bool unanswered_ = false;  // the last delivered message came from another node
     std::vector<waiting_reply> replies_;
-    common::slowing_timer<tell_again> timer_{std::chrono::milliseconds(500)};
+    common::backoff_timer<tell_again> timer_{std::chrono::milliseconds(500)};
 };
 
 // ---- client commands ---------------------------------------------------------------------------
 
 /// How long a reply waits for something to answer.
-constexpr duration reply_patience = std::chrono::seconds(3);
+constexpr duration reply_timeout = std::chrono::seconds(3);
 
 response run_broadcast(fiber_context& self, const command& request) {
     const bool replies = request.name == "reply";
     const client_broadcast message{request.arguments[0], replies};
     return common::ok_or_timeout(self.call<client_done>(
-        self.local(broadcaster_name), message, replies ? reply_patience : common::local_timeout));
+        self.local(broadcaster_name), message, replies ? reply_timeout : common::local_timeout));
 }
 
 response run_read(fiber_context& self, const command&) {
@@ -273,7 +269,7 @@ std::optional<finding> delivers_once(const evidence& trial) {
     return std::nullopt;
 }
 
-std::optional<finding> delivers_what_was_made(const evidence& trial) {
+std::optional<finding> delivers_only_broadcasts(const evidence& trial) {
     delivery_log log;
     for (const traced_event& event : trial.trace.events()) {
         log.add(trial.trace, event);
@@ -299,7 +295,7 @@ std::optional<finding> all_deliver_the_same(const evidence& trial) {
     return std::nullopt;
 }
 
-std::optional<finding> keeps_what_it_acknowledged(const evidence& trial) {
+std::optional<finding> delivers_acknowledged(const evidence& trial) {
     delivery_log log = final_log(trial.trace);
     for (const operation& each : trial.history) {
         const bool sends = each.command.name == "broadcast" || each.command.name == "reply";
@@ -317,7 +313,7 @@ std::optional<finding> keeps_what_it_acknowledged(const evidence& trial) {
 
 void start_node(node& here, const settings& settings) {
     std::vector<node_id> others;
-    if (!common::follows_overlay(settings)) others = common::others_of(here.id(), settings);
+    if (!common::follows_overlay(settings)) others = common::other_nodes(here.id(), settings);
     here.spawn<broadcaster>(broadcaster_name, bug(settings), here.incarnation(), others);
     common::watch_members(here, settings, broadcaster_name);
 }
@@ -351,11 +347,11 @@ application bss() {
         .always("causal-order", "no node delivers a message before its causal predecessors",
                 delivers_in_causal_order)
         .always("no-duplication", "a node delivers a message once", delivers_once)
-        .always("no-creation", "only what was broadcast is delivered", delivers_what_was_made)
+        .always("no-creation", "only what was broadcast is delivered", delivers_only_broadcasts)
         .always("agreement", "in the end all that are up have delivered the same",
                 all_deliver_the_same)
         .always("validity", "a sender that is up has delivered what it acknowledged",
-                keeps_what_it_acknowledged);
+                delivers_acknowledged);
 }
 
 }  // namespace partita::causal_broadcast

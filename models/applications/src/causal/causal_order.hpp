@@ -28,7 +28,7 @@ PARTITA_MESSAGE(text, from, clock, value, id)
 /// One node's vector clock of delivered messages, and its buffer of waiting ones. Does no I/O.
 class causal_order {
    public:
-    explicit causal_order(bug planted = {}) : planted_(planted) {}
+    explicit causal_order(bug planted = {}) : bug_(planted) {}
 
     [[nodiscard]] const common::vector_clock& clock() const { return clock_; }
     /// Returns true if the clock covers the message.
@@ -46,7 +46,7 @@ class causal_order {
     void receive(const text& message) {
         if (has(message)) return;
         waiting_[{message.from, message.number()}] = message;
-        if (planted_ != "receipt-counts") return;
+        if (bug_ != "receipt-counts") return;
         for (const auto& [node, count] : message.clock) {
             if (node != message.from) clock_[node] = std::max(clock_[node], count);
         }
@@ -56,7 +56,7 @@ class causal_order {
     [[nodiscard]] std::optional<text> take() {
         std::erase_if(waiting_, [this](const auto& each) { return has(each.second); });
         const auto due = std::ranges::find_if(
-            waiting_, [this](const auto& each) { return is_due(each.second); });
+            waiting_, [this](const auto& each) { return is_deliverable(each.second); });
         if (due == waiting_.end()) return std::nullopt;
         text message = std::move(due->second);
         waiting_.erase(due);
@@ -66,7 +66,7 @@ class causal_order {
 
     /// Marks a message as delivered without checking its dependencies.
     void deliver(const text& message) {
-        if (planted_ == "overwritten-clock") {
+        if (bug_ == "overwritten-clock") {
             clock_ = message.clock;
         } else {
             common::join(clock_, message.clock);
@@ -75,18 +75,18 @@ class causal_order {
 
    private:
     /// Returns true if this is the sender's next message and its dependencies are delivered.
-    [[nodiscard]] bool is_due(const text& message) const {
+    [[nodiscard]] bool is_deliverable(const text& message) const {
         const std::uint64_t next = common::count_of(clock_, message.from) + 1;
         const bool is_next =
-            planted_ == "gaps-allowed" ? message.number() >= next : message.number() == next;
-        if (!is_next || planted_ == "fifo-only") return is_next;
+            bug_ == "gaps-allowed" ? message.number() >= next : message.number() == next;
+        if (!is_next || bug_ == "fifo-only") return is_next;
         return std::ranges::all_of(message.clock, [&](const auto& each) {
             return each.first == message.from ||
                    each.second <= common::count_of(clock_, each.first);
         });
     }
 
-    bug planted_;
+    bug bug_;
     common::vector_clock clock_;
     std::map<std::pair<node_id, std::uint64_t>, text> waiting_;
 };

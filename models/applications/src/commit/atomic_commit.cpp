@@ -17,21 +17,21 @@ namespace {
 // ---- properties --------------------------------------------------------------------------------
 
 /// One node's vote and decisions on one transaction.
-struct said_by_node {
+struct node_outcome {
     std::optional<bool> vote;
     time_point voted_at;
     std::vector<std::pair<time_point, bool>> decisions;
 
-    [[nodiscard]] bool doubts() const { return vote == true && decisions.empty(); }
+    [[nodiscard]] bool is_in_doubt() const { return vote == true && decisions.empty(); }
 };
 /// Two transactions with one id differ in their value.
-using name = std::pair<transaction, std::string>;
-using said = std::map<name, std::map<node_id, said_by_node>>;
+using transaction_key = std::pair<transaction, std::string>;
+using outcomes = std::map<transaction_key, std::map<node_id, node_outcome>>;
 
-said said_in(const evidence& trial) {
-    said all;
+outcomes outcomes_in(const evidence& trial) {
+    outcomes all;
     for (const auto& each : trial.trace.notes<voted>()) {
-        said_by_node& record = all[{each.value.id, each.value.value}][each.node];
+        node_outcome& record = all[{each.value.id, each.value.value}][each.node];
         record.vote = each.value.yes;
         record.voted_at = each.at;
     }
@@ -42,11 +42,11 @@ said said_in(const evidence& trial) {
     return all;
 }
 
-std::string word(bool committed) { return committed ? "committed" : "aborted"; }
+std::string decision_name(bool committed) { return committed ? "committed" : "aborted"; }
 
 /// The caller's result counts as a decision.
 std::optional<finding> agreement(const evidence& trial) {
-    for (const auto& [key, by_node] : said_in(trial)) {
+    for (const auto& [key, by_node] : outcomes_in(trial)) {
         std::optional<std::pair<std::string, bool>> first;
         for (const operation& each : trial.history) {
             if (each.command.arguments[0] == key.second &&
@@ -59,8 +59,8 @@ std::optional<finding> agreement(const evidence& trial) {
             if (!first) first.emplace(node.name(), commits);
             if (first->second != commits)
                 return finding{"mixed decisions", first->first + " has " + key.second + " " +
-                                                      word(first->second) + ", and " + node.name() +
-                                                      " " + word(commits)};
+                                                      decision_name(first->second) + ", and " +
+                                                      node.name() + " " + decision_name(commits)};
         }
     }
     return std::nullopt;
@@ -72,15 +72,16 @@ std::optional<finding> no_reversal(const evidence& trial) {
         const auto [first, is_new] =
             decisions.try_emplace({each.node, each.value.id}, each.value.committed);
         if (!is_new && first->second != each.value.committed)
-            return finding{"decision reversed", each.node.name() + " had " + word(first->second) +
-                                                    " " + each.value.value + ", then " +
-                                                    word(each.value.committed) + " it"};
+            return finding{"decision reversed", each.node.name() + " had " +
+                                                    decision_name(first->second) + " " +
+                                                    each.value.value + ", then " +
+                                                    decision_name(each.value.committed) + " it"};
     }
     return std::nullopt;
 }
 
 std::optional<finding> unanimity(const evidence& trial) {
-    for (const auto& [key, by_node] : said_in(trial)) {
+    for (const auto& [key, by_node] : outcomes_in(trial)) {
         const auto commits = std::ranges::find_if(by_node, [](const auto& each) {
             return std::ranges::any_of(each.second.decisions,
                                        [](const auto& it) { return it.second; });
@@ -97,8 +98,8 @@ std::optional<finding> unanimity(const evidence& trial) {
 }
 
 /// A coordinator may abort for missing votes only after the vote timeout.
-std::optional<finding> no_idle_abort(const evidence& trial) {
-    for (const auto& [key, by_node] : said_in(trial)) {
+std::optional<finding> no_needless_abort(const evidence& trial) {
+    for (const auto& [key, by_node] : outcomes_in(trial)) {
         const node_id origin = key.first.coordinator;
         const auto entry = by_node.find(origin);
         const bool crashed = common::contains(trial.crashed, origin);
@@ -117,15 +118,15 @@ std::optional<finding> no_idle_abort(const evidence& trial) {
 
 /// Allows blocking: a live node may stay in doubt if all live nodes are in doubt.
 std::optional<finding> termination(const evidence& trial) {
-    const std::set<node_id> up = common::up_in(trial);
-    for (const auto& [key, by_node] : said_in(trial)) {
+    const std::set<node_id> up = common::live_nodes(trial);
+    for (const auto& [key, by_node] : outcomes_in(trial)) {
         for (const auto& [node, record] : by_node) {
-            if (!record.doubts() || !up.contains(node)) continue;
+            if (!record.is_in_doubt() || !up.contains(node)) continue;
             if (up.size() == trial.nodes.size())
                 return finding{"in doubt though all are up",
                                node.name() + " voted on " + key.second + " and never decided"};
             for (const node_id other : up) {
-                if (!common::at_or_default(by_node, other).doubts())
+                if (!common::at_or_default(by_node, other).is_in_doubt())
                     return finding{"in doubt though another could tell",
                                    node.name() + " never decided on " + key.second + ", and " +
                                        other.name() + " is up and not in doubt"};
@@ -136,10 +137,10 @@ std::optional<finding> termination(const evidence& trial) {
 }
 
 std::optional<finding> nonblocking(const evidence& trial) {
-    const std::set<node_id> up = common::up_in(trial);
-    for (const auto& [key, by_node] : said_in(trial)) {
+    const std::set<node_id> up = common::live_nodes(trial);
+    for (const auto& [key, by_node] : outcomes_in(trial)) {
         for (const auto& [node, record] : by_node) {
-            if (record.doubts() && up.contains(node))
+            if (record.is_in_doubt() && up.contains(node))
                 return finding{"blocked", node.name() + " is in doubt about " + key.second +
                                               " for as long as " + key.first.coordinator.name() +
                                               " is down"};
@@ -153,7 +154,7 @@ std::vector<property> commitment_properties() {
     return {{"AC2", "no node reverses a decision", no_reversal},
             {"AC1", "all that decide decide the same", agreement},
             {"AC3", "a commit requires that all nodes voted yes", unanimity},
-            {"AC4", "without failures, a unanimous yes is committed", no_idle_abort},
+            {"AC4", "without failures, a unanimous yes is committed", no_needless_abort},
             {"AC5", "every node that can learn the decision does", termination},
             {"nonblocking", "no running node ends in doubt; this protocol does block", nonblocking,
              [](const settings& settings) { return settings.is("require", "nonblocking"); }}};
@@ -173,7 +174,7 @@ response run_commit(fiber_context& self, const command& request) {
 }
 
 /// One transaction in four has a no vote.
-argument_generator a_value_and_votes() {
+argument_generator value_and_votes() {
     return made_from(each_of(one_integer(0, 999), one_integer(0, 11)),
                      [](std::vector<std::string> arguments) {
                          const int vote = std::stoi(arguments[1]);
@@ -202,7 +203,7 @@ application atomic_commit() {
             0, {.usage = "commit VALUE [no=NODE ...]",
                 .about = "all nodes commit VALUE, or all abort it; those named vote no",
                 .run = atomic::run_commit,
-                .arguments = atomic::a_value_and_votes()}))
+                .arguments = atomic::value_and_votes()}))
         .workload({"n1 commit 42"})
         .commands_most(5)
         .clients_most(3)

@@ -51,17 +51,17 @@ class committer {
     /// An undecided coordinator may abort; one that has decided must announce the decision.
     void recover(context& self, transaction_record& record) {
         if (record.id.coordinator == self.node()) {
-            if (record.now == standing::prepared || has("hasty-recovery")) {
+            if (record.now == transaction_status::prepared || has("hasty-recovery")) {
                 conclude(self, record, false);
             } else {
                 announce(self, record);
             }
-        } else if (record.now == standing::prepared) {
+        } else if (record.now == transaction_status::prepared) {
             self.send_after(duration{0}, in_doubt{record.id});
         }
     }
 
-    void keep(context& self, const transaction_record& record, bool forced = true) {
+    void persist(context& self, const transaction_record& record, bool forced = true) {
         self.storage().put(record_key(record.id), common::to_bytes(record));
         if (forced) self.storage().sync();
     }
@@ -81,10 +81,10 @@ class committer {
         }
         const std::set<node_id>& all = options_.nodes;
         collecting_[id] = {self.caller(), {}};
-        vote(self, {id, request.value, all, standing::prepared},
+        vote(self, {id, request.value, all, transaction_status::prepared},
              !request.against.contains(self.node()));
         transaction_record& record = records_.at(id);
-        if (record.now == standing::aborted) {
+        if (record.now == transaction_status::aborted) {
             self.reply(self.caller(), outcome_told{false});
             return;
         }
@@ -97,7 +97,7 @@ class committer {
         transaction_record* const record = common::lookup(records_, cast.id);
         const auto open = collecting_.find(cast.id);
         if (record == nullptr || open == collecting_.end()) return;
-        if (record->now != standing::prepared && !has("late-vote")) return;
+        if (record->now != transaction_status::prepared && !has("late-vote")) return;
         if (!cast.yes) return conclude(self, *record, false);
         auto& yes = open->second.yes;
         const node_id voter = self.sender().node;
@@ -111,7 +111,7 @@ class committer {
         for (auto& [id, open] : collecting_) {
             if (id != due.id && !has("shared-timer")) continue;
             transaction_record& record = records_.at(id);
-            if (record.now != standing::prepared) continue;
+            if (record.now != transaction_status::prepared) continue;
             const bool most = 2 * (open.yes.size() + 1) > record.participants.size();
             conclude(self, record, most && has("majority-commits"));
         }
@@ -128,8 +128,8 @@ class committer {
 
     void announce(context& self, const transaction_record& record) {
         const std::set<node_id> all = others(self, record);
-        self.send_peers(all,
-                        decision_order{record.id, record.value, record.now == standing::committed});
+        self.send_peers(all, decision_order{record.id, record.value,
+                                            record.now == transaction_status::committed});
         unacknowledged_[record.id] = all;
         if (!options_.resends || std::exchange(resending_, true)) return;
         self.send_after(acks_time, acks_due{});
@@ -147,8 +147,8 @@ class committer {
     void on_message(context& self, const acks_due&) {
         for (const auto& [id, missing] : unacknowledged_) {
             const transaction_record& record = records_.at(id);
-            self.send_peers(missing,
-                            decision_order{id, record.value, record.now == standing::committed});
+            self.send_peers(missing, decision_order{id, record.value,
+                                                    record.now == transaction_status::committed});
         }
         resending_ = !unacknowledged_.empty();
         if (resending_) self.send_after(acks_time, acks_due{});
@@ -160,27 +160,30 @@ class committer {
         const voted cast{record.id, record.value, yes};
         transaction_record& entry = records_[record.id] = std::move(record);
         const bool forgets = has("vote-in-memory") && entry.id.coordinator != self.node();
-        if (yes && !forgets) keep(self, entry);  // a crash before this means that it did not vote
+        if (yes && !forgets)
+            persist(self, entry);  // a crash before this means that it did not vote
         self.note(cast);
         if (!yes) decide(self, entry, false);
     }
 
     /// Requires: for a commit, all nodes voted yes; for an abort, no node can have committed.
     void decide(context& self, transaction_record& record, bool commits) {
-        record.now = commits ? standing::committed : standing::aborted;
-        keep(self, record, !has("unforced-decision"));
+        record.now = commits ? transaction_status::committed : transaction_status::aborted;
+        persist(self, record, !has("unforced-decision"));
         self.note(decided{record.id, record.value, commits});
     }
 
     void on_message(context& self, const vote_request& request) {
         if (const transaction_record* const record = common::lookup(records_, request.id)) {
-            if (record->now != standing::committed) {
-                self.send(self.sender(), vote_cast{request.id, record->now == standing::prepared});
+            if (record->now != transaction_status::committed) {
+                self.send(self.sender(),
+                          vote_cast{request.id, record->now == transaction_status::prepared});
             }
             return;
         }
         const bool yes = !request.against.contains(self.node());
-        vote(self, {request.id, request.value, request.participants, standing::prepared}, yes);
+        vote(self, {request.id, request.value, request.participants, transaction_status::prepared},
+             yes);
         self.send(self.sender(), vote_cast{request.id, yes});
         if (yes) self.send_after(doubt_time, in_doubt{request.id});
     }
@@ -189,16 +192,17 @@ class committer {
     void on_message(context& self, const decision_order& order) {
         transaction_record* record = common::lookup(records_, order.id);
         if (record == nullptr && !order.commits) {
-            record = &(records_[order.id] = {order.id, order.value, {}, standing::prepared});
+            record =
+                &(records_[order.id] = {order.id, order.value, {}, transaction_status::prepared});
         }
-        if (record != nullptr && record->now == standing::prepared)
+        if (record != nullptr && record->now == transaction_status::prepared)
             decide(self, *record, order.commits);
         self.send(self.sender(), decision_ack{order.id});
     }
 
     void on_message(context& self, const in_doubt& due) {
         transaction_record* const record = common::lookup(records_, due.id);
-        if (record == nullptr || record->now != standing::prepared) return;
+        if (record == nullptr || record->now != transaction_status::prepared) return;
         if (has("impatient")) return decide(self, *record, false);
         self.send_peers(others(self, *record), decision_question{due.id, record->value});
         if (!has("one-question")) self.send_after(doubt_time, due);
@@ -209,12 +213,12 @@ class committer {
         transaction_record* record = common::lookup(records_, question.id);
         if (record == nullptr) {
             if (has("waits-for-unknown")) return;
-            record =
-                &(records_[question.id] = {question.id, question.value, {}, standing::prepared});
+            record = &(records_[question.id] = {
+                           question.id, question.value, {}, transaction_status::prepared});
             decide(self, *record, false);
         }
-        if (record->now == standing::prepared) return;
-        const bool commits = record->now == standing::committed;
+        if (record->now == transaction_status::prepared) return;
+        const bool commits = record->now == transaction_status::committed;
         if (commits || !has("forgotten-abort")) {
             self.send(self.sender(), decision_answer{question.id, commits});
         }
@@ -222,7 +226,7 @@ class committer {
 
     void on_message(context& self, const decision_answer& reply) {
         transaction_record* const record = common::lookup(records_, reply.id);
-        if (record != nullptr && record->now == standing::prepared)
+        if (record != nullptr && record->now == transaction_status::prepared)
             decide(self, *record, reply.commits);
     }
 

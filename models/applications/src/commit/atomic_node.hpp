@@ -10,14 +10,14 @@
 /// The messages and notes of atomic-commit.
 namespace partita::commit::atomic {
 
-enum class standing : std::uint8_t { prepared, aborted, committed };
+enum class transaction_status : std::uint8_t { prepared, aborted, committed };
 
 /// A node's persistent record of a transaction, created when it votes.
 struct transaction_record {
     transaction id;
     std::string value;
     std::set<node_id> participants;
-    standing now = standing::prepared;
+    transaction_status now = transaction_status::prepared;
 };
 PARTITA_MESSAGE(transaction_record, id, value, participants, now)
 

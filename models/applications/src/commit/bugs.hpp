@@ -77,7 +77,7 @@ n1 commit 2
 delay n3 -> n1 vote_cast #2 by 1s
 )"},
 };
-using bug = common::planted_in<bugs>;
+using bug = common::bug_selector<bugs>;
 
 /// Blocking is inherent in two-phase commit. It is reported only with `require=nonblocking`.
 inline constexpr planted_bug blocking[] = {

@@ -118,7 +118,7 @@ class coordinator {
 
     /// Records an abort. In Partisan a commit carries the value, so by default this does not
     /// prevent a later delivery.
-    void has_aborted(const transaction& id) {
+    void record_abort(const transaction& id) {
         if (ignores_late_commits_) staged_.erase(id);
     }
 
@@ -167,7 +167,7 @@ class lampson : public coordinator {
         self.send(self.sender(), commit_ack{order.id});
     }
     void on_message(context& self, const abort& order) {
-        has_aborted(order.id);
+        record_abort(order.id);
         self.send(self.sender(), abort_ack{order.id});
     }
 };
@@ -175,7 +175,7 @@ class lampson : public coordinator {
 /// Filibuster's partisan-annotations-lampson_2pc and partisan-causality-lampson_2pc. The causality
 /// entries keep their order, because Filibuster enforces only the last. The count 3 is the number
 /// of remote participants, so this assumes four nodes.
-worklist_notes notes_on_lampson() {
+worklist_notes lampson_annotations() {
     return {.protocol = {.annotations = {{"prepared", {{"prepare", 1}}},
                                          {"commit", {{"prepared", 3}}},
                                          {"ok", {{"prepared", 3}}},
@@ -202,20 +202,20 @@ class bernstein : public coordinator {
 
     void on_message(context& self, const prepare& request) {
         stage(request);
-        taking_part_[request.id] = {
+        participations_[request.id] = {
             answer::uncertain, {self.members().begin(), self.members().end()}, {}};
         self.send_after(participant_time, participant_timeout{request.id});
         self.send(self.sender(), prepared{request.id});
     }
 
     void on_message(context& self, const commit& order) {
-        if (deliver(self, order.id)) taking_part_[order.id].decided = answer::commit;
+        if (deliver(self, order.id)) participations_[order.id].decided = answer::commit;
         self.send(self.sender(), commit_ack{order.id});
     }
 
     void on_message(context& self, const abort& order) {
-        taking_part_.erase(order.id);
-        has_aborted(order.id);
+        participations_.erase(order.id);
+        record_abort(order.id);
         self.send(self.sender(), abort_ack{order.id});
     }
 
@@ -225,7 +225,7 @@ class bernstein : public coordinator {
     }
 
     void on_message(context& self, const decision_request& request) {
-        const answer status = common::at_or_default(taking_part_, request.id).decided;
+        const answer status = common::at_or_default(participations_, request.id).decided;
         self.send(self.sender(), decision{request.id, status});
     }
 
@@ -237,7 +237,7 @@ class bernstein : public coordinator {
             return;
         }
         record->decided = reply.what;
-        if (reply.what == answer::abort) has_aborted(reply.id);
+        if (reply.what == answer::abort) record_abort(reply.id);
         if (reply.what == answer::commit) (void)deliver(self, reply.id);
         self.send_peers(record->uncertain, decision{reply.id, reply.what});
         record->uncertain.clear();
@@ -251,15 +251,15 @@ class bernstein : public coordinator {
     };
 
     [[nodiscard]] participation* in_doubt(const transaction& id) {
-        participation* const record = common::lookup(taking_part_, id);
+        participation* const record = common::lookup(participations_, id);
         return record != nullptr && record->decided == answer::uncertain ? record : nullptr;
     }
 
-    std::map<transaction, participation> taking_part_;
+    std::map<transaction, participation> participations_;
 };
 
 /// The annotations of lampson-2pc, plus decision requests.
-worklist_notes notes_on_bernstein() {
+worklist_notes bernstein_annotations() {
     return {.protocol = {.annotations = {{"prepared", {{"prepare", 1}}},
                                          {"commit", {{"prepared", 3}}},
                                          {"ok", {{"prepared", 3}}},
@@ -296,25 +296,25 @@ class skeen : public coordinator {
 
     void on_message(context& self, const prepare& request) {
         stage(request);
-        taking_part_[request.id] = state::prepared;
+        participations_[request.id] = state::prepared;
         self.send_after(is_2019_ ? coordinator_time : participant_time,
                         participant_timeout{request.id});
         self.send(self.sender(), prepared{request.id});
     }
 
     void on_message(context& self, const precommit& order) {
-        if (taking_part_.contains(order.id)) taking_part_[order.id] = state::precommitted;
+        if (participations_.contains(order.id)) participations_[order.id] = state::precommitted;
         self.send(self.sender(), precommit_ack{order.id});
     }
 
     void on_message(context& self, const commit& order) {
-        if (deliver(self, order.id)) taking_part_[order.id] = state::committed;
+        if (deliver(self, order.id)) participations_[order.id] = state::committed;
         self.send(self.sender(), commit_ack{order.id});
     }
 
     void on_message(context& self, const abort& order) {
-        taking_part_.erase(order.id);
-        has_aborted(order.id);
+        participations_.erase(order.id);
+        record_abort(order.id);
         self.send(self.sender(), abort_ack{order.id});
     }
 
@@ -324,19 +324,19 @@ class skeen : public coordinator {
             if (all != nullptr) self.send_peers(*all, decision_request{timeout.id});
             return;
         }
-        const auto found = taking_part_.find(timeout.id);
-        if (found == taking_part_.end()) return;
+        const auto found = participations_.find(timeout.id);
+        if (found == participations_.end()) return;
         if (found->second == state::prepared) {
             found->second = state::aborted;
-            has_aborted(timeout.id);
+            record_abort(timeout.id);
         } else if (found->second == state::precommitted && deliver(self, timeout.id)) {
             found->second = state::committed;
         }
     }
 
     void on_message(context& self, const decision_request& request) {
-        const auto found = taking_part_.find(request.id);
-        const state status = found == taking_part_.end() ? state::prepared : found->second;
+        const auto found = participations_.find(request.id);
+        const state status = found == participations_.end() ? state::prepared : found->second;
         const answer reply = status == state::committed ? answer::commit
                              : status == state::aborted ? answer::abort
                                                         : answer::uncertain;
@@ -349,11 +349,11 @@ class skeen : public coordinator {
     enum class state { prepared, precommitted, committed, aborted };
 
     bool is_2019_;
-    std::map<transaction, state> taking_part_;
+    std::map<transaction, state> participations_;
 };
 
 /// The annotations of lampson-2pc, plus the precommit phase.
-worklist_notes notes_on_skeen() {
+worklist_notes skeen_annotations() {
     return {.protocol = {.annotations = {{"prepared", {{"prepare", 1}}},
                                          {"commit", {{"precommit_ack", 3}}},
                                          {"precommit_ack", {{"precommit", 1}}},
@@ -407,14 +407,14 @@ application lampson_2pc() {
     return commit_application("lampson-2pc", "two-phase commit; participants have no timer")
         .on_start(
             [](node& here, const settings& settings) { here.spawn<lampson>("commit", settings); })
-        .annotate(notes_on_lampson());
+        .annotate(lampson_annotations());
 }
 
 application bernstein_ctp() {
     return commit_application("bernstein-ctp", "two-phase commit with cooperative termination")
         .on_start(
             [](node& here, const settings& settings) { here.spawn<bernstein>("commit", settings); })
-        .annotate(notes_on_bernstein());
+        .annotate(bernstein_annotations());
 }
 
 application skeen_3pc() {
@@ -425,7 +425,7 @@ application skeen_3pc() {
         .on_start([](node& here, const settings& settings) {
             here.spawn<skeen>("commit", settings, settings.is("variant", "february-2019"));
         })
-        .annotate(notes_on_skeen());
+        .annotate(skeen_annotations());
 }
 
 }  // namespace partita::commit

@@ -30,7 +30,7 @@ command_definition idle_command(std::vector<std::string> durations) {
             .arguments = one_of(std::move(durations))};
 }
 
-client_history registers_of(const history& operations) {
+client_history register_history(const history& operations) {
     history accesses;
     for (const operation& each : operations) {
         const std::string& name = each.command.name;

@@ -21,8 +21,8 @@ inline constexpr duration local_timeout = std::chrono::seconds(20);
 
 /// The value of a parameter as an enumeration in the order of its choices.
 template <typename Choice>
-[[nodiscard]] Choice chosen(const settings& settings, std::string_view parameter,
-                            const std::vector<std::string>& choices) {
+[[nodiscard]] Choice enum_parameter(const settings& settings, std::string_view parameter,
+                                    const std::vector<std::string>& choices) {
     const auto found = std::find(choices.begin(), choices.end(), settings.value(parameter));
     return static_cast<Choice>(found - choices.begin());
 }
@@ -51,6 +51,6 @@ inline void number_to_text(history_value& value) {
 
 /// Extracts `write`, `append` and `read` operations by key for the register checkers. A delete
 /// writes the empty value, and NOT FOUND reads it. Unanswered reads are omitted.
-[[nodiscard]] client_history registers_of(const history&);
+[[nodiscard]] client_history register_history(const history&);
 
 }  // namespace partita::common

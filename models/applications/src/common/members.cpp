@@ -29,20 +29,20 @@ class member_watch {
 
     void on_start(context& self) {
         self.monitor_nodes();
-        tell(self, {});
+        notify(self, {});
     }
     void on_message(context& self, const node_up& up) {
         const auto [entry, is_new] = incarnations_.try_emplace(up.node, up.incarnation);
         if (!is_new && std::exchange(entry->second, up.incarnation) != up.incarnation)
-            tell(self, up.node);
+            notify(self, up.node);
     }
     void on_message(context&, const node_down&) {}
-    void on_message(context& self, const member_joined&) { tell(self, {}); }
-    void on_message(context& self, const member_left&) { tell(self, {}); }
+    void on_message(context& self, const member_joined&) { notify(self, {}); }
+    void on_message(context& self, const member_left&) { notify(self, {}); }
 
    private:
     /// `restarted` is a node with a new incarnation, or node_id{} for none.
-    void tell(context& self, node_id restarted) {
+    void notify(context& self, node_id restarted) {
         others_are peers;
         peers.all = without(self.members(), {self.node()});
         // With a partial view, all known members are neighbours.

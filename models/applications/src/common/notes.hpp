@@ -35,7 +35,7 @@ template <described T>
 }
 
 /// The nodes that are up in the end.
-[[nodiscard]] inline std::set<node_id> up_in(const evidence& trial) {
+[[nodiscard]] inline std::set<node_id> live_nodes(const evidence& trial) {
     std::set<node_id> up(trial.nodes.begin(), trial.nodes.end());
     for (const node_id each : trial.down) up.erase(each);
     return up;

@@ -12,15 +12,15 @@ namespace partita::common {
 
 /// Selects one bug from `tables` by name, or none. An unknown name does not compile.
 template <const auto&... tables>
-class planted_in {
+class bug_selector {
    public:
-    constexpr planted_in() = default;
-    consteval planted_in(const char* name) : place_(place_of(name)) {
-        if (place_ == 0) throw "no such bug";
+    constexpr bug_selector() = default;
+    consteval bug_selector(const char* name) : index_(index_of(name)) {
+        if (index_ == 0) throw "no such bug";
     }
     /// Reads the parameter `bug`.
-    explicit planted_in(const settings& settings) : place_(place_of(settings.value("bug"))) {}
-    constexpr bool operator==(const planted_in&) const = default;
+    explicit bug_selector(const settings& settings) : index_(index_of(settings.value("bug"))) {}
+    constexpr bool operator==(const bug_selector&) const = default;
 
     /// Returns the definition of the parameter `bug`.
     [[nodiscard]] static parameter option() {
@@ -31,7 +31,7 @@ class planted_in {
     }
 
    private:
-    [[nodiscard]] static constexpr std::uint32_t place_of(std::string_view name) {
+    [[nodiscard]] static constexpr std::uint32_t index_of(std::string_view name) {
         std::uint32_t index = 0;
         for (const std::span<const planted_bug> table : {std::span<const planted_bug>(tables)...}) {
             for (const planted_bug& each : table) {
@@ -42,7 +42,7 @@ class planted_in {
         return 0;
     }
 
-    std::uint32_t place_ = 0;  // in all tables, from 1; 0: none
+    std::uint32_t index_ = 0;  // in all tables, from 1; 0: none
 };
 
 }  // namespace partita::common

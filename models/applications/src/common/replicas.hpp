@@ -20,7 +20,7 @@ namespace partita::common {
 
 /// Returns all nodes except `self`, in order. Replicas do not use context::members(): a restarted
 /// node has updates to send before its overlay has found the others.
-[[nodiscard]] inline std::vector<node_id> others_of(node_id self, const settings& settings) {
+[[nodiscard]] inline std::vector<node_id> other_nodes(node_id self, const settings& settings) {
     std::vector<node_id> all = nodes_of(settings);
     std::erase(all, self);
     return all;
@@ -72,7 +72,7 @@ template <typename T>
 
 /// Returns the T stored under `key`, or nullopt if it is missing or malformed.
 template <typename T>
-[[nodiscard]] std::optional<T> kept_at(const storage_port& disk, std::string_view key) {
+[[nodiscard]] std::optional<T> load(const storage_port& disk, std::string_view key) {
     const auto bytes = disk.value_of(key);
     T value{};
     if (!bytes || !decode(std::as_bytes(std::span(*bytes)), value)) return std::nullopt;
@@ -84,7 +84,7 @@ template <typename T>
     std::map<std::string, T> all;
     for (const std::string& key : disk.keys()) {
         if (!key.starts_with(prefix)) continue;
-        if (auto value = kept_at<T>(disk, key)) all[key.substr(prefix.size())] = std::move(*value);
+        if (auto value = load<T>(disk, key)) all[key.substr(prefix.size())] = std::move(*value);
     }
     return all;
 }
@@ -138,24 +138,24 @@ PARTITA_MESSAGE(deed, node, life, number)
 /// Sends Message to the actor that arms it, with exponential backoff up to a quarter of a trial's
 /// settling time.
 template <described Message>
-class slowing_timer {
+class backoff_timer {
    public:
-    explicit slowing_timer(duration first) : first_(first), pause_(first) {}
+    explicit backoff_timer(duration first) : initial_delay_(first), next_delay_(first) {}
 
     /// Resets the backoff.
-    void hurry() { pause_ = first_; }
+    void reset_backoff() { next_delay_ = initial_delay_; }
     [[nodiscard]] bool armed() const { return armed_; }
     /// Does nothing if already armed. `extra` is added to the delay.
     void arm(context& self, duration extra = {}) {
         if (armed_) return;
         armed_ = true;
-        waits_ = pause_ + extra;
-        timer_ = self.send_after(waits_, Message{});
+        armed_delay_ = next_delay_ + extra;
+        timer_ = self.send_after(armed_delay_, Message{});
     }
     /// Resets the backoff and fires within the initial delay.
     void arm_soon(context& self) {
-        hurry();
-        if (armed_ && waits_ > first_) {
+        reset_backoff();
+        if (armed_ && armed_delay_ > initial_delay_) {
             self.cancel(timer_);
             armed_ = false;
         }
@@ -164,13 +164,13 @@ class slowing_timer {
     /// Must be called for each Message received.
     void fired() {
         armed_ = false;
-        pause_ = std::min<duration>(pause_ * 2, std::chrono::seconds(8));
+        next_delay_ = std::min<duration>(next_delay_ * 2, std::chrono::seconds(8));
     }
 
    private:
-    duration first_;
-    duration pause_;
-    duration waits_{};
+    duration initial_delay_;
+    duration next_delay_;
+    duration armed_delay_{};
     timer_id timer_;
     bool armed_ = false;
 };

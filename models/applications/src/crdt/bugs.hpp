@@ -54,6 +54,6 @@ inline constexpr planted_bug bugs[] = {
      "fault restart n1\n"
      "n1 add b\n"},
 };
-using bug = common::planted_in<bugs>;
+using bug = common::bug_selector<bugs>;
 
 }  // namespace partita::crdt

@@ -18,7 +18,7 @@ namespace {
 const std::vector<std::string> types{"g-counter", "pn-counter", "g-set", "or-set", "lww-register"};
 
 object_options options_of(const settings& settings) {
-    return {common::chosen<object_type>(settings, "type", types),
+    return {common::enum_parameter<object_type>(settings, "type", types),
             settings.is("transport", "op") ? transport_kind::op : transport_kind::state,
             bug(settings)};
 }
@@ -34,14 +34,14 @@ response update(fiber_context& self, request change) {
     return response::ok();
 }
 
-std::function<response(fiber_context&, const command&)> of_value(update_kind kind) {
+std::function<response(fiber_context&, const command&)> value_command(update_kind kind) {
     return [kind](fiber_context& self, const command& input) {
         return update(self, {kind, input.arguments[0], 0});
     };
 }
 
 /// Amounts are 1 to 1,000,000, so that no sum overflows.
-std::function<response(fiber_context&, const command&)> of_amount(update_kind kind) {
+std::function<response(fiber_context&, const command&)> amount_command(update_kind kind) {
     return [kind](fiber_context& self, const command& input) {
         const auto amount = parse_number<std::int64_t>(input.arguments[0], 1, 1'000'000);
         if (!amount) return response::fail("expected 1 to 1000000");
@@ -61,23 +61,23 @@ std::vector<command_definition> object_commands() {
     return {
         {.usage = "increment N",
          .about = "counts N up",
-         .run = of_amount(update_kind::increment),
+         .run = amount_command(update_kind::increment),
          .arguments = amount},
         {.usage = "decrement N",
          .about = "counts N down",
-         .run = of_amount(update_kind::decrement),
+         .run = amount_command(update_kind::decrement),
          .arguments = amount},
         {.usage = "add V",
          .about = "V is in the set",
-         .run = of_value(update_kind::add),
+         .run = value_command(update_kind::add),
          .arguments = element},
         {.usage = "remove V",
          .about = "V is no longer in the set, as far as is known here",
-         .run = of_value(update_kind::remove),
+         .run = value_command(update_kind::remove),
          .arguments = element},
         {.usage = "write V",
          .about = "the register holds V",
-         .run = of_value(update_kind::write),
+         .run = value_command(update_kind::write),
          .arguments = one_integer(1, 99)},
         {.usage = "read",
          .about = "the value that this replica has",
@@ -147,7 +147,7 @@ history_value list_of(const std::string& braced) {
 }
 
 /// Returns the checker's name for an operation, or "" if the type does not support it.
-std::string counted_as(object_type type, const operation& call) {
+std::string checker_function(object_type type, const operation& call) {
     const std::string& name = call.command.name;
     const bool adds =
         type == object_type::g_set
@@ -163,11 +163,12 @@ client_history with_last_reads(const evidence& trial, object_type type) {
     std::uint64_t adds_end = 0;
     for (const operation& each : trial.history) {
         position = std::max({position, each.invoked_position, each.responded_position});
-        if (counted_as(type, each) == "add") adds_end = std::max(adds_end, each.responded_position);
+        if (checker_function(type, each) == "add")
+            adds_end = std::max(adds_end, each.responded_position);
     }
     history operations;
     for (operation each : trial.history) {
-        const std::string name = counted_as(type, each);
+        const std::string name = checker_function(type, each);
         const bool stays_down = !last.contains(node_id(each.command.node));
         // Updates stored only on a node that stays down may never become visible, and a replica may
         // lag behind completed updates.

@@ -38,7 +38,7 @@ std::int64_t sum_of(const std::map<node_id, std::int64_t>& counts) {
     return sum;
 }
 
-bool has(object_type type, update_kind kind) {
+bool supports(object_type type, update_kind kind) {
     switch (kind) {
         case update_kind::increment:
             return type == object_type::g_counter || type == object_type::pn_counter;
@@ -74,7 +74,7 @@ effect prepared(const object_options& options, const contents& state, const requ
 }
 
 std::optional<std::string> refusal(object_type type, const effect& effect) {
-    if (!has(type, effect.asked.what)) return "not of this type";
+    if (!supports(type, effect.asked.what)) return "not of this type";
     if (effect.asked.what == update_kind::remove && effect.observed.empty()) return "not there";
     return std::nullopt;
 }

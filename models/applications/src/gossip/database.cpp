@@ -19,7 +19,7 @@ std::uint64_t weight(const std::string& key, node_id node) {
 }  // namespace
 
 void database::recover(const storage_port& disk) {
-    held_ = common::load_all<item>(disk, item_prefix);
+    items_ = common::load_all<item>(disk, item_prefix);
 }
 
 bool database::is_active(const item& content, time_point now) const {
@@ -44,58 +44,59 @@ const std::vector<node_id>& database::keepers(const std::string& key) {
 }
 
 std::optional<item> database::at(const std::string& key, time_point now) const {
-    const auto found = held_.find(key);
-    if (found == held_.end() || !is_active(found->second, now)) return std::nullopt;
+    const auto found = items_.find(key);
+    if (found == items_.end() || !is_active(found->second, now)) return std::nullopt;
     return found->second;
 }
 
 items database::active(time_point now) const {
-    items all = held_;
+    items all = items_;
     std::erase_if(all, [&](const auto& each) { return !is_active(each.second, now); });
     return all;
 }
 
 timestamp database::stamp(const std::string& key, time_point now) const {
-    const std::int64_t latest = common::at_or_default(held_, key).when.time;
+    const std::int64_t latest = common::at_or_default(items_, key).when.time;
     return {std::max(nanoseconds(now), latest + 1), self_};
 }
 
-void database::keep(storage_port& disk, const std::string& key, const item& content) {
-    held_[key] = content;
+void database::persist(storage_port& disk, const std::string& key, const item& content) {
+    items_[key] = content;
     common::save(disk, disk_key(key), content);
 }
 
-arrival database::merge(storage_port& disk, const std::string& key, const item& other,
-                        time_point now) {
-    const auto found = held_.find(key);
-    if (found == held_.end()) {
-        if (!is_active(other, now)) return arrival::known;
+merge_result database::merge(storage_port& disk, const std::string& key, const item& other,
+                             time_point now) {
+    const auto found = items_.find(key);
+    if (found == items_.end()) {
+        if (!is_active(other, now)) return merge_result::ignored;
     } else if (!later(other.when, found->second.when)) {
         item local = found->second;
-        if (!local.deleted) return arrival::known;
+        if (!local.deleted) return merge_result::ignored;
         if (other.when == local.when && other.activated > local.activated) {
             local.activated = other.activated;
-            keep(disk, key, local);
-            return arrival::known;
+            persist(disk, key, local);
+            return merge_result::ignored;
         }
-        if (other.deleted || is_active(local, now)) return arrival::known;
+        if (other.deleted || is_active(local, now)) return merge_result::ignored;
         local.activated = nanoseconds(now);
         if (options_.has("renewed-certificate")) local.when = stamp(key, now);
-        keep(disk, key, local);
-        return arrival::awakened;
+        persist(disk, key, local);
+        return merge_result::reactivated;
     }
     if (other.deleted && options_.has("no-certificate")) {
         disk.erase(disk_key(key));
         disk.sync();
-        return held_.erase(key) == 0 ? arrival::known : arrival::news;
+        return items_.erase(key) == 0 ? merge_result::ignored : merge_result::stored;
     }
-    keep(disk, key, other);
-    return arrival::news;
+    persist(disk, key, other);
+    return merge_result::stored;
 }
 
-void database::tend(storage_port& disk, time_point now, const std::vector<node_id>& laggards) {
+void database::expire_certificates(storage_port& disk, time_point now,
+                                   const std::vector<node_id>& laggards) {
     const bool careful = !options_.has("early-collection");
-    const items before = held_;
+    const items before = items_;
     for (const auto& [key, content] : before) {
         if (is_active(content, now)) continue;
         const std::vector<node_id>& holders = keepers(key);
@@ -103,9 +104,9 @@ void database::tend(storage_port& disk, time_point now, const std::vector<node_i
         if (careful && awaited) {
             item renewal = content;
             renewal.activated = nanoseconds(now);
-            keep(disk, key, renewal);
+            persist(disk, key, renewal);
         } else if (!careful || !common::contains(holders, self_)) {
-            held_.erase(key);
+            items_.erase(key);
             disk.erase(disk_key(key));
             disk.sync();
         }

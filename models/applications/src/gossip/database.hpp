@@ -53,10 +53,10 @@ struct gossip_options {
     [[nodiscard]] bool mails() const { return protocol <= protocol_kind::direct_mail_acked; }
 };
 /// The result of merging an item.
-enum class arrival : std::uint8_t {
-    known,     ///< not newer; it may have extended a certificate
-    news,      ///< newer, and now stored
-    awakened,  ///< obsolete; it reactivated a dormant certificate
+enum class merge_result : std::uint8_t {
+    ignored,      ///< not newer; it may have extended a certificate
+    stored,       ///< newer, and now stored
+    reactivated,  ///< obsolete; it reactivated a dormant certificate
 };
 
 /// One node's persistent items. Every change is synced before the function returns.
@@ -75,10 +75,10 @@ class database {
 
     /// Returns a timestamp later than any known for the key.
     [[nodiscard]] timestamp stamp(const std::string& key, time_point now) const;
-    arrival merge(storage_port&, const std::string& key, const item&, time_point now);
+    merge_result merge(storage_port&, const std::string& key, const item&, time_point now);
     /// Handles expired certificates: reactivates one if a keeper is among `laggards`, and otherwise
     /// drops it unless this node is a keeper.
-    void tend(storage_port&, time_point now, const std::vector<node_id>& laggards);
+    void expire_certificates(storage_port&, time_point now, const std::vector<node_id>& laggards);
     /// Returns the two nodes (one in a single-node cluster) that keep the key's dormant
     /// certificate.
     [[nodiscard]] const std::vector<node_id>& keepers(const std::string& key);
@@ -86,11 +86,11 @@ class database {
    private:
     [[nodiscard]] bool is_active(const item&, time_point now) const;
     [[nodiscard]] bool later(const timestamp&, const timestamp&) const;
-    void keep(storage_port&, const std::string& key, const item&);
+    void persist(storage_port&, const std::string& key, const item&);
 
     gossip_options options_;
     node_id self_;
-    items held_;
+    items items_;
     std::map<std::string, std::vector<node_id>> keepers_;  // cache
 };
 

@@ -17,7 +17,7 @@ const std::vector<std::string> protocols{"direct-mail", "direct-mail-acked", "an
                                          "rumor-mongering"};
 
 gossip_options options_of(const settings& settings) {
-    return {common::chosen<protocol_kind>(settings, "protocol", protocols),
+    return {common::enum_parameter<protocol_kind>(settings, "protocol", protocols),
             *parse_duration(settings.value("certificates")), bug(settings),
             common::shared_nodes_of(settings)};
 }
@@ -25,7 +25,7 @@ gossip_options options_of(const settings& settings) {
 // ---- client commands ---------------------------------------------------------------------------
 
 template <described Request>
-response told(fiber_context& self, const Request& request) {
+response run_update(fiber_context& self, const Request& request) {
     return common::ok_or_timeout(
         self.call<client_done>(self.local(gossiper_name), request, common::local_timeout));
 }
@@ -34,11 +34,12 @@ response run_put(fiber_context& self, const command& request) {
     const std::string& key = request.arguments[0];
     if (key.starts_with(message_prefix)) return response::fail("the key of a message");
     const bool deletes = request.name == "delete";
-    return told(self, client_put{key, deletes ? std::string() : request.arguments[1], deletes});
+    return run_update(self,
+                      client_put{key, deletes ? std::string() : request.arguments[1], deletes});
 }
 
 response run_broadcast(fiber_context& self, const command& request) {
-    return told(self, client_broadcast{request.arguments[0]});
+    return run_update(self, client_broadcast{request.arguments[0]});
 }
 
 response run_read(fiber_context& self, const command& request) {
@@ -50,51 +51,52 @@ response run_read(fiber_context& self, const command& request) {
 // ---- properties --------------------------------------------------------------------------------
 
 struct timed_update {
-    node_id by;
+    node_id node;
     time_point at;
-    update_made what;
+    update_made note;
 };
 
 /// The final state of a trial, derived from its notes.
-struct last_notes {
+struct final_state {
     std::set<node_id> up;
     std::set<std::string> keys;
-    std::vector<timed_update> made;
-    std::map<node_id, items> held;
+    std::vector<timed_update> updates;
+    std::map<node_id, items> contents;
     std::map<node_id, std::set<update_id>> delivered;
 
-    explicit last_notes(const trace& trace) {
+    explicit final_state(const trace& trace) {
         for (const traced_event& each : trace.events()) {
             if (each.kind == event_kind::crash) up.erase(each.node);
             if (common::note_in<node_started>(trace, each)) up.insert(each.node);
             if (auto update = common::note_in<update_made>(trace, each))
-                made.push_back({each.node, each.at, std::move(*update)});
+                updates.push_back({each.node, each.at, std::move(*update)});
             if (auto note = common::note_in<node_holds>(trace, each))
-                held[each.node][note->key] = std::move(note->content);
+                contents[each.node][note->key] = std::move(note->content);
             if (const auto note = common::note_in<message_delivered>(trace, each))
                 delivered[each.node].insert(note->id);
         }
-        for (const timed_update& each : made) keys.insert(each.what.key);
+        for (const timed_update& each : updates) keys.insert(each.note.key);
     }
 };
 
 /// Returns the item that a read at this node would see; empty if deleted.
-const item& visible(const last_notes& notes, node_id id, const std::string& key) {
+const item& visible(const final_state& notes, node_id id, const std::string& key) {
     static const item nothing;
-    const item& content = common::at_or_default(common::at_or_default(notes.held, id), key);
+    const item& content = common::at_or_default(common::at_or_default(notes.contents, id), key);
     return content.deleted ? nothing : content;
 }
 
-std::string in_words(const item& item) {
+std::string display_value(const item& item) {
     return item == gossip::item{} ? std::string(common::not_found) : item.value;
 }
 
 /// The keys that a property covers: all, or those written only by nodes that are up at the end.
 enum class writers : std::uint8_t { all, up };
 
-bool is_meant(writers scope, const last_notes& notes, const std::string& key) {
-    return scope == writers::all || std::ranges::all_of(notes.made, [&](const timed_update& each) {
-               return each.what.key != key || notes.up.contains(each.by);
+bool is_in_scope(writers scope, const final_state& notes, const std::string& key) {
+    return scope == writers::all ||
+           std::ranges::all_of(notes.updates, [&](const timed_update& each) {
+               return each.note.key != key || notes.up.contains(each.node);
            });
 }
 
@@ -124,34 +126,35 @@ std::optional<finding> nothing_is_delivered_twice(const evidence& trial) {
 }
 
 std::optional<finding> all_deliver(const evidence& trial, writers scope) {
-    last_notes notes(trial.trace);
-    for (const timed_update& each : notes.made) {
-        if (!each.what.message || !is_meant(scope, notes, each.what.key)) continue;
+    final_state notes(trial.trace);
+    for (const timed_update& each : notes.updates) {
+        if (!each.note.message || !is_in_scope(scope, notes, each.note.key)) continue;
         const auto has = [&](node_id id) {
-            return notes.delivered[id].contains(each.what.content.id);
+            return notes.delivered[id].contains(each.note.content.id);
         };
-        const bool is_required = notes.up.contains(each.by) || std::ranges::any_of(notes.up, has);
+        const bool is_required = notes.up.contains(each.node) || std::ranges::any_of(notes.up, has);
         if (!is_required) continue;
         const auto laggard = std::ranges::find_if_not(notes.up, has);
         if (laggard == notes.up.end()) continue;
-        return finding{"not delivered by all", each.by.name() + " broadcast " +
-                                                   each.what.content.value + ", and " +
+        return finding{"not delivered by all", each.node.name() + " broadcast " +
+                                                   each.note.content.value + ", and " +
                                                    laggard->name() + " never delivered it"};
     }
     return std::nullopt;
 }
 
 std::optional<finding> all_hold_the_same(const evidence& trial, writers scope) {
-    const last_notes notes(trial.trace);
+    const final_state notes(trial.trace);
     for (const std::string& key : notes.keys) {
-        if (!is_meant(scope, notes, key) || notes.up.empty()) continue;
+        if (!is_in_scope(scope, notes, key) || notes.up.empty()) continue;
         const item& first = visible(notes, *notes.up.begin(), key);
         for (const node_id each : notes.up) {
             const item& other = visible(notes, each, key);
             if (other.id == first.id) continue;
-            return finding{"nodes differ in the end",
-                           "of " + key + ", " + notes.up.begin()->name() + " holds " +
-                               in_words(first) + " and " + each.name() + " " + in_words(other)};
+            return finding{"nodes differ in the end", "of " + key + ", " +
+                                                          notes.up.begin()->name() + " holds " +
+                                                          display_value(first) + " and " +
+                                                          each.name() + " " + display_value(other)};
         }
     }
     return std::nullopt;
@@ -163,35 +166,35 @@ bool clearly_later(time_point one, time_point other) {
 }
 
 /// Returns true if no live node updated the key later.
-bool may_be_last(const last_notes& notes, const timed_update& update) {
-    return std::ranges::none_of(notes.made, [&](const timed_update& each) {
-        return each.what.key == update.what.key && notes.up.contains(each.by) &&
+bool may_be_last(const final_state& notes, const timed_update& update) {
+    return std::ranges::none_of(notes.updates, [&](const timed_update& each) {
+        return each.note.key == update.note.key && notes.up.contains(each.node) &&
                clearly_later(each.at, update.at);
     });
 }
 
 /// The values that a key may have in the end, as readers see them.
-std::set<std::string> last_values(const last_notes& notes, const std::string& key) {
+std::set<std::string> last_values(const final_state& notes, const std::string& key) {
     std::set<std::string> allowed;
     bool by_any_up = false;
-    for (const timed_update& each : notes.made) {
-        if (each.what.key != key) continue;
-        by_any_up = by_any_up || notes.up.contains(each.by);
+    for (const timed_update& each : notes.updates) {
+        if (each.note.key != key) continue;
+        by_any_up = by_any_up || notes.up.contains(each.node);
         if (!may_be_last(notes, each)) continue;
-        const item& content = each.what.content;
+        const item& content = each.note.content;
         allowed.insert(content.deleted ? std::string(common::not_found) : content.value);
     }
     if (!by_any_up) allowed.insert(std::string(common::not_found));
     return allowed;
 }
 
-std::optional<finding> the_last_update_stays(const evidence& trial, writers scope) {
-    const last_notes notes(trial.trace);
+std::optional<finding> last_update_wins(const evidence& trial, writers scope) {
+    const final_state notes(trial.trace);
     for (const std::string& key : notes.keys) {
-        if (!is_meant(scope, notes, key)) continue;
+        if (!is_in_scope(scope, notes, key)) continue;
         const auto allowed = last_values(notes, key);
         for (const node_id each : notes.up) {
-            const std::string value = in_words(visible(notes, each, key));
+            const std::string value = display_value(visible(notes, each, key));
             if (allowed.contains(value)) continue;
             return finding{value == common::not_found ? "update lost" : "overwritten value is back",
                            each.name() + " holds " + value + " of " + key + " in the end, where " +
@@ -205,7 +208,7 @@ using update_check = std::optional<finding>(const evidence&, writers);
 
 /// Ignores updates from nodes that stay down, because mail is not forwarded.
 std::optional<finding> mail_arrives(const evidence& trial) {
-    for (update_check* const check : {all_deliver, all_hold_the_same, the_last_update_stays}) {
+    for (update_check* const check : {all_deliver, all_hold_the_same, last_update_wins}) {
         if (auto violation = check(trial, writers::up)) return violation;
     }
     return std::nullopt;
@@ -213,28 +216,29 @@ std::optional<finding> mail_arrives(const evidence& trial) {
 
 /// Returns a property that is checked by default only for the epidemic protocols. With direct mail,
 /// one lost message or failed sender violates it.
-property of_epidemics(std::string name, std::string summary, update_check* check) {
+property epidemic_property(std::string name, std::string summary, update_check* check) {
     return {std::move(name), std::move(summary),
             [check](const evidence& trial) { return check(trial, writers::all); },
             [](const settings& settings) { return !options_of(settings).mails(); }};
 }
 
 std::vector<property> gossip_properties() {
-    return {
-        {"no-creation", "what a node holds or delivers was written", nothing_is_created},
-        {"no-duplication", "a node delivers a message once", nothing_is_delivered_twice},
-        of_epidemics("reliable-broadcast",
-                     "in the end all that are up have delivered the same messages", all_deliver),
-        of_epidemics("converges", "in the end all that are up hold the same", all_hold_the_same),
-        of_epidemics("last-update",
-                     "in the end nothing is held that a later update has overwritten",
-                     the_last_update_stays),
-        {"mail-arrives", "these three, of what nodes that are up in the end have written",
-         mail_arrives, [](const settings& settings) {
-             // Mail does not reach members that the sender has not discovered yet.
-             return settings.is("protocol", "direct-mail-acked") &&
-                    !common::follows_overlay(settings);
-         }}};
+    return {{"no-creation", "what a node holds or delivers was written", nothing_is_created},
+            {"no-duplication", "a node delivers a message once", nothing_is_delivered_twice},
+            epidemic_property("reliable-broadcast",
+                              "in the end all that are up have delivered the same messages",
+                              all_deliver),
+            epidemic_property("converges", "in the end all that are up hold the same",
+                              all_hold_the_same),
+            epidemic_property("last-update",
+                              "in the end nothing is held that a later update has overwritten",
+                              last_update_wins),
+            {"mail-arrives", "these three, of what nodes that are up in the end have written",
+             mail_arrives, [](const settings& settings) {
+                 // Mail does not reach members that the sender has not discovered yet.
+                 return settings.is("protocol", "direct-mail-acked") &&
+                        !common::follows_overlay(settings);
+             }}};
 }
 
 }  // namespace

@@ -11,13 +11,13 @@ namespace partita::gossip {
 namespace {
 
 constexpr std::string_view messages_key = "gossip/messages";
-constexpr std::string_view owed_prefix = "gossip/owed/";  // NODE/KEY; no node has a slash
+constexpr std::string_view mail_prefix = "gossip/owed/";  // NODE/KEY; no node has a slash
 
 constexpr duration rumor_round = std::chrono::milliseconds(100);
-constexpr int useless_contacts_most = 2;
+constexpr int useless_contacts_max = 2;
 
-std::string owed_key(node_id node, const std::string& key) {
-    return std::string(owed_prefix) + node.name() + "/" + key;
+std::string mail_key(node_id node, const std::string& key) {
+    return std::string(mail_prefix) + node.name() + "/" + key;
 }
 
 /// One node: accepts updates and propagates them with the configured protocol.
@@ -31,19 +31,19 @@ class gossiper {
         : options_(options),
           neighbours_(common::neighbours_of(self, *options.nodes)),
           incarnation_(incarnation),
-          held_(options, self) {}
+          database_(options, self) {}
 
     void on_start(context& self) {
-        held_.recover(self.storage());
+        database_.recover(self.storage());
         messages_ = common::load_number(self.storage(), messages_key);
         for (const std::string& name : self.storage().keys()) {
-            if (!name.starts_with(owed_prefix)) continue;
-            const std::string rest = name.substr(owed_prefix.size());
+            if (!name.starts_with(mail_prefix)) continue;
+            const std::string rest = name.substr(mail_prefix.size());
             const std::size_t slash = rest.find('/');
-            owed_.emplace(node_id(rest.substr(0, slash)), rest.substr(slash + 1));
+            unacknowledged_.emplace(node_id(rest.substr(0, slash)), rest.substr(slash + 1));
         }
         self.note(node_started{});
-        if (!owed_.empty()) mail_timer_.arm(self);
+        if (!unacknowledged_.empty()) mail_timer_.arm(self);
         if (incarnation_ > 1) compare_with(self, neighbours_, {});
     }
 
@@ -55,7 +55,7 @@ class gossiper {
         neighbours_ = peers.near;
         for (const node_id each : peers.gone) {
             std::erase(to_compare_, each);
-            forget_messages_to(self, each);
+            drop_mail_to(self, each);
         }
         compare_with(self, peers.fresh, {});
     }
@@ -63,17 +63,17 @@ class gossiper {
     // ---- updates -------------------------------------------------------------------------------
 
     void update(context& self, const std::string& key, const std::string& value, bool deleted) {
-        const bool was_there = held_.at(key, self.now()).has_value();
+        const bool was_there = database_.at(key, self.now()).has_value();
         const item content{value,
                            deleted,
-                           held_.stamp(key, self.now()),
+                           database_.stamp(key, self.now()),
                            self.now().time_since_epoch().count(),
-                           {self.node(), incarnation_, ++updates_made_}};
+                           {self.node(), incarnation_, ++update_count_}};
         // One sync stores the update and its pending mail, so a crash keeps both or neither.
-        owe_to_all(self, key);
-        held_.merge(self.storage(), key, content, self.now());
+        queue_mail(self, key);
+        database_.merge(self.storage(), key, content, self.now());
         self.note(update_made{key, content, key.starts_with(message_prefix)});
-        say(self, key, was_there);
+        note_item(self, key, was_there);
         spread(self, key, {});
     }
 
@@ -92,7 +92,7 @@ class gossiper {
     }
 
     void on_message(context& self, const client_read& request) {
-        const auto found = held_.at(request.key, self.now());
+        const auto found = database_.at(request.key, self.now());
         const bool nothing = !found || found->deleted;
         self.reply(self.caller(),
                    client_value{nothing ? std::string(common::not_found) : found->value});
@@ -100,17 +100,17 @@ class gossiper {
 
     /// Returns true if the item was new.
     bool learn(context& self, const std::string& key, const item& content) {
-        const bool was_there = held_.at(key, self.now()).has_value();
-        const arrival result = held_.merge(self.storage(), key, content, self.now());
-        if (result == arrival::known) return false;
-        say(self, key, was_there);
+        const bool was_there = database_.at(key, self.now()).has_value();
+        const merge_result result = database_.merge(self.storage(), key, content, self.now());
+        if (result == merge_result::ignored) return false;
+        note_item(self, key, was_there);
         // The sender of an obsolete item must also receive the certificate.
-        spread(self, key, result == arrival::awakened ? node_id{} : self.sender().node);
-        return result == arrival::news;
+        spread(self, key, result == merge_result::reactivated ? node_id{} : self.sender().node);
+        return result == merge_result::stored;
     }
 
-    void say(context& self, const std::string& key, bool was_there) {
-        const item content = held_.at(key, self.now()).value_or(item{});
+    void note_item(context& self, const std::string& key, bool was_there) {
+        const item content = database_.at(key, self.now()).value_or(item{});
         self.note(node_holds{key, content});
         if (key.starts_with(message_prefix) && !was_there)
             self.note(message_delivered{content.id, content.value});
@@ -123,15 +123,15 @@ class gossiper {
             return;
         }
         if (options_.protocol == protocol_kind::rumor_mongering) {
-            hot_[key] = 0;
+            hot_rumors_[key] = 0;
             if (!std::exchange(rumor_armed_, true))
                 self.send_after(rumor_round, next_rumor_round{});
             if (options_.has("no-back-up")) return;
         }
         std::vector<node_id> targets = neighbours_;
-        const auto content = held_.at(key, self.now());
+        const auto content = database_.at(key, self.now());
         if (content && content->deleted) {
-            const std::vector<node_id>& keepers = held_.keepers(key);
+            const std::vector<node_id>& keepers = database_.keepers(key);
             targets.insert(targets.end(), keepers.begin(), keepers.end());
         }
         compare_with(self, targets, source);
@@ -140,31 +140,32 @@ class gossiper {
     // ---- direct mail ---------------------------------------------------------------------------
 
     /// Marks the key as unacknowledged by all peers. Durable after the next sync.
-    void owe_to_all(context& self, const std::string& key) {
+    void queue_mail(context& self, const std::string& key) {
         if (options_.protocol != protocol_kind::direct_mail_acked) return;
         for (const node_id each : *options_.nodes) {
-            if (each != self.node() && owed_.emplace(each, key).second)
-                self.storage().put(owed_key(each, key), {});
+            if (each != self.node() && unacknowledged_.emplace(each, key).second)
+                self.storage().put(mail_key(each, key), {});
         }
     }
 
     void mail(context& self, const std::string& key) {
         if (options_.protocol == protocol_kind::direct_mail_acked) {
-            owe_to_all(self, key);
+            queue_mail(self, key);
             self.storage().sync();
-            mail_timer_.hurry();
+            mail_timer_.reset_backoff();
             mail_timer_.arm(self);
         }
-        const auto content = held_.at(key, self.now());
+        const auto content = database_.at(key, self.now());
         for (const node_id each : *options_.nodes) {
             if (content && each != self.node()) self.send(self.peer(each), letter{key, *content});
         }
     }
 
-    void forget_messages_to(context& self, node_id peer) {
-        for (auto it = owed_.lower_bound({peer, {}}); it != owed_.end() && it->first == peer;) {
-            self.storage().erase(owed_key(peer, it->second));
-            it = owed_.erase(it);
+    void drop_mail_to(context& self, node_id peer) {
+        for (auto it = unacknowledged_.lower_bound({peer, {}});
+             it != unacknowledged_.end() && it->first == peer;) {
+            self.storage().erase(mail_key(peer, it->second));
+            it = unacknowledged_.erase(it);
         }
     }
 
@@ -176,34 +177,35 @@ class gossiper {
 
     /// Ignores the acknowledgement if the key has a newer update to send.
     void on_message(context& self, const letter_received& ack) {
-        const auto content = held_.at(ack.key, self.now());
+        const auto content = database_.at(ack.key, self.now());
         if (content && content->when != ack.when) return;
-        if (owed_.erase({self.sender().node, ack.key}) == 0) return;
-        self.storage().erase(owed_key(self.sender().node, ack.key));
+        if (unacknowledged_.erase({self.sender().node, ack.key}) == 0) return;
+        self.storage().erase(mail_key(self.sender().node, ack.key));
         self.storage().sync();
     }
 
     void on_message(context& self, const mail_again&) {
         mail_timer_.fired();
-        for (const auto& [owner, key] : owed_) {
-            if (const auto content = held_.at(key, self.now()))
+        for (const auto& [owner, key] : unacknowledged_) {
+            if (const auto content = database_.at(key, self.now()))
                 self.send(self.peer(owner), letter{key, *content});
         }
-        if (!owed_.empty() && !options_.has("mailed-twice-only")) mail_timer_.arm(self);
+        if (!unacknowledged_.empty() && !options_.has("mailed-twice-only")) mail_timer_.arm(self);
     }
 
     // ---- rumors --------------------------------------------------------------------------------
 
     void on_message(context& self, const next_rumor_round&) {
-        tend(self);
+        expire_certificates(self);
         rumor_armed_ = false;
-        std::erase_if(hot_, [](const auto& each) { return each.second >= useless_contacts_most; });
+        std::erase_if(hot_rumors_,
+                      [](const auto& each) { return each.second >= useless_contacts_max; });
         const std::vector<node_id>& all = *options_.nodes;
-        if (hot_.empty() || all.size() == 1) return;
+        if (hot_rumors_.empty() || all.size() == 1) return;
         rumor message;
-        for (auto& [key, useless] : hot_) {
+        for (auto& [key, useless] : hot_rumors_) {
             ++useless;  // reset if the reply reports it as new
-            if (const auto content = held_.at(key, self.now())) message.told[key] = *content;
+            if (const auto content = database_.at(key, self.now())) message.told[key] = *content;
         }
         const std::uint64_t other = self.random().below(all.size() - 1);
         self.send(self.peer(all[all[other] < self.node() ? other : other + 1]), message);
@@ -212,7 +214,7 @@ class gossiper {
     }
 
     void on_message(context& self, const rumor& rumor) {
-        tend(self);
+        expire_certificates(self);
         rumor_heard answer;
         for (const auto& [key, content] : rumor.told) {
             if (learn(self, key, content)) answer.news.push_back(key);
@@ -222,13 +224,16 @@ class gossiper {
 
     void on_message(context&, const rumor_heard& answer) {
         for (const std::string& key : answer.news) {
-            if (const auto found = hot_.find(key); found != hot_.end()) found->second = 0;
+            if (const auto found = hot_rumors_.find(key); found != hot_rumors_.end())
+                found->second = 0;
         }
     }
 
     // ---- anti-entropy --------------------------------------------------------------------------
 
-    void tend(context& self) { held_.tend(self.storage(), self.now(), to_compare_); }
+    void expire_certificates(context& self) {
+        database_.expire_certificates(self.storage(), self.now(), to_compare_);
+    }
 
     void compare_with(context& self, const std::vector<node_id>& nodes, node_id source) {
         if (options_.mails()) return;
@@ -237,43 +242,44 @@ class gossiper {
             if (each != source && each != self.node() && !waits) to_compare_.push_back(each);
         }
         self.random().shuffle(to_compare_);
-        comparison_timer_.hurry();
+        comparison_timer_.reset_backoff();
         if (!to_compare_.empty()) comparison_timer_.arm(self);
     }
 
     void on_message(context& self, const next_comparison&) {
-        tend(self);
+        expire_certificates(self);
         comparison_timer_.fired();
         if (to_compare_.empty()) return;
         // Rotate, so that an unresponsive peer does not block the others.
         std::rotate(to_compare_.begin(), to_compare_.begin() + 1, to_compare_.end());
-        self.send(self.peer(to_compare_.back()), compare{held_.digest(self.now())});
+        self.send(self.peer(to_compare_.back()), compare{database_.digest(self.now())});
         comparison_timer_.arm(self);
     }
 
     void on_message(context& self, const compare& remote) {
-        tend(self);
-        const std::uint64_t digest = held_.digest(self.now());
+        expire_certificates(self);
+        const std::uint64_t digest = database_.digest(self.now());
         if (digest != remote.digest)
-            return self.send(self.sender(), database_is{held_.active(self.now()), true});
+            return self.send(self.sender(), database_is{database_.active(self.now()), true});
         std::erase(to_compare_, self.sender().node);
         self.send(self.sender(), equal{digest});
     }
 
     void on_message(context& self, const equal& remote) {
-        tend(self);
-        comparison_timer_.hurry();
-        if (remote.digest == held_.digest(self.now())) std::erase(to_compare_, self.sender().node);
+        expire_certificates(self);
+        comparison_timer_.reset_backoff();
+        if (remote.digest == database_.digest(self.now()))
+            std::erase(to_compare_, self.sender().node);
     }
 
     void on_message(context& self, const database_is& remote) {
-        tend(self);
-        comparison_timer_.hurry();
+        expire_certificates(self);
+        comparison_timer_.reset_backoff();
         for (const auto& [key, content] : remote.held) (void)learn(self, key, content);
-        const std::uint64_t digest = held_.digest(self.now());
+        const std::uint64_t digest = database_.digest(self.now());
         if (digest == common::digest_of(remote.held)) std::erase(to_compare_, self.sender().node);
         if (remote.answer_wanted) {
-            self.send(self.sender(), database_is{held_.active(self.now()), false});
+            self.send(self.sender(), database_is{database_.active(self.now()), false});
         } else {
             self.send(self.sender(), equal{digest});
         }
@@ -281,20 +287,20 @@ class gossiper {
 
    private:
     gossip_options options_;
-    std::vector<node_id> neighbours_;  // not members(): see common::others_of
+    std::vector<node_id> neighbours_;  // not members(): see common::other_nodes
     std::uint64_t incarnation_;
-    std::uint64_t updates_made_ = 0;  // in this incarnation
-    database held_;
+    std::uint64_t update_count_ = 0;  // in this incarnation
+    database database_;
     std::uint64_t messages_ = 0;  // broadcast here so far; on disk
 
-    std::set<std::pair<node_id, std::string>> owed_;  // unacknowledged mail; on disk
-    common::slowing_timer<mail_again> mail_timer_{std::chrono::milliseconds(500)};
+    std::set<std::pair<node_id, std::string>> unacknowledged_;  // unacknowledged mail; on disk
+    common::backoff_timer<mail_again> mail_timer_{std::chrono::milliseconds(500)};
 
-    std::map<std::string, int> hot_;  // consecutive useless contacts per rumor
+    std::map<std::string, int> hot_rumors_;  // consecutive useless contacts per rumor
     bool rumor_armed_ = false;
 
     std::vector<node_id> to_compare_;  // in this order
-    common::slowing_timer<next_comparison> comparison_timer_{std::chrono::milliseconds(250)};
+    common::backoff_timer<next_comparison> comparison_timer_{std::chrono::milliseconds(250)};
 };
 
 }  // namespace

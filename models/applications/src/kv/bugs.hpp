@@ -72,6 +72,6 @@ inline constexpr planted_bug ring_bugs[] = {
      "leave n2\n"
      "omit n2 -> n3 on transfer hand_over #1\n"},
 };
-using bug = common::planted_in<bugs, repair_bugs, ring_bugs>;
+using bug = common::bug_selector<bugs, repair_bugs, ring_bugs>;
 
 }  // namespace partita::kv

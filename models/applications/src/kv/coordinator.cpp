@@ -29,7 +29,7 @@ class coordinator {
         std::vector<node_id> owners{};
         std::optional<client_write> write{};  // none: a read
 
-        std::set<node_id> heard{};  // owners that answered the read
+        std::set<node_id> responders{};  // owners that answered the read
         std::vector<std::pair<node_id, object>> answers{};
         object found{};  // folded() over the answers
 
@@ -38,11 +38,11 @@ class coordinator {
         std::set<node_id> stored{};  // owners that have it, or whose stand-in has
         std::size_t acknowledged = 0;
         std::size_t needed = 0;
-        std::set<node_id> stand_ins{};  // owners that a fallback node replaces
+        std::set<node_id> replaced{};  // owners that a fallback node replaces
 
         bool answered = false;
-        timer_id late{};
-        timer_id over{};
+        timer_id fallback_timer{};
+        timer_id timeout_timer{};
     };
     using operations = std::map<std::uint64_t, open_operation>;
 
@@ -53,27 +53,27 @@ class coordinator {
     explicit coordinator(shared_view view) : view_(std::move(view)) {}
 
     [[nodiscard]] operations::iterator find(const operation_number& id) {
-        return id.life == view_->life ? open_.find(id.number) : open_.end();
+        return id.life == view_->incarnation ? open_.find(id.number) : open_.end();
     }
 
     open_operation& begin(context& self, const std::string& key) {
         const std::uint64_t number = ++last_number_;
         open_operation& result = open_[number];
-        result.id = {view_->life, number};
+        result.id = {view_->incarnation, number};
         result.client = self.caller();
         result.key = key;
         result.owners = view_->owners(key);
-        result.over = self.send_after(view_->options.timeout, operation_over{number});
+        result.timeout_timer = self.send_after(view_->options.timeout, operation_over{number});
         return result;
     }
 
     // ---- reads ---------------------------------------------------------------------------------
 
     void on_message(context& self, const client_read& request) {
-        ask(self, begin(self, request.key));
+        query_owners(self, begin(self, request.key));
     }
 
-    void ask(context& self, open_operation& open) {
+    void query_owners(context& self, open_operation& open) {
         for (const node_id owner : open.owners) {
             self.send(replica_on(owner), get_object{open.id, open.key});
         }
@@ -84,18 +84,18 @@ class coordinator {
         if (it == open_.end()) return;
         open_operation& open = it->second;
         const node_id replica = self.sender().node;
-        if (!open.heard.insert(replica).second && !has("duplicate-acks")) return;
+        if (!open.responders.insert(replica).second && !has("duplicate-acks")) return;
         open.answers.emplace_back(replica, reply.found);
-        view_->times.see(reply.found);
+        view_->clock.observe(reply.found);
         const std::size_t needed = std::min(view_->options.read_quorum, open.owners.size());
         if (open.answers.size() <= needed)
             open.found = folded(view_->options.versions, open.found, reply.found);
-        if (open.answers.size() == needed) decide(self, open);
+        if (open.answers.size() == needed) on_read_quorum(self, open);
         finish_if_complete(self, it);
     }
 
     /// Called when a read quorum has replied.
-    void decide(context& self, open_operation& open) {
+    void on_read_quorum(context& self, open_operation& open) {
         if (open.write) {
             common::join(past_[open.key], past_of(open.found));
             return write(self, open, written_last(open.found).time);
@@ -126,16 +126,17 @@ class coordinator {
     void on_message(context& self, const client_write& request) {
         open_operation& open = begin(self, request.key);
         open.write = request;
-        open.late = self.send_after(view_->options.timeout / 2, late_replicas{open.id.number});
-        if (view_->options.atomic && !has("no-query")) return ask(self, open);
+        open.fallback_timer =
+            self.send_after(view_->options.timeout / 2, late_replicas{open.id.number});
+        if (view_->options.atomic && !has("no-query")) return query_owners(self, open);
         write(self, open, 0);
     }
 
     void write(context& self, open_operation& open, std::int64_t latest) {
-        const std::int64_t clock = view_->times.next(self.now());
+        const std::int64_t clock = view_->clock.next(self.now());
         // An atomic store uses one more than the latest time it has seen, instead of the clock.
         last_time_ = view_->options.atomic ? after(std::max(last_time_, latest)) : clock;
-        const timestamp time{last_time_, view_->life, self.node()};
+        const timestamp time{last_time_, view_->incarnation, self.node()};
         version_vector& past = past_[open.key];
         // Use the clock, so that the count keeps increasing after a restart loses it.
         std::uint64_t& count = past[self.node()];
@@ -165,11 +166,11 @@ class coordinator {
         const auto it = find(ack.of);
         if (it == open_.end()) return;
         open_operation& open = it->second;
-        const bool stands_in = ack.hinted != node_id{};
+        const bool is_hint = ack.hinted != node_id{};
         // A hint does not count toward the quorum in an atomic store, or if the coordinator keeps
         // it as a last resort.
-        if (stands_in && (!open.stand_ins.contains(ack.hinted) || view_->options.atomic)) return;
-        const bool fresh = open.stored.insert(stands_in ? ack.hinted : self.sender().node).second;
+        if (is_hint && (!open.replaced.contains(ack.hinted) || view_->options.atomic)) return;
+        const bool fresh = open.stored.insert(is_hint ? ack.hinted : self.sender().node).second;
         if (fresh || has("duplicate-acks")) ++open.acknowledged;
         if (!open.answered && open.acknowledged >= open.needed) answer(self, open);
         finish_if_complete(self, it);
@@ -189,12 +190,12 @@ class coordinator {
         auto next = others.begin();
         for (const node_id owner : open.owners) {
             if (open.stored.contains(owner) || next == others.end()) continue;
-            open.stand_ins.insert(owner);
-            hint(self, open, owner, *next++);
+            open.replaced.insert(owner);
+            send_hint(self, open, owner, *next++);
         }
     }
 
-    void hint(context& self, open_operation& open, node_id owner, node_id holder) {
+    void send_hint(context& self, open_operation& open, node_id owner, node_id holder) {
         self.send(replica_on(holder), put_object{open.id, open.key, open.content, owner});
     }
 
@@ -210,12 +211,12 @@ class coordinator {
     /// Closes the operation once no relevant reply is outstanding.
     void finish_if_complete(context& self, operations::iterator entry) {
         const open_operation& open = entry->second;
-        const bool all_known = open.heard.size() == open.owners.size();
+        const bool all_known = open.responders.size() == open.owners.size();
         const bool all_stored = open.stored.size() == open.owners.size();
         if (!open.answered || !(open.write ? all_stored : all_known)) return;
         if (!open.write) repair_stale(self, open);
-        self.cancel(open.over);
-        self.cancel(open.late);
+        self.cancel(open.timeout_timer);
+        self.cancel(open.fallback_timer);
         open_.erase(entry);
     }
 
@@ -227,7 +228,7 @@ class coordinator {
         if (!open.write) repair_stale(self, open);
         if (open.write && open.storing && view_->options.handoff) {
             for (const node_id owner : open.owners) {
-                if (!open.stored.contains(owner)) hint(self, open, owner, self.node());
+                if (!open.stored.contains(owner)) send_hint(self, open, owner, self.node());
             }
         }
         open_.erase(it);

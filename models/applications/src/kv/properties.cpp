@@ -44,16 +44,17 @@ class convergence {
 
     std::optional<finding> check() {
         for (const node_id each : up_) {
-            if (auto violation = unequal_by(each)) return violation;
+            if (auto violation = find_divergence(each)) return violation;
         }
         for (const operation& each : trial_.history) {
             const bool deletes = each.command.name == "delete";
             if (each.response.kind != response_kind::ok) continue;
             if (!deletes && each.command.name != "write") continue;
-            if (kept(each, deletes) || may_be_lost(each.command)) continue;
-            return finding{deletes ? "deleted value is back" : "acknowledged write lost",
-                           "'" + to_text(each.command) + "' was acknowledged, but " +
-                               in_words(holders(each.command), each.command.arguments[0])};
+            if (is_preserved(each, deletes) || may_be_lost(each.command)) continue;
+            return finding{
+                deletes ? "deleted value is back" : "acknowledged write lost",
+                "'" + to_text(each.command) + "' was acknowledged, but " +
+                    describe_replicas(live_owners(each.command), each.command.arguments[0])};
         }
         return std::nullopt;
     }
@@ -68,20 +69,20 @@ class convergence {
         return it->second.owners(key, options_.replicas);
     }
     /// Returns the live owners.
-    [[nodiscard]] std::vector<node_id> holders(node_id node, const std::string& key) {
+    [[nodiscard]] std::vector<node_id> live_owners(node_id node, const std::string& key) {
         auto all = owners(node, key);
         std::erase_if(all, [this](node_id each) { return !up_.contains(each); });
         return all;
     }
-    [[nodiscard]] std::vector<node_id> holders(const command& write) {
-        return holders(node_id(write.node), write.arguments[0]);
+    [[nodiscard]] std::vector<node_id> live_owners(const command& write) {
+        return live_owners(node_id(write.node), write.arguments[0]);
     }
-    [[nodiscard]] std::optional<finding> unequal_by(node_id node) {
+    [[nodiscard]] std::optional<finding> find_divergence(node_id node) {
         for (const auto& [key, versions] : versions_) {
-            const auto all = holders(node, key);
+            const auto all = live_owners(node, key);
             for (const node_id each : all) {
                 if (objects_[each][key] == objects_[all.front()][key]) continue;
-                return finding{"replicas differ", "of " + key + ", " + in_words(all, key)};
+                return finding{"replicas differ", "of " + key + ", " + describe_replicas(all, key)};
             }
         }
         return std::nullopt;
@@ -94,11 +95,11 @@ class convergence {
                trial_.nodes.size() - up_.size() >= quorum;
     }
     /// Returns true if the write is stored or superseded. An absent key satisfies a delete.
-    [[nodiscard]] bool kept(const operation& write, bool deletes) {
+    [[nodiscard]] bool is_preserved(const operation& write, bool deletes) {
         const std::string& key = write.command.arguments[0];
         const auto versions = versions_.find(key);
         if (versions == versions_.end()) return false;
-        const auto all = holders(write.command);
+        const auto all = live_owners(write.command);
         const object last = all.empty() ? object{} : objects_[all.front()][key];
         if (deletes && last.absent()) return true;
         return std::ranges::any_of(versions->second, [&](const trace::noted<version>& each) {
@@ -110,7 +111,8 @@ class convergence {
             return same && covers(options_.versions, last, each.value);
         });
     }
-    [[nodiscard]] std::string in_words(const std::vector<node_id>& all, const std::string& key) {
+    [[nodiscard]] std::string describe_replicas(const std::vector<node_id>& all,
+                                                const std::string& key) {
         return joined_names(all, [&](node_id each) {
             const object& content = objects_[each][key];
             return each.name() + " holds " + (content.absent() ? "nothing" : text_of(content));
@@ -150,7 +152,7 @@ bool overlap(const operation& one, const operation& other) {
 }
 
 /// Returns the expected result of a read, or nullopt if concurrent writes make it uncertain.
-std::optional<std::string> expected_of(const operation& read, const history& all) {
+std::optional<std::string> expected_value(const operation& read, const history& all) {
     const std::string& key = read.command.arguments[0];
     const operation* last = nullptr;
     for (const operation& each : all) {
@@ -179,15 +181,15 @@ std::string_view kind_of_difference(const operation& read, const history& all) {
 }
 
 /// The times at which the network was partitioned.
-struct cut_time {
+struct partition_period {
     time_point begin;
     time_point end = time_point::max();
 };
 
-std::vector<cut_time> cuts_in(const trace& trace) {
-    std::vector<cut_time> all;
+std::vector<partition_period> partitions_in(const trace& trace) {
+    std::vector<partition_period> all;
     const auto end_all = [&](time_point now) {
-        for (cut_time& each : all) each.end = std::min(each.end, now);
+        for (partition_period& each : all) each.end = std::min(each.end, now);
     };
     for (const traced_event& each : trace.events()) {
         if (each.kind != event_kind::fault) continue;
@@ -205,7 +207,7 @@ std::vector<cut_time> cuts_in(const trace& trace) {
 std::optional<finding> reads_give_acknowledged(const evidence& trial) {
     for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response.kind != response_kind::ok) continue;
-        const auto expected = expected_of(each, trial.history);
+        const auto expected = expected_value(each, trial.history);
         if (!expected || each.response.value == *expected) continue;
         return finding{std::string(kind_of_difference(each, trial.history)),
                        "'" + to_text(each.command) + "' gave " + each.response.value + " where " +
@@ -216,11 +218,11 @@ std::optional<finding> reads_give_acknowledged(const evidence& trial) {
 
 /// The A of CAP: no read times out while the network is partitioned.
 std::optional<finding> available_when_partitioned(const evidence& trial) {
-    const std::vector<cut_time> cuts = cuts_in(trial.trace);
+    const std::vector<partition_period> partitions = partitions_in(trial.trace);
     for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response != response::unknown("timeout")) continue;
-        for (const cut_time& cut : cuts) {
-            if (cut.begin > each.responded || cut.end < each.invoked) continue;
+        for (const partition_period& period : partitions) {
+            if (period.begin > each.responded || period.end < each.invoked) continue;
             return finding{"no quorum", "'" + to_text(each.command) +
                                             "' timed out while the network was partitioned"};
         }
@@ -233,23 +235,23 @@ std::optional<finding> available_when_partitioned(const evidence& trial) {
 using names = std::set<std::string, std::less<>>;
 
 /// An atomic, durable store with intersecting quorums is linearizable.
-names promised(const store_options& options) {
+names guaranteed_properties(const store_options& options) {
     names all;
     if (options.exchange) all.insert("eventual");
-    if (options.atomic && options.durable && quorums_meet(options) &&
+    if (options.atomic && options.durable && quorums_intersect(options) &&
         options.versions == versioning::timestamps)
         all.insert("linearizable");
     return all;
 }
 
-names checked(const settings& settings) {
+names selected_properties(const settings& settings) {
     const std::string& level = settings.value("consistency");
     if (level == "eventual" || level == "causal" || level == "sequential") return {level};
     if (level == "strong") return {"linearizable"};
     if (level == "deck") return {"strong-reads", "available"};
     if (level == "sessions")
         return {"read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"};
-    return promised(options_of(settings));
+    return guaranteed_properties(options_of(settings));
 }
 
 // ---- checkers of histories ---------------------------------------------------------------------
@@ -273,17 +275,17 @@ const history_checker& checker(std::string_view consistency) {
 }
 
 /// Returns a property that is checked if the parameters select it.
-property asked(const std::string& name, std::string summary,
-               std::function<std::optional<finding>(const evidence&)> check) {
+property selectable(const std::string& name, std::string summary,
+                    std::function<std::optional<finding>(const evidence&)> check) {
     const auto is_promised = [name](const settings& settings) {
-        return checked(settings).contains(name);
+        return selected_properties(settings).contains(name);
     };
     return {name, std::move(summary), std::move(check), is_promised};
 }
 
-property by_checker(const std::string& name, std::string summary) {
-    return asked(name, std::move(summary), [name](const evidence& trial) {
-        client_history all = common::registers_of(trial.history);
+property history_property(const std::string& name, std::string summary) {
+    return selectable(name, std::move(summary), [name](const evidence& trial) {
+        client_history all = common::register_history(trial.history);
         const bool any_order = name == "linearizable" || name == "sequential";
         if (!any_order) all = without_deleted(std::move(all));
         return finding_of(checker(name).check(all, {}));
@@ -294,20 +296,22 @@ property by_checker(const std::string& name, std::string summary) {
 
 std::vector<property> store_properties() {
     return {
-        by_checker("linearizable", "each operation took effect at one moment while it ran"),
-        by_checker("sequential", "one order of all operations, as each client did them"),
-        by_checker("causal", "no client reads a value that it knows was overwritten"),
-        by_checker("read-your-writes", "a client reads its own writes, or later ones"),
-        by_checker("monotonic-reads", "what a client reads does not go back"),
-        by_checker("monotonic-writes", "all clients see a client's writes in order"),
-        by_checker("writes-follow-reads",
-                   "no client sees a write without what its writer had read"),
-        asked("eventual", "in the end all owners hold the same, and no acknowledged write is lost",
-              converges),
-        asked("strong-reads", "a read gives the last acknowledged value (the deck's assumption)",
-              reads_give_acknowledged),
-        asked("available", "no read times out because the network is partitioned",
-              available_when_partitioned),
+        history_property("linearizable", "each operation took effect at one moment while it ran"),
+        history_property("sequential", "one order of all operations, as each client did them"),
+        history_property("causal", "no client reads a value that it knows was overwritten"),
+        history_property("read-your-writes", "a client reads its own writes, or later ones"),
+        history_property("monotonic-reads", "what a client reads does not go back"),
+        history_property("monotonic-writes", "all clients see a client's writes in order"),
+        history_property("writes-follow-reads",
+                         "no client sees a write without what its writer had read"),
+        selectable("eventual",
+                   "in the end all owners hold the same, and no acknowledged write is lost",
+                   converges),
+        selectable("strong-reads",
+                   "a read gives the last acknowledged value (the deck's assumption)",
+                   reads_give_acknowledged),
+        selectable("available", "no read times out because the network is partitioned",
+                   available_when_partitioned),
     };
 }
 

@@ -6,7 +6,7 @@
 
 #include <partita/runtime/node.hpp>
 
-#include "holdings.hpp"
+#include "local_store.hpp"
 #include "messages.hpp"
 #include "store.hpp"
 
@@ -21,72 +21,74 @@ const send_options on_transfer{.channel = transfer};
 /// acknowledges.
 class replica {
     using digests = std::map<std::string, std::uint64_t>;
-    using debt = std::pair<node_id /*creditor*/, std::string /*key*/>;
+    using key_transfer = std::pair<node_id /*receiver*/, std::string /*key*/>;
 
    public:
     using accepts = messages<get_object, put_object, repair_object, echo, hand_over, handed_over,
                              compare_holdings, holdings_compared, admit_node, retire_node,
                              ring_changed, pay_debts, compare_again, damage>;
 
-    replica(shared_view view, roster first) : view_(std::move(view)), first_(std::move(first)) {}
+    replica(shared_view view, roster first)
+        : view_(std::move(view)), initial_roster_(std::move(first)) {}
 
-    // ---- holdings ------------------------------------------------------------------------------
+    // ---- objects -------------------------------------------------------------------------------
 
     void on_start(context& self) {
-        held_ = holdings::recovered(self.storage(), view_->options.durable);
-        view_->become(held_.members().value_or(first_));
-        self.note(replica_started{view_->life});
+        store_ = local_store::recovered(self.storage(), view_->options.durable);
+        view_->set_roster(store_.members().value_or(initial_roster_));
+        self.note(replica_started{view_->incarnation});
         self.note(ring_is{view_->members});
-        for (const auto& [key, content] : held_.objects()) {
-            view_->times.see(content);
-            tell(self, key);
+        for (const auto& [key, content] : store_.objects()) {
+            view_->clock.observe(content);
+            note_object(self, key);
         }
-        for (const auto& [creditor, pending] : held_.debts()) {
-            for (const auto& [key, content] : pending) view_->times.see(content);
+        for (const auto& [receiver, pending] : store_.transfers()) {
+            for (const auto& [key, content] : pending) view_->clock.observe(content);
         }
-        if (view_->life == 1) return;
+        if (view_->incarnation == 1) return;
         for (const node_id each : view_->members.members()) compare_with(self, each);
-        if (!held_.debts().empty()) arm_payment(self);
+        if (!store_.transfers().empty()) arm_transfer(self);
     }
 
     [[nodiscard]] bool owns(node_id id, std::string_view key) const {
         return common::contains(view_->owners(key), id);
     }
 
-    [[nodiscard]] object sound(const object& content, std::string_view key) const {
+    [[nodiscard]] object verified(const object& content, std::string_view key) const {
         return view_->options.checksum ? intact(content, key) : content;
     }
 
     [[nodiscard]] object content_of(std::string_view key) const {
-        return sound(held_.at(key), key);
+        return verified(store_.at(key), key);
     }
 
     /// Returns the local object merged with `remote`.
     [[nodiscard]] object merged_here(const std::string& key, const object& remote) const {
-        return merged(view_->options.versions, content_of(key), sound(remote, key));
+        return merged(view_->options.versions, content_of(key), verified(remote, key));
     }
 
     void sync(context& self) {
         if (!has("no-sync")) self.storage().sync();
     }
 
-    void tell(context& self, const std::string& key) {
-        self.note(replica_holds{key, held_.at(key)});
+    void note_object(context& self, const std::string& key) {
+        self.note(replica_holds{key, store_.at(key)});
     }
 
     /// Stores the object and schedules a comparison with all other owners except `source`.
-    void keep(context& self, const std::string& key, const object& content, node_id source) {
+    void store_object(context& self, const std::string& key, const object& content,
+                      node_id source) {
         object value = content;
         if (has("no-tombstone") &&
             std::ranges::all_of(value.siblings, [](const version& each) { return each.deleted; })) {
             value = {};
         }
-        if (value == held_.at(key)) return;
-        view_->times.see(value);
-        held_.keep(self.storage(), key, value);
+        if (value == store_.at(key)) return;
+        view_->clock.observe(value);
+        store_.put(self.storage(), key, value);
         sync(self);
-        tell(self, key);
-        if (!owns(self.node(), key)) return move_away(self, {key});
+        note_object(self, key);
+        if (!owns(self.node(), key)) return hand_off(self, {key});
         for (const node_id owner : view_->owners(key)) {
             if (owner != source) compare_with(self, owner);
         }
@@ -99,20 +101,20 @@ class replica {
 
     void on_message(context& self, const put_object& put) {
         if (put.hinted == node_id{}) {
-            keep(self, put.key, merged_here(put.key, put.content), node_id{});
+            store_object(self, put.key, merged_here(put.key, put.content), node_id{});
         } else {
-            write_down_debt(self, put.hinted, put.key, sound(put.content, put.key));
+            queue_transfer(self, put.hinted, put.key, verified(put.content, put.key));
             sync(self);
-            arm_payment(self);
+            arm_transfer(self);
         }
         self.send(actor_id::named(self.sender().node, coordinator_name),
                   object_stored{put.of, put.hinted});
     }
 
     void on_message(context& self, const repair_object& repair) {
-        keep(self, repair.key,
-             has("blind-repair") ? repair.content : merged_here(repair.key, repair.content),
-             node_id{});
+        store_object(self, repair.key,
+                     has("blind-repair") ? repair.content : merged_here(repair.key, repair.content),
+                     node_id{});
     }
 
     void on_message(context& self, const echo& request) {
@@ -120,8 +122,8 @@ class replica {
     }
 
     void on_message(context& self, const damage& fault) {
-        const holdings::by_key before = held_.objects();
-        if (fault.erases) held_.lose_all(self.storage());
+        const local_store::by_key before = store_.objects();
+        if (fault.erases) store_.erase_all(self.storage());
         for (const auto& [key, content] : before) {
             if (!fault.erases) {
                 object flipped = content;
@@ -129,97 +131,99 @@ class replica {
                     each.value = "-1";
                     each.written = {};
                 }
-                held_.keep(self.storage(), key, flipped);
+                store_.put(self.storage(), key, flipped);
             }
-            tell(self, key);
+            note_object(self, key);
         }
         self.storage().sync();
     }
 
-    // ---- debts: hints, and keys that move ------------------------------------------------------
+    // ---- transfers: hints, and keys that move --------------------------------------------------
 
-    /// Merges with any existing debt for this node and key.
-    void write_down_debt(context& self, node_id creditor, const std::string& key,
-                         const object& update) {
-        view_->times.see(update);
-        const object* const pending = held_.find_transfer(creditor, key);
-        held_.owe(self.storage(), creditor, key,
-                  pending == nullptr ? update : merged(view_->options.versions, *pending, update));
+    /// Merges with any pending transfer for this node and key.
+    void queue_transfer(context& self, node_id receiver, const std::string& key,
+                        const object& update) {
+        view_->clock.observe(update);
+        const object* const pending = store_.find_transfer(receiver, key);
+        store_.add_transfer(
+            self.storage(), receiver, key,
+            pending == nullptr ? update : merged(view_->options.versions, *pending, update));
     }
 
-    /// Syncs once for all debts, because a sync costs the same for one key as for thousands.
-    void owe(context& self, const std::vector<debt>& all) {
+    /// Syncs once for all keys, because a sync costs the same for one key as for thousands.
+    void start_transfers(context& self, const std::vector<key_transfer>& all) {
         if (all.empty()) return;
-        for (const auto& [creditor, key] : all)
-            write_down_debt(self, creditor, key, content_of(key));
+        for (const auto& [receiver, key] : all)
+            queue_transfer(self, receiver, key, content_of(key));
         sync(self);
-        arm_payment(self);
-        for (const auto& [creditor, key] : all) {
-            self.send(self.peer(creditor),
-                      hand_over{key, held_.debts().at(creditor).at(key), view_->members},
+        arm_transfer(self);
+        for (const auto& [receiver, key] : all) {
+            self.send(self.peer(receiver),
+                      hand_over{key, store_.transfers().at(receiver).at(key), view_->members},
                       on_transfer);
         }
     }
 
     /// Transfers keys that this node does not own to their owners, then drops them.
-    void move_away(context& self, const std::vector<std::string>& keys) {
-        std::vector<debt> due;
+    void hand_off(context& self, const std::vector<std::string>& keys) {
+        std::vector<key_transfer> due;
         for (const std::string& key : keys) {
             for (const node_id owner : view_->owners(key)) due.emplace_back(owner, key);
         }
-        if (!has("hasty-hand-over")) return owe(self, due);
+        if (!has("hasty-hand-over")) return start_transfers(self, due);
         for (const auto& [owner, key] : due) {
             self.send(self.peer(owner), hand_over{key, content_of(key), view_->members},
                       on_transfer);
         }
-        for (const std::string& key : keys) forget_if_moved(self, key);
+        for (const std::string& key : keys) drop_if_moved(self, key);
     }
 
-    void forget_if_moved(context& self, const std::string& key) {
+    void drop_if_moved(context& self, const std::string& key) {
         const bool moves = !owns(self.node(), key) && !view_->owners(key).empty();
-        if (!moves || held_.at(key).absent()) return;
-        for (const auto& [creditor, pending] : held_.debts()) {
+        if (!moves || store_.at(key).absent()) return;
+        for (const auto& [receiver, pending] : store_.transfers()) {
             if (pending.contains(key)) return;
         }
-        held_.keep(self.storage(), key, {});
+        store_.put(self.storage(), key, {});
         sync(self);
-        tell(self, key);
+        note_object(self, key);
     }
 
-    void arm_payment(context& self) {
-        if (payment_timer_.armed()) return;
-        payment_timer_.hurry();
-        payment_timer_.arm(self);
+    void arm_transfer(context& self) {
+        if (transfer_timer_.armed()) return;
+        transfer_timer_.reset_backoff();
+        transfer_timer_.arm(self);
     }
 
     void on_message(context& self, const pay_debts&) {
-        payment_timer_.fired();
-        const auto debts = held_.debts();
-        for (const auto& [creditor, pending] : debts) {
+        transfer_timer_.fired();
+        const auto transfers = store_.transfers();
+        for (const auto& [receiver, pending] : transfers) {
             for (const auto& [key, content] : pending) {
-                self.send(self.peer(creditor), hand_over{key, content, view_->members},
+                self.send(self.peer(receiver), hand_over{key, content, view_->members},
                           on_transfer);
-                if (has("forgetful-hint")) held_.pay(self.storage(), creditor, key);
+                if (has("forgetful-hint")) store_.remove_transfer(self.storage(), receiver, key);
             }
         }
-        if (!held_.debts().empty()) payment_timer_.arm(self);
+        if (!store_.transfers().empty()) transfer_timer_.arm(self);
     }
 
     void on_message(context& self, const hand_over& message) {
-        adopt(self, message.members);
-        keep(self, message.key, merged_here(message.key, message.content), self.sender().node);
+        merge_roster(self, message.members);
+        store_object(self, message.key, merged_here(message.key, message.content),
+                     self.sender().node);
         self.send(self.sender(), handed_over{message.key, common::digest_of(message.content)},
                   on_transfer);
     }
 
     void on_message(context& self, const handed_over& ack) {
-        const node_id creditor = self.sender().node;
-        const object* const pending = held_.find_transfer(creditor, ack.key);
+        const node_id receiver = self.sender().node;
+        const object* const pending = store_.find_transfer(receiver, ack.key);
         if (pending == nullptr || common::digest_of(*pending) != ack.digest) return;
         // Not synced: after a crash it is only offered once more.
-        held_.pay(self.storage(), creditor, ack.key);
-        forget_if_moved(self, ack.key);
-        answer_waiting(self);
+        store_.remove_transfer(self.storage(), receiver, ack.key);
+        drop_if_moved(self, ack.key);
+        reply_to_waiting(self);
     }
 
     // ---- comparison of what replicas hold ------------------------------------------------------
@@ -227,8 +231,8 @@ class replica {
     void compare_with(context& self, node_id peer) {
         if (!view_->options.exchange || peer == self.node()) return;
         to_compare_.insert(peer);
-        asked_.erase(peer);  // an outstanding comparison is now stale
-        comparison_timer_.hurry();
+        comparing_.erase(peer);  // an outstanding comparison is now stale
+        comparison_timer_.reset_backoff();
         arm_comparison(self);
     }
 
@@ -236,12 +240,12 @@ class replica {
         if (comparison_timer_.armed()) return;
         // Add jitter, so that the first node to compare saves the others the work.
         comparison_timer_.arm(
-            self, duration(self.random().between(0, duration(first_pause / 2).count())));
+            self, duration(self.random().between(0, duration(initial_delay / 2).count())));
     }
 
     [[nodiscard]] digests shared_with(node_id peer, node_id self) const {
         digests shared;
-        for (const auto& [key, content] : held_.objects()) {
+        for (const auto& [key, content] : store_.objects()) {
             if (owns(peer, key) && owns(self, key))
                 shared[key] = common::digest_of(content_of(key));
         }
@@ -252,7 +256,7 @@ class replica {
         comparison_timer_.fired();
         std::erase_if(to_compare_, [this](node_id each) { return !view_->members.has(each); });
         if (to_compare_.empty()) return;
-        asked_ = to_compare_;
+        comparing_ = to_compare_;
         for (const node_id each : to_compare_) {
             self.send(self.peer(each),
                       compare_holdings{shared_with(each, self.node()), view_->members},
@@ -263,7 +267,7 @@ class replica {
 
     void on_message(context& self, const compare_holdings& remote) {
         const node_id peer = self.sender().node;
-        adopt(self, remote.members);
+        merge_roster(self, remote.members);
         const digests local = shared_with(peer, self.node());
         holdings_compared answer{{}, {}, view_->members};
         for (const auto& [key, digest] : local) {
@@ -281,32 +285,32 @@ class replica {
 
     void on_message(context& self, const holdings_compared& answer) {
         const node_id peer = self.sender().node;
-        if (asked_.erase(peer) != 0) to_compare_.erase(peer);
-        adopt(self, answer.members);
+        if (comparing_.erase(peer) != 0) to_compare_.erase(peer);
+        merge_roster(self, answer.members);
         for (const auto& [key, content] : answer.mine)
-            keep(self, key, merged_here(key, content), peer);
-        std::vector<debt> due;
+            store_object(self, key, merged_here(key, content), peer);
+        std::vector<key_transfer> due;
         for (const std::string& key : answer.wanted) {
             if (!content_of(key).absent()) due.emplace_back(peer, key);
         }
-        owe(self, due);
+        start_transfers(self, due);
     }
 
     // ---- the ring ------------------------------------------------------------------------------
 
     /// Keys move as soon as a node learns of it.
-    void adopt(context& self, const roster& update) {
+    void merge_roster(context& self, const roster& update) {
         roster members = view_->members;
         members.merge(update);
         if (members == view_->members) return;
         const ring before = view_->ring;
-        view_->become(members);
-        held_.remember(self.storage(), members);
+        view_->set_roster(members);
+        store_.set_members(self.storage(), members);
         self.storage().sync();
         self.note(ring_is{members});
         std::vector<std::string> moving;
-        std::vector<debt> due;
-        for (const auto& [key, content] : held_.objects()) {
+        std::vector<key_transfer> due;
+        for (const auto& [key, content] : store_.objects()) {
             if (!owns(self.node(), key)) {
                 moving.push_back(key);
                 continue;
@@ -317,15 +321,15 @@ class replica {
                 if (is_new && owner != self.node()) due.emplace_back(owner, key);
             }
         }
-        move_away(self, moving);
-        owe(self, due);
+        hand_off(self, moving);
+        start_transfers(self, due);
         for (const node_id each : members.members()) compare_with(self, each);
     }
 
     void on_message(context& self, const admit_node& request) {
         roster members = view_->members;
         members.set(request.who, true);
-        adopt(self, members);
+        merge_roster(self, members);
         self.reply(self.caller(), ring_members{view_->members});
     }
 
@@ -333,18 +337,18 @@ class replica {
     void on_message(context& self, const retire_node& request) {
         roster members = view_->members;
         members.set(request.who, false);
-        if (!members.members().empty()) adopt(self, members);
+        if (!members.members().empty()) merge_roster(self, members);
         self.reply(self.caller(), ring_members{view_->members});
     }
 
     void on_message(context& self, const ring_changed& update) {
-        adopt(self, update.members);
+        merge_roster(self, update.members);
         waiting_.push_back(self.caller());
-        answer_waiting(self);
+        reply_to_waiting(self);
     }
 
-    void answer_waiting(context& self) {
-        if (!held_.debts().empty()) return;
+    void reply_to_waiting(context& self) {
+        if (!store_.transfers().empty()) return;
         for (const caller& each : std::exchange(waiting_, {})) {
             self.reply(each, ring_members{view_->members});
         }
@@ -352,18 +356,18 @@ class replica {
 
    private:
     /// The initial retry interval for hand-off and comparison.
-    static constexpr duration first_pause = std::chrono::seconds(1);
+    static constexpr duration initial_delay = std::chrono::seconds(1);
 
     [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
 
     shared_view view_;
-    roster first_;  // the ring of a node that has no other on disk
-    holdings held_;
+    roster initial_roster_;  // the ring of a node that has no other on disk
+    local_store store_;
     std::set<node_id> to_compare_;  // peers not compared with since the last change
-    std::set<node_id> asked_;       // those with an outstanding request
-    std::vector<caller> waiting_;   // for all debts to be paid
-    common::slowing_timer<pay_debts> payment_timer_{first_pause};
-    common::slowing_timer<compare_again> comparison_timer_{first_pause};
+    std::set<node_id> comparing_;   // those with an outstanding request
+    std::vector<caller> waiting_;   // for all transfers to finish
+    common::backoff_timer<pay_debts> transfer_timer_{initial_delay};
+    common::backoff_timer<compare_again> comparison_timer_{initial_delay};
 };
 
 }  // namespace

@@ -18,15 +18,15 @@ namespace {
 // ---- client commands ---------------------------------------------------------------------------
 
 /// Longer than any `timeout`, which the local coordinator enforces itself.
-constexpr duration patience = std::chrono::seconds(20);
+constexpr duration request_timeout = std::chrono::seconds(20);
 /// Timeout for one round trip.
-constexpr duration echo_patience = std::chrono::seconds(4);
+constexpr duration echo_timeout = std::chrono::seconds(4);
 /// Timeout for announcing a ring change and moving its keys.
-constexpr duration ring_patience = std::chrono::seconds(4);
+constexpr duration ring_timeout = std::chrono::seconds(4);
 
 response run_read(fiber_context& self, const command& request) {
     const auto found = self.call<client_value, client_timeout>(
-        self.local(coordinator_name), client_read{request.arguments[0]}, patience);
+        self.local(coordinator_name), client_read{request.arguments[0]}, request_timeout);
     if (!found || std::holds_alternative<client_timeout>(*found))
         return response::unknown("timeout");
     return response::ok(text_of(std::get<client_value>(*found).found));
@@ -36,15 +36,15 @@ response run_read(fiber_context& self, const command& request) {
 response run_write(fiber_context& self, const command& input) {
     const bool deletes = input.name == "delete";
     const client_write request{input.arguments[0], deletes ? "" : input.arguments[1], deletes};
-    const auto reply =
-        self.call<client_done, client_timeout>(self.local(coordinator_name), request, patience);
+    const auto reply = self.call<client_done, client_timeout>(self.local(coordinator_name), request,
+                                                              request_timeout);
     return common::ok_or_timeout(reply && std::holds_alternative<client_done>(*reply));
 }
 
 /// Like the echo service of Partisan's benchmarks: routed by the ring, without a quorum.
 response run_echo(fiber_context& self, const command& request) {
     const auto reply = self.call<echoed>(self.local(coordinator_name),
-                                         client_echo{request.arguments[0]}, echo_patience);
+                                         client_echo{request.arguments[0]}, echo_timeout);
     return reply ? response::ok(reply->text) : response::unknown("timeout");
 }
 
@@ -52,13 +52,13 @@ response run_echo(fiber_context& self, const command& request) {
 
 /// Sends the roster to all members and to this node, and waits for their key transfers. Returns
 /// their merged rosters, or nullopt if a node did not reply.
-std::optional<roster> spread(fiber_context& self, const roster& members) {
+std::optional<roster> announce(fiber_context& self, const roster& members) {
     roster result = members;
     std::set<node_id> targets = members.members();
     targets.insert(self.node());
     std::vector<actor_id> all;
     for (const node_id each : targets) all.push_back(actor_id::named(each, replica_name));
-    for (const auto& each : self.multicall<ring_members>(all, ring_changed{members}, ring_patience,
+    for (const auto& each : self.multicall<ring_members>(all, ring_changed{members}, ring_timeout,
                                                          {.monitored = false})) {
         if (!each.answer) return std::nullopt;
         result.merge(each.answer->members);
@@ -69,20 +69,20 @@ std::optional<roster> spread(fiber_context& self, const roster& members) {
 response run_join(fiber_context& self, const command& request) {
     const auto reply =
         self.call<ring_members>(actor_id::named(node_id(request.arguments[0]), replica_name),
-                                admit_node{self.node()}, ring_patience);
+                                admit_node{self.node()}, ring_timeout);
     if (!reply) return response::unknown("timeout");
-    return common::ok_or_timeout(spread(self, reply->members));
+    return common::ok_or_timeout(announce(self, reply->members));
 }
 
 response run_leave(fiber_context& self, const command&) {
     const auto reply =
-        self.call<ring_members>(self.local(replica_name), retire_node{self.node()}, ring_patience);
+        self.call<ring_members>(self.local(replica_name), retire_node{self.node()}, ring_timeout);
     if (!reply) return response::unknown("timeout");
     if (reply->members.has(self.node())) return response::fail("the last member");
-    const auto result = spread(self, reply->members);
+    const auto result = announce(self, reply->members);
     if (result && result->members().empty()) {  // the last ones left at the same time
         (void)self.call<ring_members>(self.local(replica_name), admit_node{self.node()},
-                                      ring_patience);
+                                      ring_timeout);
         return response::fail("the last member");
     }
     return common::ok_or_timeout(result);
@@ -90,20 +90,20 @@ response run_leave(fiber_context& self, const command&) {
 
 // ---- the abstract model ------------------------------------------------------------------------
 
-void note_write(told& state, const command& request, const response& answer) {
-    told_of_key& key = state.keys[request.arguments[0]];
+void note_write(store_model& state, const command& request, const response& answer) {
+    key_model& key = state.keys[request.arguments[0]];
     const std::string value =
         request.name == "delete" ? std::string(common::not_found) : request.arguments[1];
     if (request.name == "write") state.used.insert(value);
-    if (answer.kind == response_kind::unknown) key.perhaps.insert(value);
+    if (answer.kind == response_kind::unknown) key.uncertain.insert(value);
     if (answer.kind == response_kind::ok) key.acknowledged = value;
 }
 
-bool is_new(const told& state, const command& request) {
+bool is_new(const store_model& state, const command& request) {
     return !state.used.contains(request.arguments[1]);
 }
 
-bool is_there(const told& state, const command& request) {
+bool key_exists(const store_model& state, const command& request) {
     const auto& value = common::at_or_default(state.keys, request.arguments[0]).acknowledged;
     return value && value != common::not_found;
 }
@@ -115,19 +115,19 @@ std::vector<command_definition> store_commands() {
          .about = "the value of KEY; a scenario says FAIL when it is not EXPECTED",
          .run = run_read,
          .arguments = key,
-         .show = shown_as<told>(shown_read)},
+         .show = shown_as<store_model>(shown_read)},
         {.usage = "write KEY VALUE",
          .about = "VALUE is what KEY holds from now on",
          .run = run_write,
          .arguments = each_of(key, one_integer(1, 99)),
-         .precondition = when<told>(is_new),
-         .next_state = then<told>(note_write)},
+         .precondition = when<store_model>(is_new),
+         .next_state = then<store_model>(note_write)},
         {.usage = "delete KEY",
          .about = "KEY holds nothing from now on",
          .run = run_write,
          .arguments = key,
-         .precondition = when<told>(is_there),
-         .next_state = then<told>(note_write)},
+         .precondition = when<store_model>(key_exists),
+         .next_state = then<store_model>(note_write)},
         {.usage = "echo TEXT",
          .about = "sends TEXT to the node that the ring has for it, and back",
          .run = run_echo},
@@ -183,7 +183,7 @@ std::vector<parameter> store_parameters() {
 void start_node(node& here, const settings& settings) {
     const auto view = std::make_shared<node_view>();
     view->options = options_of(settings);
-    view->life = here.incarnation();
+    view->incarnation = here.incarnation();
     roster first;
     for (const node_id each : view->options.joined ? nodes_of(settings) : std::vector{here.id()})
         first.set(each, true);
@@ -192,7 +192,7 @@ void start_node(node& here, const settings& settings) {
 }
 
 /// Corrupts or erases the node's data, so that the next read there sees the damage.
-result<void> strike(node& here, const std::vector<std::string>& args, bool ends) {
+result<void> inject_damage(node& here, const std::vector<std::string>& args, bool ends) {
     const bool erases = !args.empty() && args.front() == "diskloss";
     if (!erases && !args.empty() && args.front() != "bitflip") {
         return fail(error_code::bad_input,
@@ -206,9 +206,9 @@ result<void> strike(node& here, const std::vector<std::string>& args, bool ends)
 
 }  // namespace
 
-std::string shown_read(const told& state, const command& request, const response& answer) {
+std::string shown_read(const store_model& state, const command& request, const response& answer) {
     if (answer.kind != response_kind::ok) return shown(answer);
-    const told_of_key& key = common::at_or_default(state.keys, request.arguments[0]);
+    const key_model& key = common::at_or_default(state.keys, request.arguments[0]);
     const auto differs = [&](const std::string& expected) {
         return "FAIL, {" + expected + ", " + answer.value + "}";
     };
@@ -217,7 +217,7 @@ std::string shown_read(const told& state, const command& request, const response
     if (key.acknowledged == answer.value)
         return answer.value == common::not_found ? answer.value : "OK";
     const bool siblings = answer.value.find(" | ") != std::string::npos;
-    if (!key.acknowledged || key.perhaps.contains(answer.value) || siblings) return answer.value;
+    if (!key.acknowledged || key.uncertain.contains(answer.value) || siblings) return answer.value;
     return differs(*key.acknowledged);
 }
 
@@ -248,13 +248,13 @@ application store() {
         .options(store_parameters())
         .on_start(start_node)
         .channel({.name = std::string(transfer.name)})
-        .model(told{})
+        .model(store_model{})
         .commands(store_commands())
         .commands_most(16)
         .clients_most(3)
         .custom_fault({.usage = "byzantine NODE [bitflip|diskloss]",
                        .about = "what the node stores is damaged, or gone",
-                       .strike = strike,
+                       .strike = inject_damage,
                        .words = one_of({"bitflip", "diskloss"})})
         .workload({"n1 write x 1", "n2 read x"})
         .always(store_properties());

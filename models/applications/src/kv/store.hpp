@@ -37,7 +37,7 @@ struct store_options {
 [[nodiscard]] store_options options_of(const settings&);
 
 /// Returns true if every read quorum intersects every write quorum.
-[[nodiscard]] inline bool quorums_meet(const store_options& options) {
+[[nodiscard]] inline bool quorums_intersect(const store_options& options) {
     return options.read_quorum + options.write_quorum > options.replicas;
 }
 
@@ -45,12 +45,12 @@ struct store_options {
 /// spawned on one thread of the node and stay there.
 struct node_view {
     store_options options;
-    std::uint64_t life = 0;
+    std::uint64_t incarnation = 0;
     roster members;
     kv::ring ring;
-    write_clock times;
+    write_clock clock;
 
-    void become(const roster& next) {
+    void set_roster(const roster& next) {
         members = next;
         ring = kv::ring(next.members(), options.partitions);
     }
@@ -71,20 +71,20 @@ void spawn_replica(node&, shared_view, const roster& first);
 void spawn_coordinator(node&, shared_view);
 
 /// The results that clients have received for one key.
-struct told_of_key {
+struct key_model {
     std::optional<std::string> acknowledged;  ///< the last write; NOT FOUND after a delete
-    std::set<std::string> perhaps;            ///< values of writes with unknown outcome
+    std::set<std::string> uncertain;          ///< values of writes with unknown outcome
 };
 /// The abstract state of the application.
-struct told {
-    std::map<std::string, told_of_key> keys;
+struct store_model {
+    std::map<std::string, key_model> keys;
     std::set<std::string> used;  ///< each value is written once, so that it identifies its write
 };
 
 /// Formats a read for a scenario: `OK` if it returned the last acknowledged value; the value itself
 /// if none was acknowledged or a write of unknown outcome explains it; otherwise the expected and
 /// actual values, as in `FAIL, {1, -1}`.
-[[nodiscard]] std::string shown_read(const told&, const command&, const response&);
+[[nodiscard]] std::string shown_read(const store_model&, const command&, const response&);
 
 /// Returns all properties. The parameter `consistency` selects those that are checked by default;
 /// `check NAME` can use any.

@@ -48,7 +48,7 @@ object maximal(std::vector<version> all) {
     return result;
 }
 
-std::uint64_t check_of(const version& value, const std::string& key) {
+std::uint64_t checksum_of(const version& value, const std::string& key) {
     version copy = value;
     copy.check = 0;
     return name_hash(common::to_bytes(key) + common::to_bytes(copy)) | 1U;  // never 0
@@ -97,7 +97,7 @@ std::string text_of(const object& content) {
     return values.empty() ? std::string(common::not_found) : joined(values, " | ");
 }
 
-void write_clock::see(const object& content) {
+void write_clock::observe(const object& content) {
     last_ = std::max(last_, written_last(content).time);
     for (const auto& [node, count] : past_of(content)) {
         if (std::in_range<std::int64_t>(count)) last_ = std::max(last_, std::int64_t(count));
@@ -112,12 +112,14 @@ std::int64_t write_clock::next(time_point now) {
     return last_ = std::max<std::int64_t>(after(last_), now.time_since_epoch().count());
 }
 
-void seal(version& value, std::string_view key) { value.check = check_of(value, std::string(key)); }
+void seal(version& value, std::string_view key) {
+    value.check = checksum_of(value, std::string(key));
+}
 
 object intact(const object& content, std::string_view key) {
     object result;
     for (const version& each : content.siblings) {
-        if (each.check == check_of(each, std::string(key))) result.siblings.push_back(each);
+        if (each.check == checksum_of(each, std::string(key))) result.siblings.push_back(each);
     }
     return result;
 }

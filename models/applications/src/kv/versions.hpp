@@ -70,7 +70,7 @@ enum class versioning : std::uint8_t { timestamps, vectors };
 /// the latest time observed, whichever is greater. A restarted node observes all versions on disk.
 class write_clock {
    public:
-    void see(const object&);
+    void observe(const object&);
     /// Returns a time later than any returned or observed before.
     [[nodiscard]] std::int64_t next(time_point now);
 

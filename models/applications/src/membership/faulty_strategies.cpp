@@ -29,18 +29,18 @@ class one_way_join final : public published {
     using published::on;
     using published::published;
     void on(node_id sender, const words::forward_join& message) override {
-        keeps_quiet_ = true;
+        suppresses_greeting_ = true;
         published::on(sender, message);
-        keeps_quiet_ = false;
+        suppresses_greeting_ = false;
     }
 
    protected:
     void greet(const peer_address& peer, std::uint64_t number) override {
-        if (!keeps_quiet_) published::greet(peer, number);
+        if (!suppresses_greeting_) published::greet(peer, number);
     }
 
    private:
-    bool keeps_quiet_ = false;
+    bool suppresses_greeting_ = false;
 };
 
 /// H2: only a connection that was up is watched.
@@ -113,12 +113,12 @@ class two_places : public hyparview {
         take_distances_from([this](const peer_address& peer) {
             constexpr duration local = std::chrono::milliseconds(1);
             constexpr duration remote = std::chrono::milliseconds(50);
-            return place_of(peer) == place_of(self()) ? local : remote;
+            return location_of(peer) == location_of(self()) ? local : remote;
         });
     }
 
    private:
-    [[nodiscard]] static int place_of(const peer_address& peer) {
+    [[nodiscard]] static int location_of(const peer_address& peer) {
         return (peer.id.name().back() - '0') % 2;
     }
 };

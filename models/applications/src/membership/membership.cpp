@@ -36,28 +36,28 @@ struct belong {
 };
 PARTITA_MESSAGE(belong, does)
 
-constexpr std::string_view onlooker_name = "onlooker";
+constexpr std::string_view sampler_name = "onlooker";
 
 /// Samples the views of its node and executes leave and join.
-class onlooker {
+class view_sampler {
    public:
     using accepts = messages<look, belong>;
-    onlooker(node& home, std::vector<node_id> nodes) : home_(&home), nodes_(std::move(nodes)) {}
+    view_sampler(node& here, std::vector<node_id> nodes) : node_(&here), nodes_(std::move(nodes)) {}
 
     void on_start(context& self) { on_message(self, look{}); }
     void on_message(context& self, const look&) {
-        const overlay& routes = home_->overlay();
+        const overlay& routes = node_->overlay();
         constexpr duration pause = std::chrono::seconds(1);
         self.send_after(pause, look{});
         const membership_strategy* const strategy = routes.strategy();
-        const bool waits = strategy == nullptr || overlay_state_of(*home_).is_moving;
+        const bool waits = strategy == nullptr || overlay_state_of(*node_).is_moving;
         node_views sample{belongs_, routes.neighbours(), {}, waits};
         if (strategy != nullptr)
             for (const peer_address& each : strategy->known()) sample.known.push_back(each.id);
         std::sort(sample.known.begin(), sample.known.end());
         // Also note unchanged views periodically, so that properties see the elapsed time.
         constexpr int period = 30;
-        if (sample != last_views_ || ++looks_ % period == 0) self.note(sample);
+        if (sample != last_views_ || ++samples_ % period == 0) self.note(sample);
         last_views_ = std::move(sample);
     }
     void on_message(context& self, const belong& request) {
@@ -70,16 +70,16 @@ class onlooker {
     }
 
    private:
-    node* home_;
+    node* node_;
     std::vector<node_id> nodes_;
     node_views last_views_{false, {}, {}, false};
-    int looks_ = 0;
+    int samples_ = 0;
     bool belongs_ = true;
 };
 
 /// Runs `join` and `leave`.
 response run_change(fiber_context& self, const command& request) {
-    self.send(self.local(onlooker_name), belong{request.name == "join"});
+    self.send(self.local(sampler_name), belong{request.name == "join"});
     return response::ok();
 }
 
@@ -95,7 +95,7 @@ all_views views_in(const evidence& trial) {
 }
 
 /// Returns a node that is unreachable from the first, if any.
-std::optional<node_id> cut_off_in(const all_views& views) {
+std::optional<node_id> find_unreachable(const all_views& views) {
     if (views.empty()) return std::nullopt;
     std::set<node_id> reached{views.begin()->first};
     for (std::size_t before = 0; before != reached.size();) {
@@ -116,7 +116,7 @@ std::optional<node_id> cut_off_in(const all_views& views) {
 
 /// X-BOT keeps exchanging neighbours and may briefly split a small cluster. Only a lasting split is
 /// a violation.
-bool were_connected_lately(const evidence& trial) {
+bool were_connected_recently(const evidence& trial) {
     constexpr duration window = std::chrono::seconds(100);
     const time_point end = trial.trace.events().back().at;
     all_views views;
@@ -126,7 +126,7 @@ bool were_connected_lately(const evidence& trial) {
         if (!note) continue;
         views.erase(each.node);
         if (note->belongs) views[each.node] = std::move(*note);
-        if (end - each.at < window && !cut_off_in(views)) return true;
+        if (end - each.at < window && !find_unreachable(views)) return true;
     }
     return false;
 }
@@ -145,15 +145,15 @@ std::optional<finding> all_are_connected(const evidence& trial) {
                                  return it.command.node == "n1" && it.command.name == "leave";
                              });
     if (trial.settings.is("overlay", "client-server") && lost_server) return std::nullopt;
-    const std::optional<node_id> outsider = cut_off_in(views);
-    if (!outsider || were_connected_lately(trial)) return std::nullopt;
+    const std::optional<node_id> outsider = find_unreachable(views);
+    if (!outsider || were_connected_recently(trial)) return std::nullopt;
     return finding{"not connected", "there is no way from " + views.begin()->first.name() + " to " +
                                         outsider->name()};
 }
 
-std::optional<finding> views_are_in_step(const evidence& trial) {
+std::optional<finding> views_are_current(const evidence& trial) {
     const all_views views = views_in(trial);
-    const std::set<node_id> up = common::up_in(trial);
+    const std::set<node_id> up = common::live_nodes(trial);
     // A ring never announces that a node leaves, and `static` only once.
     const bool keeps_leavers = has_used(trial, "ring") || has_used(trial, "static");
     for (const auto& [node, view] : views) {
@@ -170,7 +170,7 @@ std::optional<finding> views_are_in_step(const evidence& trial) {
 
 /// Nodes sample their views once a second, at different times. A link lost just before the end may
 /// therefore be reported by only one side.
-bool has_changed_lately(const evidence& trial, node_id node) {
+bool has_changed_recently(const evidence& trial, node_id node) {
     constexpr duration window = std::chrono::seconds(2);
     const time_point end = trial.trace.events().back().at;
     const node_views* last = nullptr;
@@ -203,7 +203,7 @@ std::optional<finding> promises_are_kept(const evidence& trial, const promises& 
             const auto other = views.find(each);
             if (limits.symmetric && other != views.end() &&
                 !common::contains(other->second.neighbours, node) &&
-                !has_changed_lately(trial, node) && !has_changed_lately(trial, each))
+                !has_changed_recently(trial, node) && !has_changed_recently(trial, each))
                 return finding{"one-way link",
                                node.name() + " has " + each.name() + ", which does not have it"};
         }
@@ -227,14 +227,14 @@ std::optional<finding> is_quiet(const evidence& trial) {
                    std::to_string(std::lround(events)) + " events a minute on each node"};
 }
 
-application_builder tested_by(std::function<promises(const settings&)> limits) {
+application_builder membership_application(std::function<promises(const settings&)> limits) {
     trial_bounds bounds;
     bounds.settle_max = std::chrono::minutes(2);  // several rounds of what a strategy repeats
     return define_application("membership")
         .about("nodes that only keep an overlay, by any membership strategy")
         .nodes({.least = 2, .most = 1'000, .usual = 8})
         .on_start([](node& here, const settings& settings) {
-            here.spawn<onlooker>(onlooker_name, here, nodes_of(settings));
+            here.spawn<view_sampler>(sampler_name, here, nodes_of(settings));
         })
         .command({.usage = "leave",
                   .about = "leaves the overlay",
@@ -246,7 +246,7 @@ application_builder tested_by(std::function<promises(const settings&)> limits) {
                   .arguments = no_arguments()})
         .workload({"wait 10s"})
         .always("connected", "there is a way from each node to each", all_are_connected)
-        .always("in-step", "no view contains a node that has left", views_are_in_step)
+        .always("in-step", "no view contains a node that has left", views_are_current)
         .always("bounds", "views are as promised",
                 [limits = std::move(limits)](const evidence& trial) {
                     return promises_are_kept(trial, limits(trial.settings));
@@ -272,13 +272,13 @@ bool forgets(const settings& settings) {
 }  // namespace
 
 application tested(const overlay_row& strategy, const promises& limits) {
-    return tested_by([limits](const settings&) { return limits; })
+    return membership_application([limits](const settings&) { return limits; })
         .overlay(strategy)
         .overlay_usual(strategy.name);
 }
 
 application views() {
-    application_builder builder = tested_by([](const settings& settings) {
+    application_builder builder = membership_application([](const settings& settings) {
         const std::string& overlay = settings.value("overlay");
         const bool is_hyparview = overlay.starts_with("hyparview") || overlay.starts_with("xbot");
         // SCAMP's views grow logarithmically. When 200 nodes start at once, the largest has 48

@@ -106,6 +106,6 @@ inline constexpr planted_bug lease_bugs[] = {
      "n2 write x b\n"
      "n1 read x\n"},
 };
-using bug = common::planted_in<bugs, lease_bugs>;
+using bug = common::bug_selector<bugs, lease_bugs>;
 
 }  // namespace partita::raft

@@ -19,18 +19,18 @@ namespace {
 
 // ---- client commands ---------------------------------------------------------------------------
 
-constexpr duration patience = std::chrono::seconds(2);
+constexpr duration request_timeout = std::chrono::seconds(2);
 constexpr duration attempt_max = std::chrono::milliseconds(300);
 constexpr duration attempt_pause = std::chrono::milliseconds(100);
 
 /// Retries until a server executes or refuses the request. Contacts the local server first, then
 /// the hinted leader, or the next server after a timeout. A timeout has an unknown outcome.
 template <described Request>
-[[nodiscard]] response ask(fiber_context& self, const Request& message) {
+[[nodiscard]] response call_leader(fiber_context& self, const Request& message) {
     const std::vector<node_id> all = self.members();
     node_id target = self.node();
     bool hinted = false;
-    const time_point end = later(self.now(), patience);
+    const time_point end = later(self.now(), request_timeout);
     while (self.now() < end) {
         const auto answer =
             self.call<client_answer>(actor_id::named(target, replica_name), message, attempt_max);
@@ -57,11 +57,11 @@ response run_request(fiber_context& self, const command& input) {
     if (input.name == "write") message.kind = request_kind::write;
     if (input.name == "append") message.kind = request_kind::append;
     if (input.name != "read") message.value = input.arguments.back();
-    return ask(self, client_request{message});
+    return call_leader(self, client_request{message});
 }
 
 response run_change(fiber_context& self, const command& input) {
-    return ask(self, change_members{node_id(input.arguments[0]), input.name == "add"});
+    return call_leader(self, change_members{node_id(input.arguments[0]), input.name == "add"});
 }
 
 /// An election takes one round trip, so this polls briefly for the result.
@@ -84,7 +84,7 @@ using removed_servers = std::set<std::string>;
 bool may_leave(const removed_servers& removed, const command& input) {
     return removed.size() < 2 && !removed.contains(input.arguments[0]);
 }
-bool may_come(const removed_servers& removed, const command& input) {
+bool may_join(const removed_servers& removed, const command& input) {
     return removed.contains(input.arguments[0]);
 }
 void note_change(removed_servers& removed, const command& input, const response& answer) {
@@ -95,7 +95,7 @@ void note_change(removed_servers& removed, const command& input, const response&
 
 std::string number(std::uint64_t value) { return std::to_string(value); }
 
-std::string in_words(const entry& entry) {
+std::string describe(const entry& entry) {
     std::string text = "nothing";
     if (entry.kind == entry_kind::members) text = "members";
     for (const node_id each : entry.members) text += " " + each.name();
@@ -107,7 +107,7 @@ std::string in_words(const entry& entry) {
 
 // ---- safety (paper, figure 3) ------------------------------------------------------------------
 
-std::optional<finding> one_leader_a_term(const evidence& trial) {
+std::optional<finding> one_leader_per_term(const evidence& trial) {
     std::map<term_number, node_id> leaders;
     for (const auto& each : trial.trace.notes<elected>()) {
         const auto [first, is_new] = leaders.try_emplace(each.value.term, each.node);
@@ -120,7 +120,7 @@ std::optional<finding> one_leader_a_term(const evidence& trial) {
 }
 
 /// What was committed by a leader of an earlier term has to be in the log.
-std::optional<finding> leaders_have_what_is_committed(const evidence& trial) {
+std::optional<finding> leaders_are_complete(const evidence& trial) {
     std::map<log_index, applied> committed;
     for (const traced_event& event : trial.trace.events()) {
         if (auto note = common::note_in<applied>(trial.trace, event))
@@ -133,7 +133,7 @@ std::optional<finding> leaders_have_what_is_committed(const evidence& trial) {
             if (has || each.during >= leader->term) continue;
             return finding{"leader lacks a committed entry",
                            event.node.name() + " leads term " + number(leader->term) + " without " +
-                               in_words(each.what) + " at " + number(index)};
+                               describe(each.what) + " at " + number(index)};
         }
     }
     return std::nullopt;
@@ -146,9 +146,9 @@ std::optional<finding> all_apply_the_same(const evidence& trial) {
         const auto& [origin, original] = slot->second;
         if (is_new || original == each.value.what) continue;
         return finding{"two entries applied at an index",
-                       origin.name() + " applied " + in_words(original) + " at " +
+                       origin.name() + " applied " + describe(original) + " at " +
                            number(each.value.index) + ", " + each.node.name() + " " +
-                           in_words(each.value.what)};
+                           describe(each.value.what)};
     }
     return std::nullopt;
 }
@@ -170,7 +170,7 @@ std::optional<finding> committed_entries_stay(const evidence& trial) {
 // ---- clients -----------------------------------------------------------------------------------
 
 std::optional<finding> operations_are_linearizable(const evidence& trial) {
-    client_history all = common::registers_of(trial.history);
+    client_history all = common::register_history(trial.history);
     // Append concatenates strings.
     for (client_operation& each : all) {
         common::number_to_text(each.argument);
@@ -274,7 +274,7 @@ std::vector<command_definition> register_commands() {
          .about = "SERVER is a member",
          .run = run_change,
          .arguments = server,
-         .precondition = when<removed_servers>(may_come),
+         .precondition = when<removed_servers>(may_join),
          .next_state = then<removed_servers>(note_change)},
         {.usage = "campaign",
          .about = "the node's server wants to lead; whether it does within 5 ms",
@@ -283,7 +283,7 @@ std::vector<command_definition> register_commands() {
     };
 }
 
-std::string applied_in_words(const applied& note) {
+std::string describe_applied(const applied& note) {
     const request& input = note.what.request;
     const std::string suffix = " at index " + std::to_string(note.index);
     if (note.what.kind == entry_kind::members) return "applies new members" + suffix;
@@ -294,9 +294,9 @@ std::string applied_in_words(const applied& note) {
 
 std::vector<property> raft_properties() {
     return {
-        {"election-safety", "at most one leader is elected in a term", one_leader_a_term},
+        {"election-safety", "at most one leader is elected in a term", one_leader_per_term},
         {"leader-completeness", "a leader has all that was committed in earlier terms",
-         leaders_have_what_is_committed},
+         leaders_are_complete},
         {"state-machine-safety", "no two servers apply different entries at one index",
          all_apply_the_same},
         {"keeps-committed", "no server cuts off what it has applied", committed_entries_stay},
@@ -330,7 +330,7 @@ application service() {
         .workload({"n1 write x a", "n2 append x b", "n3 read x"})
         .tells<elected>(
             [](const elected& it) { return "leads in term " + std::to_string(it.term); })
-        .tells<applied>(applied_in_words)
+        .tells<applied>(describe_applied)
         .sometimes("leader-changes", "a second leader is elected",
                    [](const evidence& trial) { return trial.trace.notes<elected>().size() > 1; })
         .sometimes("log-cut", "a server gives entries up that no majority has",

@@ -23,7 +23,7 @@ constexpr duration election_timeout_min = std::chrono::milliseconds(150);
 constexpr duration promise_time = election_timeout_min;
 constexpr duration lease_time = promise_time * 4 / 5;
 /// The maximum number of times that the retry interval doubles.
-constexpr std::uint32_t doublings_most = 4;
+constexpr std::uint32_t doublings_max = 4;
 
 /// The actor of one server. It feeds messages and timeouts to the consensus module, syncs changes
 /// before sending, applies committed entries and replies to clients. A deposed leader redirects all
@@ -39,10 +39,10 @@ class replica {
     void on_start(context& self) {
         const storage_port& disk = self.storage();
         server_ = server(
-            options_, common::kept_at<ballot>(disk, ballot_key).value_or(ballot{}),
-            log(common::kept_at<std::vector<entry>>(disk, log_key).value_or(std::vector<entry>{})));
+            options_, common::load<ballot>(disk, ballot_key).value_or(ballot{}),
+            log(common::load<std::vector<entry>>(disk, log_key).value_or(std::vector<entry>{})));
         self.monitor_nodes();
-        carry_out(self);
+        process_output(self);
     }
 
     // ---- input ---------------------------------------------------------------------------------
@@ -50,12 +50,12 @@ class replica {
     template <described Message>
     void on_message(context& self, const Message& message) {
         server_.receive(self.sender().node, message);
-        carry_out(self);
+        process_output(self);
     }
     void on_message(context&, const node_up&) {}
 
     void on_message(context& self, const client_request& message) {
-        if (!server_.leads()) return send_elsewhere(self, self.sender().node);
+        if (!server_.leads()) return redirect(self, self.sender().node);
         const request& input = message.request;
         if (input.kind == request_kind::read) {
             reads_[++last_token_] = {self.caller(), input.key};
@@ -66,43 +66,43 @@ class replica {
             requests_[input.client] = self.caller();
             server_.propose(input);
         }
-        carry_out(self);
+        process_output(self);
     }
 
     void on_message(context& self, const change_members& message) {
-        if (!server_.leads()) return send_elsewhere(self, self.sender().node);
+        if (!server_.leads()) return redirect(self, self.sender().node);
         const change_outcome outcome = server_.change(message.server, message.joins);
         const caller waiter = self.caller();
         if (outcome == change_outcome::begun) changes_[server_.log().last()] = waiter;
         if (outcome == change_outcome::refused)
             answer(self, waiter, answer_kind::refused, "it leads");
-        if (outcome == change_outcome::as_it_was) answer(self, waiter, answer_kind::done);
-        if (outcome == change_outcome::not_now) answer(self, waiter, answer_kind::elsewhere);
-        carry_out(self);
+        if (outcome == change_outcome::unchanged) answer(self, waiter, answer_kind::done);
+        if (outcome == change_outcome::retry_later) answer(self, waiter, answer_kind::elsewhere);
+        process_output(self);
     }
 
     /// To avoid competing candidates, only the client's local server starts an election, unless
     /// that server is not a member.
-    void send_elsewhere(context& self, node_id origin) {
+    void redirect(context& self, node_id origin) {
         answer(self, self.caller(), answer_kind::elsewhere);
         const bool may_wake = origin == self.node() || !server_.members().contains(origin);
         if (may_wake && server_.leader() == node_id{}) server_.wake();
-        carry_out(self);
+        process_output(self);
     }
 
     void on_message(context& self, const leader_silent& event) {
         server_.suspect(event.leader);
-        carry_out(self);
+        process_output(self);
     }
 
     void on_message(context& self, const node_down& event) {
         server_.suspect(event.node);
-        carry_out(self);
+        process_output(self);
     }
 
     void on_message(context& self, const campaign_now&) {
         server_.campaign();
-        carry_out(self);
+        process_output(self);
     }
 
     void on_message(context& self, const ask_leader&) {
@@ -111,10 +111,10 @@ class replica {
 
     // ---- server output -------------------------------------------------------------------------
 
-    void carry_out(context& self) {
+    void process_output(context& self) {
         const server_output output = server_.take_output();
-        keep(self, output);
-        say(self, output);
+        persist(self, output);
+        note_changes(self, output);
         if (output.promised) self.send_after(promise_time, promise_over{++promises_});
         if (output.round != 0 && options_.leases) {
             self.send_after(lease_time, lease_over{output.round});
@@ -126,12 +126,12 @@ class replica {
         }
         apply_committed(self);
         answer_reads(self, output);
-        if (!server_.leads()) give_up_lead(self);
+        if (!server_.leads()) redirect_all(self);
         arm(self, output.restart_timer);
     }
 
     /// Writes the persistent state (paper, figure 2: currentTerm, votedFor, log[]).
-    void keep(context& self, const server_output& output) {
+    void persist(context& self, const server_output& output) {
         storage_port& disk = self.storage();
         if (output.ballot_changed && options_.planted != "ballot-in-memory") {
             common::save(disk, ballot_key, server_.ballot());
@@ -142,7 +142,7 @@ class replica {
         }
     }
 
-    void say(context& self, const server_output& output) {
+    void note_changes(context& self, const server_output& output) {
         if (output.cut) self.note(log_cut{*output.cut});
         if (output.members_changed) self.note(configured{server_.members()});
         if (!output.elected) return;
@@ -184,7 +184,7 @@ class replica {
         self.reply(client, client_answer{kind, std::move(text), server_.redirect_target()});
     }
 
-    void give_up_lead(context& self) {
+    void redirect_all(context& self) {
         for (const auto& [client, waiter] : std::exchange(requests_, {}))
             answer(self, waiter, answer_kind::elsewhere);
         for (const auto& [index, waiter] : std::exchange(changes_, {}))
@@ -196,10 +196,10 @@ class replica {
     // ---- time ----------------------------------------------------------------------------------
 
     void on_message(context& self, const time_out&) {
-        if (pace_ == pace::heartbeat) server_.beat();
-        if (pace_ == pace::election) server_.campaign();
-        pace_ = pace::asleep;
-        carry_out(self);
+        if (timer_kind_ == timer_kind::heartbeat) server_.heartbeat();
+        if (timer_kind_ == timer_kind::election) server_.campaign();
+        timer_kind_ = timer_kind::none;
+        process_output(self);
     }
 
     /// Timers are not affected by clock jumps.
@@ -212,16 +212,16 @@ class replica {
     }
 
     void arm(context& self, bool restart) {
-        const pace next = server_.next();
-        if (next == pace_ && !restart) return;
-        if (std::exchange(pace_, next) != pace::asleep) self.cancel(timer_);
-        if (next != pace::asleep) timer_ = self.send_after(pause(self), time_out{});
+        const timer_kind next = server_.next();
+        if (next == timer_kind_ && !restart) return;
+        if (std::exchange(timer_kind_, next) != timer_kind::none) self.cancel(timer_);
+        if (next != timer_kind::none) timer_ = self.send_after(timer_delay(self), time_out{});
     }
 
     /// Election timeouts are randomized to make split votes rare (paper, 5.2).
-    [[nodiscard]] duration pause(context& self) const {
-        const auto factor = std::int64_t{1} << std::min(server_.failures(), doublings_most);
-        if (pace_ == pace::heartbeat) return heartbeat_interval * factor;
+    [[nodiscard]] duration timer_delay(context& self) const {
+        const auto factor = std::int64_t{1} << std::min(server_.failures(), doublings_max);
+        if (timer_kind_ == timer_kind::heartbeat) return heartbeat_interval * factor;
         const auto jitter = self.random().between(0, election_timeout_min.count());
         return (election_timeout_min + duration(jitter)) * factor;
     }
@@ -237,7 +237,7 @@ class replica {
     std::uint64_t last_token_ = 0;
     std::uint64_t promises_ = 0;
     time_point lease_until_;
-    pace pace_ = pace::asleep;
+    timer_kind timer_kind_ = timer_kind::none;
     timer_id timer_;
 };
 

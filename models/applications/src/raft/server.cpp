@@ -9,29 +9,29 @@ namespace partita::raft {
 /// A restarted server starts awake, because it may have missed messages.
 server::server(options config, raft::ballot state, raft::log entries)
     : options_(std::move(config)), ballot_(state), log_(std::move(entries)) {
-    log_is_now();
+    update_configuration();
     awake_ = ballot_.term != 0 || log_.last() != 0;
     if (awake_) promise();
 }
 
-pace server::next() const {
-    if (role_ != role::leader) return awake_ ? pace::election : pace::asleep;
+timer_kind server::next() const {
+    if (role_ != role::leader) return awake_ ? timer_kind::election : timer_kind::none;
     const bool lags = std::ranges::any_of(followers_, [this](const auto& each) {
         return lacks_entries(each.second) || each.second.commit < commit_;
     });
-    return lags || !reads_.empty() ? pace::heartbeat : pace::asleep;
+    return lags || !reads_.empty() ? timer_kind::heartbeat : timer_kind::none;
 }
 
 /// A later term in any message turns the server into a follower (paper, 5.1).
-void server::see(term_number term) {
+void server::observe_term(term_number term) {
     if (term <= ballot_.term) return;
-    enter(term, node_id{});
+    enter_term(term, node_id{});
     role_ = role::follower;
     leader_ = node_id{};
     wake();
 }
 
-void server::enter(term_number term, node_id voted_for) {
+void server::enter_term(term_number term, node_id voted_for) {
     ballot_ = {term, voted_for};
     output_.ballot_changed = true;
     followers_.clear();
@@ -48,7 +48,7 @@ void server::suspect(node_id peer) {
     wake();
 }
 
-void server::follow(node_id leader) {
+void server::become_follower(node_id leader) {
     if (has("vote-reset")) ballot_.voted_for = node_id{};
     role_ = role::follower;
     leader_ = leader;
@@ -61,7 +61,7 @@ void server::campaign() {
     if (role_ == role::leader || promised_) return;
     awake_ = members_.contains(options_.self);
     if (!awake_) return;
-    enter(ballot_.term + 1, options_.self);
+    enter_term(ballot_.term + 1, options_.self);
     role_ = role::candidate;
     leader_ = node_id{};
     ++failures_;
@@ -76,7 +76,7 @@ void server::campaign() {
 void server::receive(node_id sender, const request_vote& message) {
     if (was_removed(sender, message)) return send(sender, not_a_member{});
     if (promised_) return;
-    see(message.term);
+    observe_term(message.term);
     const bool is_free = ballot_.voted_for == node_id{} || ballot_.voted_for == sender;
     const bool up_to_date = has("any-log-wins") || message.end >= end_of(log_);
     const bool granted = message.term == ballot_.term && is_free && up_to_date;
@@ -88,7 +88,7 @@ void server::receive(node_id sender, const request_vote& message) {
 }
 
 void server::receive(node_id sender, const vote& reply) {
-    see(reply.term);
+    observe_term(reply.term);
     if (role_ != role::candidate || reply.term != ballot_.term || !reply.granted) return;
     votes_.insert(sender);
     count_votes();
@@ -104,7 +104,7 @@ void server::receive(node_id sender, const not_a_member&) {
 void server::count_votes() {
     const bool enough = has("own-vote-twice") ? 2 * (votes_.size() + 1) > voters().size()
                                               : is_majority(votes_, voters());
-    if (enough) lead();
+    if (enough) become_leader();
 }
 
 /// Uses the latest configuration in the log, even if uncommitted (thesis, 4.1).
@@ -114,13 +114,13 @@ const configuration& server::voters() const {
 
 /// If the log is fully committed, the first entry of the term is deferred until a request needs it
 /// (the paper, section 8, always appends one).
-void server::lead() {
+void server::become_leader() {
     role_ = role::leader;
     leader_ = options_.self;
     failures_ = 0;
     output_.elected = true;
-    log_is_now();
-    spread();
+    update_configuration();
+    replicate();
     // This bug commits old entries without a new one, like canonical/raft before 0.17.1.
     if (has("commit-by-counting")) return advance_commit();
     if (commit_ < log_.last()) ensure_entry_of_term();
@@ -138,9 +138,9 @@ void server::add(entry item) {
     log_.append(std::move(item));
     output_.log_changed = output_.restart_timer = true;
     failures_ = 0;
-    log_is_now();
+    update_configuration();
     advance_commit();
-    spread();
+    replicate();
 }
 
 /// A new leader knows nothing of its followers: they all get a first, empty append.
@@ -150,7 +150,7 @@ bool server::lacks_entries(const follower_state& follower) const {
 
 /// Sends entries to followers with no append in flight. The commit index travels with the next
 /// entry or heartbeat.
-void server::spread() {
+void server::replicate() {
     for (auto& [id, each] : followers_) {
         if (!each.in_flight && lacks_entries(each)) send_append(id, each);
     }
@@ -167,7 +167,7 @@ void server::send_append(node_id id, follower_state& follower) {
 }
 
 /// Sends to every lagging follower, even if an append is in flight.
-void server::beat() {
+void server::heartbeat() {
     bool no_replies = true;
     for (auto& [id, each] : followers_) {
         if (!lacks_entries(each) && each.commit >= commit_) continue;
@@ -176,24 +176,24 @@ void server::beat() {
         send_append(id, each);
     }
     failures_ = no_replies ? failures_ + 1 : 0;
-    ask_followers();
+    request_confirmations();
     output_.restart_timer = true;
 }
 
 void server::receive(node_id sender, const appended& answer) {
-    see(answer.term);
+    observe_term(answer.term);
     const auto found = followers_.find(sender);
     const bool is_leader = role_ == role::leader && answer.term == ballot_.term;
     if (!is_leader || found == followers_.end()) return;
     found->second.answered = true;
-    if (answer.accepted) accepted_by(found->second, answer);
-    if (!answer.accepted) refused_by(found->second, answer);
+    if (answer.accepted) on_accepted(found->second, answer);
+    if (!answer.accepted) on_refused(found->second, answer);
     advance_commit();
-    spread();
+    replicate();
 }
 
 /// A duplicate reply must not trigger a send, or duplicates would multiply.
-void server::accepted_by(follower_state& follower, const appended& answer) {
+void server::on_accepted(follower_state& follower, const appended& answer) {
     const bool is_news =
         follower.probing || answer.match > follower.match || answer.commit > follower.commit;
     follower.match = follower.probing ? answer.match : std::max(follower.match, answer.match);
@@ -203,7 +203,7 @@ void server::accepted_by(follower_state& follower, const appended& answer) {
     if (is_news) follower.in_flight = false;
 }
 
-void server::refused_by(follower_state& follower, const appended& answer) {
+void server::on_refused(follower_state& follower, const appended& answer) {
     if (answer.match + 1 >= follower.next) return;
     follower.next = answer.match + 1;
     follower.probing = true;
@@ -211,7 +211,7 @@ void server::refused_by(follower_state& follower, const appended& answer) {
 }
 
 /// The last index that a majority has.
-log_index server::agreed() const {
+log_index server::majority_index() const {
     std::vector<log_index> all;
     for (const node_id each : members_) {
         all.push_back(each == options_.self ? log_.last() : followers_.at(each).match);
@@ -222,19 +222,19 @@ log_index server::agreed() const {
 
 /// Only entries of this term commit by counting; earlier ones commit with them (paper, 5.4.2).
 void server::advance_commit() {
-    const log_index index = agreed();
+    const log_index index = majority_index();
     const bool of_term = log_.term_at(index) == ballot_.term || has("commit-by-counting");
     if (index <= commit_ || !of_term) return;
     commit_ = index;
-    place_reads();
+    start_read_rounds();
 }
 
 // ---- replication: followers -------------------------------------------------------------------
 
 void server::receive(node_id sender, const append& message) {
-    see(message.term);
+    observe_term(message.term);
     if (message.term < ballot_.term) return refuse(sender, message);
-    follow(sender);
+    become_follower(sender);
     if (!merge(message)) return refuse(sender, message);
     const log_index match = message.previous.index + message.entries.size();
     const log_index limit = has("commit-past-match") ? log_.last() : match;
@@ -258,7 +258,7 @@ bool server::merge(const append& message) {
         if (index <= log_.last()) log_.cut(index);
         log_.append(each);
         output_.log_changed = true;
-        log_is_now();
+        update_configuration();
     }
     return true;
 }
@@ -270,27 +270,27 @@ bool server::merge(const append& message) {
 // committed.
 
 void server::read(std::uint64_t token, bool leased) {
-    if (leased && committed_in_term() && is_followed_since(ended_round_ + 1))
+    if (leased && committed_in_term() && is_confirmed_since(ended_round_ + 1))
         return output_.reads.push_back(token);
     reads_.push_back({token, 0});
     if (!has("early-read")) ensure_entry_of_term();
-    place_reads();
+    start_read_rounds();
 }
 
 /// Starts confirmation rounds for waiting reads once this term has a commit. Committed entries are
 /// applied before reads are answered, so no read index is stored.
-void server::place_reads() {
+void server::start_read_rounds() {
     if (!committed_in_term() && !has("early-read")) return;
     const std::uint64_t before = round_;
     for (waiting_read& each : reads_) {
         if (each.round == 0) each.round = ++round_;
     }
-    if (round_ != before) ask_followers();
+    if (round_ != before) request_confirmations();
     if (round_ != before) output_.round = round_;
     answer_reads();
 }
 
-void server::ask_followers() {
+void server::request_confirmations() {
     const bool waits =
         std::ranges::any_of(reads_, [](const waiting_read& each) { return each.round != 0; });
     if (!waits) return;
@@ -300,7 +300,7 @@ void server::ask_followers() {
 }
 
 void server::receive(node_id sender, const confirm& message) {
-    see(message.term);
+    observe_term(message.term);
     if (message.term != ballot_.term) return;
     promise();
     send(sender, confirmed{ballot_.term, message.round});
@@ -311,14 +311,14 @@ void server::receive(node_id sender, const confirm& message) {
 void server::promise() { promised_ = output_.promised = options_.leases; }
 
 void server::receive(node_id sender, const confirmed& answer) {
-    see(answer.term);
+    observe_term(answer.term);
     const auto found = followers_.find(sender);
     if (answer.term != ballot_.term || found == followers_.end()) return;
     found->second.round = std::max(found->second.round, answer.round);
     answer_reads();
 }
 
-bool server::is_followed_since(std::uint64_t round) const {
+bool server::is_confirmed_since(std::uint64_t round) const {
     configuration acks{options_.self};
     for (const auto& [id, each] : followers_) {
         if (each.round >= round) acks.insert(id);
@@ -328,7 +328,7 @@ bool server::is_followed_since(std::uint64_t round) const {
 
 void server::answer_reads() {
     std::erase_if(reads_, [this](const waiting_read& read) {
-        const bool leads = is_followed_since(read.round) || has("unconfirmed-read");
+        const bool leads = is_confirmed_since(read.round) || has("unconfirmed-read");
         if (read.round == 0 || !leads) return false;
         output_.reads.push_back(read.token);
         return true;
@@ -356,10 +356,10 @@ const configuration& server::members_at(log_index limit) const {
 change_outcome server::change(node_id peer, bool joins) {
     if (!committed_in_term() && !has("early-change")) {
         ensure_entry_of_term();
-        return change_outcome::not_now;
+        return change_outcome::retry_later;
     }
-    if (members_at_ > commit_ && !has("two-changes")) return change_outcome::not_now;
-    if (members_.contains(peer) == joins) return change_outcome::as_it_was;
+    if (members_index_ > commit_ && !has("two-changes")) return change_outcome::retry_later;
+    if (members_.contains(peer) == joins) return change_outcome::unchanged;
     if (peer == options_.self) return change_outcome::refused;
     configuration config = members_;
     if (joins) config.insert(peer);
@@ -374,8 +374,8 @@ node_id server::redirect_target() const {
 }
 
 /// Updates the members and followers. Call after each change of log or leader.
-void server::log_is_now() {
-    members_at_ = log_.members_before(log_.last());
+void server::update_configuration() {
+    members_index_ = log_.members_before(log_.last());
     const configuration& latest = members_at(log_.last());
     output_.members_changed = output_.members_changed || latest != members_;
     members_ = latest;

@@ -43,10 +43,10 @@ struct server_output {
 };
 
 /// The timer that the server needs next.
-enum class pace : std::uint8_t { asleep, election, heartbeat };
+enum class timer_kind : std::uint8_t { none, election, heartbeat };
 
 /// The result of a membership change request.
-enum class change_outcome : std::uint8_t { as_it_was, begun, not_now, refused };
+enum class change_outcome : std::uint8_t { unchanged, begun, retry_later, refused };
 
 /// The consensus module of one Raft server (Ongaro and Ousterhout, 2014), a pure state machine:
 /// inputs change it, and take_output() returns the effects to execute. It uses no clock or disk.
@@ -75,7 +75,7 @@ class server {
     /// Starts an election, on timeout or on request.
     void campaign();
     /// The heartbeat interval passed.
-    void beat();
+    void heartbeat();
     /// Reports an unresponsive server. If it is the leader, the election timer starts.
     void suspect(node_id);
     /// A client waits for a leader.
@@ -100,7 +100,7 @@ class server {
     [[nodiscard]] log_index commit() const { return commit_; }
     [[nodiscard]] const configuration& members() const { return members_; }
     /// A server with nothing outstanding sleeps, like CockroachDB's quiescent ranges.
-    [[nodiscard]] pace next() const;
+    [[nodiscard]] timer_kind next() const;
     /// The number of consecutive unsuccessful elections or heartbeats, for backoff.
     [[nodiscard]] std::uint32_t failures() const { return failures_; }
 
@@ -112,33 +112,33 @@ class server {
     };
 
     // Elections.
-    void see(term_number);
-    void enter(term_number, node_id voted_for);
-    void follow(node_id);
+    void observe_term(term_number);
+    void enter_term(term_number, node_id voted_for);
+    void become_follower(node_id);
     void count_votes();
     [[nodiscard]] const configuration& voters() const;
-    void lead();
+    void become_leader();
     // Replication.
     void add(entry);
     void send_append(node_id, follower_state&);
     [[nodiscard]] bool lacks_entries(const follower_state&) const;
-    void spread();
+    void replicate();
     [[nodiscard]] bool merge(const append&);
     void refuse(node_id, const append&);
-    void accepted_by(follower_state&, const appended&);
-    void refused_by(follower_state&, const appended&);
+    void on_accepted(follower_state&, const appended&);
+    void on_refused(follower_state&, const appended&);
     void advance_commit();
-    [[nodiscard]] log_index agreed() const;
+    [[nodiscard]] log_index majority_index() const;
     [[nodiscard]] bool committed_in_term() const { return log_.term_at(commit_) == ballot_.term; }
     void ensure_entry_of_term();
     // Reads.
-    void place_reads();
-    void ask_followers();
+    void start_read_rounds();
+    void request_confirmations();
     void answer_reads();
     void promise();
-    [[nodiscard]] bool is_followed_since(std::uint64_t round) const;
+    [[nodiscard]] bool is_confirmed_since(std::uint64_t round) const;
     // Members.
-    void log_is_now();
+    void update_configuration();
     [[nodiscard]] const configuration& members_at(log_index) const;
     [[nodiscard]] bool was_removed(node_id, const request_vote&) const;
     [[nodiscard]] static bool is_majority(const configuration& subset, const configuration& all);
@@ -153,7 +153,7 @@ class server {
     raft::ballot ballot_;
     raft::log log_;
     configuration members_;
-    log_index members_at_ = 0;  ///< the log index of members_
+    log_index members_index_ = 0;  ///< the log index of members_
     log_index commit_ = 0;
     role role_ = role::follower;
     node_id leader_;

@@ -80,6 +80,6 @@ n1 write x 1
 omit n1 -> n2 replicate #1
 )"},
 };
-using bug = common::planted_in<bugs>;
+using bug = common::bug_selector<bugs>;
 
 }  // namespace partita::replication

@@ -48,8 +48,8 @@ const std::pair<const node_id, replica_is>& newest_of(const std::map<node_id, re
 }
 
 std::optional<finding> linearizable(const evidence& trial) {
-    return finding_of(
-        check_stock_model("register", kept_order::real_time, common::registers_of(trial.history)));
+    return finding_of(check_stock_model("register", kept_order::real_time,
+                                        common::register_history(trial.history)));
 }
 
 /// How many writes of one value to one key there were.
@@ -60,8 +60,8 @@ std::ptrdiff_t equal_writes(const history& all, const command& write) {
 }
 
 /// Finds an acknowledged write that the log lacks, or a write logged more often than requested.
-std::optional<finding> wrong_in(const evidence& trial, node_id node,
-                                const std::vector<entry>& log) {
+std::optional<finding> check_log(const evidence& trial, node_id node,
+                                 const std::vector<entry>& log) {
     for (const operation& each : trial.history) {
         if (each.command.name != "write") continue;
         const auto times = std::ranges::count_if(log, [&](const entry& item) {
@@ -78,19 +78,19 @@ std::optional<finding> wrong_in(const evidence& trial, node_id node,
     return std::nullopt;
 }
 
-std::optional<finding> kept(const evidence& trial) {
+std::optional<finding> writes_are_kept(const evidence& trial) {
     if (!options_of(trial.settings).changes_views()) {
         std::map<node_id, replica_state> last;  // includes the disks of nodes that are down
         for (auto& each : trial.trace.notes<replica_is>())
             last[each.node] = std::move(each.value.known);
         for (const auto& [node, state] : last) {
-            if (auto violation = wrong_in(trial, node, state.log)) return violation;
+            if (auto violation = check_log(trial, node, state.log)) return violation;
         }
         return std::nullopt;
     }
     const auto up = common::last_notes<replica_is>(trial.trace);
     if (up.size() <= trial.nodes.size() / 2) return std::nullopt;
-    return wrong_in(trial, newest_of(up).first, newest_of(up).second.known.log);
+    return check_log(trial, newest_of(up).first, newest_of(up).second.known.log);
 }
 
 /// A liveness property, so it covers only nodes that are up at the end.
@@ -156,7 +156,8 @@ application primary_backup() {
         .clients_most(3)
         .always("linearizable", "each operation took effect at one moment while it ran",
                 linearizable)
-        .always("kept", "an acknowledged write is kept, and no write is done twice", kept)
+        .always("kept", "an acknowledged write is kept, and no write is done twice",
+                writes_are_kept)
         .always({{"converged", "what is up ends with one log, all of it committed", converged,
                   [](const settings& settings) { return options_of(settings).retries(); }}})
         .always("quiet", "when all are up, there is an end to it", quiet);

@@ -15,11 +15,11 @@ namespace partita::replication {
 namespace {
 
 constexpr std::string_view state_key = "primary-backup/state";
-constexpr int tries_most = 4;     // then the client has given up
-constexpr int tries_patient = 2;  // then the primary is suspected
+constexpr int tries_max = 4;               // then the client has given up
+constexpr int tries_before_suspicion = 2;  // then the primary is suspected
 
-constexpr std::chrono::milliseconds last_call{100};  // for more than a majority to join an epoch
-constexpr std::chrono::milliseconds stagger{250};    // avoids duelling candidates
+constexpr std::chrono::milliseconds join_grace{100};  // for more than a majority to join an epoch
+constexpr std::chrono::milliseconds stagger{250};     // avoids duelling candidates
 
 /// A proxy for local clients, and primary or backup according to the view. It syncs before it
 /// acknowledges. Timers run only while work is pending.
@@ -30,7 +30,7 @@ constexpr std::chrono::milliseconds stagger{250};    // avoids duelling candidat
 class replica {
     struct pending_request {
         caller client;
-        forward what;
+        forward request;
         int tries = 0;
     };
     struct open_write {
@@ -56,11 +56,11 @@ class replica {
 
     void on_start(context& self) {
         state_.now = {0, nodes_.front(), {nodes_.begin(), nodes_.end()}};
-        if (auto state = common::kept_at<replica_state>(self.storage(), state_key)) {
+        if (auto state = common::load<replica_state>(self.storage(), state_key)) {
             state_ = std::move(*state);
         }
         self.note(replica_is{state_});
-        if (restless()) arm_election(self);
+        if (is_changing_view()) arm_election(self);
         if (!leads(self)) return;
         open_log();
         if (options_.retries()) arm_retry(self);
@@ -106,21 +106,21 @@ class replica {
         request.by = {self.node(), incarnation_, number};
         pending_[number] = {self.caller(), request};
         if (options_.retries()) self.send_after(retry_time, forward_again{number});
-        pass_on(self, request);
+        dispatch(self, request);
     }
 
-    void pass_on(context& self, const forward& request) {
+    void dispatch(context& self, const forward& request) {
         if (leads(self)) {
             serve(self, request);
-        } else if (!restless() && state_.now.primary != self.node()) {
+        } else if (!is_changing_view() && state_.now.primary != self.node()) {
             self.send(self.peer(state_.now.primary), request);
         }
     }
 
-    void pass_on_all(context& self) {
+    void dispatch_pending(context& self) {
         std::vector<forward> all;  // serving one may answer it at once
-        for (const auto& [number, each] : pending_) all.push_back(each.what);
-        for (const forward& each : all) pass_on(self, each);
+        for (const auto& [number, each] : pending_) all.push_back(each.request);
+        for (const forward& each : all) dispatch(self, each);
     }
 
     void on_message(context& self, const answered& reply) {
@@ -134,14 +134,16 @@ class replica {
     void on_message(context& self, const forward_again& due) {
         const auto found = pending_.find(due.number);
         if (found == pending_.end()) return;
-        if (++found->second.tries >= tries_most) {
+        if (++found->second.tries >= tries_max) {
             pending_.erase(found);
             return;
         }
         self.send_after(retry_time, due);
-        const bool suspects = found->second.tries >= tries_patient && options_.changes_views();
-        if (suspects && !leads(self) && !restless()) return begin_election(self, state_.promised);
-        pass_on(self, forward(found->second.what));
+        const bool suspects =
+            found->second.tries >= tries_before_suspicion && options_.changes_views();
+        if (suspects && !leads(self) && !is_changing_view())
+            return begin_election(self, state_.promised);
+        dispatch(self, forward(found->second.request));
     }
 
     void answer(context& self, const request_number& id, std::string value) {
@@ -167,7 +169,7 @@ class replica {
             if (it->place <= state_.committed) answer(self, request.by, {});
             return;
         }
-        const entry item{last_place() + 1, request.by, request.key, request.value};
+        const entry item{last_index() + 1, request.by, request.key, request.value};
         state_.log.push_back(item);
         writes_[item.place];
         save(self);
@@ -226,7 +228,7 @@ class replica {
     }
 
     void finish_reads(context& self) {
-        if (state_.committed < served_from_) return;
+        if (state_.committed < read_barrier_) return;
         for (auto it = reads_.begin(); it != reads_.end();) {
             if (it->second.confirmers.size() + 1 < majority()) {
                 ++it;
@@ -246,9 +248,9 @@ class replica {
             if (!state_.now.members.contains(each)) {
                 waits = true;
                 self.send(self.peer(each), probe{});
-            } else if (send_again(self, each)) {
+            } else if (resend(self, each)) {
                 waits = true;
-                suspects = ++silent_[each] > tries_patient || suspects;
+                suspects = ++silent_[each] > tries_before_suspicion || suspects;
             }
         }
         if (suspects && options_.changes_views()) {
@@ -259,7 +261,7 @@ class replica {
     }
 
     /// Resends all messages that the backup has not answered. Returns false if there are none.
-    [[nodiscard]] bool send_again(context& self, node_id backup) {
+    [[nodiscard]] bool resend(context& self, node_id backup) {
         if (!installed_.contains(backup)) {
             self.send(self.peer(backup), install{state_.now, state_.log, state_.committed});
             return true;
@@ -296,24 +298,24 @@ class replica {
     }
 
     /// Returns true if `epoch` is current. Notifies the sender if it is stale.
-    [[nodiscard]] bool obeys(context& self, std::uint64_t epoch) {
+    [[nodiscard]] bool is_current(context& self, std::uint64_t epoch) {
         return !rejects(self, epoch) && epoch == state_.promised && epoch == state_.now.epoch;
     }
 
     void on_message(context& self, const replicate& order) {
-        if (!obeys(self, order.epoch)) return;
-        const std::uint64_t next = last_place() + 1;
+        if (!is_current(self, order.epoch)) return;
+        const std::uint64_t next = last_index() + 1;
         if (order.what.place == next || (order.what.place > next && has("arrival-order")) ||
             (order.what.place < next && has("retry-overwrites"))) {
             state_.log.push_back(order.what);
             save(self);
         }
-        if (order.what.place > last_place()) return;  // the one before is missing
-        self.send(self.sender(), replicated{order.epoch, last_place()});
+        if (order.what.place > last_index()) return;  // the one before is missing
+        self.send(self.sender(), replicated{order.epoch, last_index()});
     }
 
     void on_message(context& self, const confirm& question) {
-        if (obeys(self, question.epoch)) {
+        if (is_current(self, question.epoch)) {
             self.send(self.sender(), confirmed{question.epoch, question.reader});
         }
     }
@@ -345,7 +347,7 @@ class replica {
         for (const entry& each : state_.log) {
             if (each.place > state_.committed) writes_[each.place];
         }
-        served_from_ = last_place();
+        read_barrier_ = last_index();
     }
 
     void arm_election(context& self) {
@@ -356,7 +358,7 @@ class replica {
 
     void begin_election(context& self, std::uint64_t floor) {
         step_down();
-        state_.promised = next_epoch(self, std::max({floor, heard_of_, state_.promised}));
+        state_.promised = next_epoch(self, std::max({floor, latest_epoch_, state_.promised}));
         save(self);
         candidacy_ = candidacy{state_.promised, {{self.node(), state_}}};
         self.send_peers(others(self), join_epoch{state_.promised});
@@ -365,9 +367,10 @@ class replica {
 
     void on_message(context& self, const elect&) {
         election_armed_ = false;
-        if (!restless()) return;
+        if (!is_changing_view()) return;
         if (candidacy_ && has("split-brain")) return form_view(self);
-        if (!candidacy_ || heard_of_ > state_.promised) return begin_election(self, heard_of_);
+        if (!candidacy_ || latest_epoch_ > state_.promised)
+            return begin_election(self, latest_epoch_);
         for (const node_id each : others(self)) {
             if (!candidacy_->joined.contains(each)) {
                 self.send(self.peer(each), join_epoch{candidacy_->epoch});
@@ -393,7 +396,7 @@ class replica {
         candidacy_->joined[self.sender().node] = reply.known;
         if (candidacy_->joined.size() == nodes_.size()) return form_view(self);
         if (candidacy_->joined.size() == majority()) {
-            self.send_after(last_call, enough_joined{reply.epoch});
+            self.send_after(join_grace, enough_joined{reply.epoch});
         }
     }
 
@@ -412,13 +415,13 @@ class replica {
         }
         state_.log = best->log;
         state_.now = std::move(next);
-        state_.committed = std::min(state_.committed, last_place());
+        state_.committed = std::min(state_.committed, last_index());
         save(self);
         open_log();
         self.send_peers(backups(self), install{state_.now, state_.log, state_.committed});
         arm_retry(self);
         complete(self);
-        pass_on_all(self);
+        dispatch_pending(self);
     }
 
     void on_message(context& self, const install& order) {
@@ -428,8 +431,8 @@ class replica {
             state_ = {order.next.epoch, order.next, order.log, order.committed};
             save(self);
         }
-        self.send(self.sender(), installed{order.next.epoch, last_place()});
-        pass_on_all(self);
+        self.send(self.sender(), installed{order.next.epoch, last_index()});
+        dispatch_pending(self);
     }
 
     void on_message(context& self, const installed& ack) {
@@ -448,7 +451,7 @@ class replica {
 
     /// Starts a view change if the sender is outside the view or has joined a later epoch.
     void on_message(context& self, const alive& reply) {
-        heard_of_ = std::max(heard_of_, reply.promised);
+        latest_epoch_ = std::max(latest_epoch_, reply.promised);
         if (!leads(self) || !options_.changes_views()) return;
         const bool outside = !state_.now.members.contains(self.sender().node);
         if (outside || reply.promised > state_.promised) begin_election(self, reply.promised);
@@ -457,7 +460,7 @@ class replica {
     /// The bug acks-alone: the primary drops silent members without a view change.
     void drop_silent(context& self) {
         for (const auto& [each, times] : silent_) {
-            if (times > tries_patient) state_.now.members.erase(each);
+            if (times > tries_before_suspicion) state_.now.members.erase(each);
         }
         save(self);
         complete(self);
@@ -468,11 +471,11 @@ class replica {
     [[nodiscard]] std::size_t majority() const { return nodes_.size() / 2 + 1; }
     /// Returns true if this node considers itself the primary.
     [[nodiscard]] bool leads(const context& self) const {
-        return state_.now.primary == self.node() && !restless();
+        return state_.now.primary == self.node() && !is_changing_view();
     }
     /// Joined an epoch that has no view yet.
-    [[nodiscard]] bool restless() const { return state_.promised > state_.now.epoch; }
-    [[nodiscard]] std::uint64_t last_place() const {
+    [[nodiscard]] bool is_changing_view() const { return state_.promised > state_.now.epoch; }
+    [[nodiscard]] std::uint64_t last_index() const {
         return state_.log.empty() ? 0 : state_.log.back().place;
     }
 
@@ -487,13 +490,13 @@ class replica {
     // Primary state.
     std::map<std::uint64_t, open_write> writes_;  // by place
     std::map<request_number, open_read> reads_;
-    std::uint64_t served_from_ = 0;  // reads wait until this place is committed
-    std::set<node_id> installed_;    // members that installed the view
-    std::map<node_id, int> silent_;  // unanswered retries per backup
+    std::uint64_t read_barrier_ = 0;  // reads wait until this place is committed
+    std::set<node_id> installed_;     // members that installed the view
+    std::map<node_id, int> silent_;   // unanswered retries per backup
     bool retry_armed_ = false;
 
     std::optional<candidacy> candidacy_;
-    std::uint64_t heard_of_ = 0;  // the latest epoch
+    std::uint64_t latest_epoch_ = 0;  // the latest epoch
     bool election_armed_ = false;
 };
 

@@ -23,7 +23,7 @@ namespace {
 #define PARTITA_COPIES(value) "replace(printf('%99c', ' '), ' ', " value ")"
 
 // The database is always created with synchronous=extra, regardless of the parameter.
-constexpr const char* small =
+constexpr const char* small_pages =
     "PRAGMA page_size = 1024; PRAGMA cache_size = 5; PRAGMA wal_autocheckpoint = 9; "
     "PRAGMA synchronous = extra";
 constexpr const char* schema =
@@ -78,21 +78,21 @@ struct recovered {
 };
 PARTITA_MESSAGE(recovered, check, contents)
 
-class keeper {
+class database_actor {
    public:
     using accepts = messages<execute>;
-    explicit keeper(const settings& settings)
+    explicit database_actor(const settings& settings)
         : journal_("PRAGMA journal_mode = " + settings.value("journal")),
           synchronous_("PRAGMA synchronous = " + settings.value("synchronous")) {}
-    keeper(const keeper&) = delete;
-    keeper& operator=(const keeper&) = delete;
-    ~keeper() { sqlite3_close(database_); }
+    database_actor(const database_actor&) = delete;
+    database_actor& operator=(const database_actor&) = delete;
+    ~database_actor() { sqlite3_close(database_); }
 
     void on_start(context& self) {
         const sqlite_turn turn(self);
         constexpr int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE;
         disk_failed_ = sqlite3_open_v2("db", &database_, flags, sqlite_vfs) != SQLITE_OK;
-        sqlite3_exec(database_, small, nullptr, nullptr, nullptr);
+        sqlite3_exec(database_, small_pages, nullptr, nullptr, nullptr);
         const executed check = run("PRAGMA integrity_check");
         (void)run(journal_.c_str());
         (void)run(schema);
@@ -152,7 +152,7 @@ class keeper {
 
 // ---- properties --------------------------------------------------------------------------------
 
-std::optional<finding> whole(const evidence& trial) {
+std::optional<finding> passes_integrity_check(const evidence& trial) {
     for (const auto& each : trial.trace.notes<recovered>()) {
         if (each.value.check != "ok")
             return finding{"corrupt database", each.node.name() + " found: " + each.value.check};
@@ -161,24 +161,24 @@ std::optional<finding> whole(const evidence& trial) {
 }
 
 std::optional<finding> durable(const evidence& trial) {
-    struct known {
+    struct node_state {
         std::vector<std::string> acknowledged{"nothing"};
-        std::vector<std::string> since;  ///< unacknowledged; each may or may not survive
+        std::vector<std::string> pending;  ///< unacknowledged; each may or may not survive
     };
-    std::map<node_id, known> all;
+    std::map<node_id, node_state> all;
     for (const traced_event& event : trial.trace.events()) {
-        known& state = all[event.node];
+        node_state& state = all[event.node];
         if (const auto note = common::note_in<committing>(trial.trace, event))
-            state.since.push_back(note->contents);
+            state.pending.push_back(note->contents);
         if (common::note_in<committed>(trial.trace, event)) {
-            state.acknowledged.push_back(state.since.back());
-            state.since.clear();
+            state.acknowledged.push_back(state.pending.back());
+            state.pending.clear();
         }
         const auto recovery = common::note_in<recovered>(trial.trace, event);
         if (!recovery) continue;
         const std::string& found = recovery->contents;
         const std::string& last = state.acknowledged.back();
-        if (found != last && std::ranges::count(state.since, found) == 0) {
+        if (found != last && std::ranges::count(state.pending, found) == 0) {
             const bool older = std::ranges::count(state.acknowledged, found) != 0;
             return finding{older ? "lost transaction" : "half a transaction",
                            event.node.name() + " holds " + found + ", but had committed " + last};
@@ -218,13 +218,14 @@ application database() {
               "wal",
               "how SQLite makes transactions atomic",
               {"delete", "truncate", "persist", "wal"}}})
-        .on_start(
-            [](node& here, const settings& settings) { here.spawn<keeper>("database", settings); })
+        .on_start([](node& here, const settings& settings) {
+            here.spawn<database_actor>("database", settings);
+        })
         .commands({command_of(0, each_of(key, value)), command_of(1, value), command_of(2, key),
                    command_of(3, key), command_of(4, no_arguments()),
                    command_of(5, no_arguments())})
         .workload({"n1 insert a 1", "n1 insert b 2", "n1 fill 3"})
-        .always("whole", "SQLite finds nothing wrong with a database", whole)
+        .always("whole", "SQLite finds nothing wrong with a database", passes_integrity_check)
         .always("durable", "a node restarts with all that it had committed, and none in part",
                 durable);
 }
