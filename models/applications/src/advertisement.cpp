@@ -17,12 +17,12 @@ namespace partita::advertisement {
 namespace {
 
 constexpr planted_bug planted[] = {
-    {"V1", "one-number", "all count with one number, of which the greatest stays",
-     "Shapiro, Preguiça, Baquero, Zawirski, RR-7506 (2011), section 3.1.1: why a G-counter has an "
-     "entry a replica",
+    {"V1", "one-number", "all clients share one counter, merged by maximum",
+     "Shapiro, Preguiça, Baquero, Zawirski, RR-7506 (2011), section 3.1.1: why a G-counter has one "
+     "entry per replica",
      "app advertisement bug=one-number nodes=3\n"},
-    {"V2", "forgets-own", "a client that comes back counts its impressions from 0 again",
-     "Bieniusa et al. 2012, section 4: who counts must not forget",
+    {"V2", "forgets-own", "a restarted client resets its count to 0",
+     "Bieniusa et al. 2012, section 4: counters must be durable",
      "app advertisement bug=forgets-own nodes=3\n"
      "wait 2s\n"
      "fault crash n2\n"
@@ -33,7 +33,7 @@ constexpr planted_bug planted[] = {
      "fault partition { n2 } { n1 n3 }\n"
      "wait 6s\n"},
     {"V4", "does-not-wait", "a client continues without an acknowledgement",
-     "Meiklejohn and Van Roy, PPDP 2015, section 6: it is shown too often by who is offline",
+     "Meiklejohn and Van Roy, PPDP 2015, section 6: offline clients show it too often",
      "app advertisement bug=does-not-wait nodes=3\n"
      "fault partition { n2 } { n1 n3 }\n"
      "wait 12s\n"},
@@ -275,16 +275,15 @@ application counter() {
             here.spawn<client>(client_name, options, here.incarnation());
         })
         .command({.usage = "read",
-                  .about = "how many impressions this client knows of",
+                  .about = "returns this client's total of impressions",
                   .run = run_read,
                   .arguments = no_arguments()})
         .command(common::idle_command({"300ms", "1s", "3s"}))
         .workload({"n1 idle 10s", "n2 read"})
-        .always("agree", "in the end all that are up know of equally many impressions", all_agree)
+        .always("agree", "all live clients end with the same total", all_agree)
         .always("counted", "no impression is lost or counted twice", each_counts_once)
         .always("enough",
-                "at most one a life of a client more than were paid for, by each group of "
-                "clients that lost the others",
+                "each connected group exceeds the threshold by at most one per incarnation",
                 within_threshold);
 }
 

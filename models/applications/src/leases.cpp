@@ -14,20 +14,20 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr planted_bug planted[] = {
-    {"L1", "no-fence", "the store takes what comes, however old the lease",
+    {"L1", "no-fence", "the store accepts requests with stale leases",
      "Kleppmann, How to do distributed locking, 2016", R"(app leased-lock bug=no-fence
 n3 add &
 n1 add
 skew n1 at receive n3 -> n1 ask #2 by +750ms
 )"},
-    {"L2", "trusts-clock", "instead, a client looks whether its lease lasts, by its own clock",
+    {"L2", "trusts-clock", "a client checks its lease by its own clock, without fencing",
      "Gray and Cheriton, Leases, 1989, section 5", R"(app leased-lock bug=trusts-clock
 n2 add &
 n2 add
 skew n1 at receive n2 -> n1 ask #2 by +750ms
 )"},
-    {"L3", "late-fence", "the store learns of a new lease from writes, not yet from reads",
-     "well known", R"(app leased-lock bug=late-fence
+    {"L3", "late-fence", "the store checks the fencing token on writes only", "well known",
+     R"(app leased-lock bug=late-fence
 n3 add &
 n1 add
 skew n1 at receive n3 -> n1 ask #2 by +750ms
@@ -213,13 +213,13 @@ application leased_lock() {
         .option(bug::option())
         .on_start(start_node)
         .command({.usage = "add",
-                  .about = "makes the number one greater, under the lock, and gives it",
+                  .about = "increments the number under the lock and returns it",
                   .run = run_add,
                   .arguments = no_arguments()})
         .workload({"n1 add", "n3 add"})
         .commands_most(4)
         .clients_most(3)
-        .always("counted", "no two additions give the same number", counted_once);
+        .always("counted", "no two additions return the same number", counted_once);
 }
 
 }  // namespace partita::leases

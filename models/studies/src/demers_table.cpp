@@ -260,7 +260,7 @@ constinit const published_table rumours_push_table{
 
 constinit const published_table rumours_blind_table{
     .name = "rumours-blind",
-    .about = "the same: push, blind, coin",
+    .about = "rumour mongering among 1,000 nodes: push, blind, coin",
     .source = "Demers et al., PODC 1987, table 2",
     .make = [](const study_options& options) {
         make_rumours(options, variant::push_blind_coin,
@@ -275,7 +275,7 @@ constinit const published_table rumours_blind_table{
 
 constinit const published_table rumours_pull_table{
     .name = "rumours-pull",
-    .about = "the same: pull, feedback, counter",
+    .about = "rumour mongering among 1,000 nodes: pull, feedback, counter",
     .source = "Demers et al., PODC 1987, table 3",
     .make =
         [](const study_options& options) {
@@ -288,7 +288,7 @@ constinit const published_table rumours_pull_table{
 
 constinit const published_table anti_entropy_table{
     .name = "anti-entropy",
-    .about = "10,000 nodes that compare what they know with one other in each cycle; 30 runs",
+    .about = "anti-entropy among 10,000 nodes, with one partner per cycle; 30 runs",
     .source = "Demers et al., PODC 1987, section 1.3",
     .make = make_comparisons};
 

@@ -74,14 +74,13 @@ void make_scamp_gossip(const study_options& options) {
 
 constinit const published_table cyclon_gossip_table{
     .name = "cyclon-gossip",
-    .about =
-        "what gossip over Cyclon's views reaches, of 10,000 nodes, and when half of them crash",
+    .about = "delivery rate of gossip over Cyclon: 10,000 nodes, before and after half crash",
     .source = "Leitao, Pereira, Rodrigues, DSN 2007, figures 1 and 2",
     .make = make_cyclon_gossip};
 
 constinit const published_table scamp_gossip_table{
     .name = "scamp-gossip",
-    .about = "the same over SCAMP's views, with c = 4",
+    .about = "delivery rate of gossip over SCAMP: 10,000 nodes, c = 4",
     .source = "Leitao, Pereira, Rodrigues, DSN 2007, figure 1; NGC 2001 for the size of views",
     .make = make_scamp_gossip};
 

@@ -138,7 +138,7 @@ constinit const published_table hyparview_views_table{
 
 constinit const published_table hyparview_crashes_table{
     .name = "hyparview-crashes",
-    .about = "how much of 10,000 nodes a message reaches after 10 to 95 % crash at once",
+    .about = "delivery rate among 10,000 nodes after 10 to 95 % crash at once",
     .source = "Leitao, Pereira, Rodrigues, DSN 2007, figure 2",
     .make = make_crashes};
 

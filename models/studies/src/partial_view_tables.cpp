@@ -89,7 +89,7 @@ void make_scamp(const study_options& options) {
 
 constinit const published_table cyclon_table{
     .name = "cyclon",
-    .about = "10,000 nodes: the graph that shuffles make, and how soon the dead are forgotten",
+    .about = "10,000 nodes: graph properties, and cycles until crashed nodes leave all views",
     .source = "Voulgaris, Gavidia, van Steen, JNSM 2005; Leitao et al., DSN 2007, table 1",
     .make = make_cyclon};
 

@@ -324,26 +324,29 @@ application replicated_list() {
         .options({
             {"disk",
              "0",
-             "milliseconds that a write to disk takes, and one more",
+             "milliseconds added to each disk write",
              {"0", "1", "5", "20", "100", "300", "1500"}},
-            {"snapshot", "1024", "entries from snapshot to snapshot", {"2", "5", "20", "1024"}},
-            {"trailing", "128", "entries that a snapshot leaves", {"1", "5", "20", "128"}},
-            {"voters", "all", "how many nodes vote at first", {"all", "1", "2", "3"}},
-            {"roles", "stay", "whether nodes lose their vote and get it back", {"stay", "change"}},
-            {"pre_vote", "no", "whether candidates ask first (Raft, 9.6)", {"no", "yes"}},
+            {"snapshot", "1024", "entries between snapshots", {"2", "5", "20", "1024"}},
+            {"trailing", "128", "entries retained after a snapshot", {"1", "5", "20", "128"}},
+            {"voters", "all", "the number of initial voters", {"all", "1", "2", "3"}},
+            {"roles",
+             "stay",
+             "whether nodes are randomly demoted and promoted",
+             {"stay", "change"}},
+            {"pre_vote", "no", "whether to use pre-vote (Raft, 9.6)", {"no", "yes"}},
         })
         .on_start(start_node)
         .command({.usage = "write VALUE",
-                  .about = "VALUE comes behind the others",
+                  .about = "appends VALUE to the list",
                   .run = run_write,
                   .arguments = one_integer(1, 99)})
-        .command({.usage = "read", .about = "what the node has applied", .run = run_read})
+        .command({.usage = "read", .about = "returns this node's list", .run = run_read})
         .command({.usage = "transfer SERVER",
-                  .about = "SERVER is to lead",
+                  .about = "transfers leadership to SERVER",
                   .run = run_transfer,
                   .arguments = one_of({"n1", "n2", "n3"})})
         .command({.usage = "assign SERVER ROLE",
-                  .about = "SERVER is voter, standby or spare from now on",
+                  .about = "makes SERVER a voter, standby or spare",
                   .run = run_assign})
         .commands_most(8)
         .clients_most(8)
@@ -353,7 +356,7 @@ application replicated_list() {
         .always("state-machines-agree", "no two nodes apply different entries at one index",
                 state_machines_agree)
         .always("one-leader-a-term", "a term has one leader at most", one_leader_per_term)
-        .always("acknowledged-writes-stay", "a leader has what was written in earlier terms",
+        .always("acknowledged-writes-stay", "a leader has all writes of earlier terms",
                 acknowledged_writes_stay)
         .always("sends-have-addresses", "the library sends nothing to a null address",
                 sends_have_addresses)

@@ -234,9 +234,9 @@ application to_all() {
     trial_bounds bounds;
     bounds.settle_max = std::chrono::minutes(2);  // trees exchange summaries for a minute
     return define_application("broadcast")
-        .about("values to all nodes over any overlay, by broadcast trees (Plumtree) or directly")
+        .about("broadcast over any overlay, by trees (Plumtree) or directly")
         .nodes({.least = 2, .most = 1'000, .usual = 3})
-        .option({"by", "runtime", "who keeps the trees", {"runtime", "actor"}})
+        .option({"by", "runtime", "the layer that maintains the trees", {"runtime", "actor"}})
         .option(bug::option())
         .on_start(start_node)
         .model(common::used_values{})
@@ -245,19 +245,17 @@ application to_all() {
                                             .run = run_broadcast,
                                             .arguments = one_integer(1, 99)}))
         .command({.usage = "delivered",
-                  .about = "the values that this node has, as they came",
+                  .about = "returns this node's values in order of delivery",
                   .run = run_delivered,
                   .arguments = no_arguments()})
         .command(common::idle_command({"300ms", "1s", "3s"}))
         .workload({"n1 broadcast 1", "n2 broadcast 2", "n3 idle 1s", "n3 delivered"})
-        .always("no-creation", "what is delivered was broadcast", nothing_is_created)
-        .always("no-duplication", "a node delivers a value once in each of its lives",
+        .always("no-creation", "every delivered value was broadcast", nothing_is_created)
+        .always("no-duplication", "a node delivers a value once per incarnation",
                 nothing_is_delivered_twice)
-        .always("reliable",
-                "what a node that stays up has, all deliver that stay up and are connected with it",
-                all_deliver)
+        .always("reliable", "connected nodes that stay up deliver the same values", all_deliver)
         .always(
-            {{"thrifty", "when all had one broadcast in peace, the next costs a message a node",
+            {{"thrifty", "after an undisturbed broadcast, the next costs one message per node",
               one_message_per_node, by_actor},
              {"asks-the-living", "no node requests a message from a node that it knows has left",
               grafts_go_to_live_nodes, by_actor}})

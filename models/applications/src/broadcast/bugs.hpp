@@ -6,7 +6,7 @@ namespace partita::broadcast {
 
 /// The planted bugs of to_all().
 inline constexpr planted_bug bugs[] = {
-    {"B1", "asks-once", "who heard of a message asks for it once, and never again",
+    {"B1", "asks-once", "a missing message is requested only once",
      "n0-computer/iroh-gossip b65cdce: a graft timer that is not cleared",
      "app broadcast by=actor nodes=2 bug=asks-once\n"
      "n1 broadcast 1\n"
@@ -20,13 +20,13 @@ inline constexpr planted_bug bugs[] = {
      "wait 1s\n"
      "n1 broadcast 3\n"
      "omit n2 -> n3 value #1\n"},
-    {"B3", "forgets-early", "a message is forgotten before those that missed it hear of it",
+    {"B3", "forgets-early", "a message is evicted before all nodes can request it",
      "n0-computer/iroh-gossip: its cache of messages outlives its graft timers",
      "app broadcast by=actor nodes=2 bug=forgets-early\n"
      "wait 1s\n"
      "n1 broadcast 1\n"
      "omit n1 -> n2 value #1\n"},
-    {"B4", "asks-at-once", "who hears of a message asks for it while it is on its way",
+    {"B4", "asks-at-once", "an announced message is requested while it is in flight",
      "Partisan, partisan_plumtree_broadcast: no graft timer",
      "app broadcast by=actor nodes=3 bug=asks-at-once\n"
      "wait 1s\n"

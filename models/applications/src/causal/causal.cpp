@@ -334,11 +334,11 @@ application bss() {
                                             .run = run_broadcast,
                                             .arguments = value}))
         .command(common::with_new_value(0, {.usage = "reply VALUE",
-                                            .about = "the same, in answer to what another sent",
+                                            .about = "broadcasts VALUE in reply to another node",
                                             .run = run_broadcast,
                                             .arguments = value}))
         .command({.usage = "read",
-                  .about = "what this node has delivered, in order",
+                  .about = "returns this node's values in order of delivery",
                   .run = run_read,
                   .arguments = no_arguments()})
         .commands_most(16)
@@ -347,10 +347,10 @@ application bss() {
         .always("causal-order", "no node delivers a message before its causal predecessors",
                 delivers_in_causal_order)
         .always("no-duplication", "a node delivers a message once", delivers_once)
-        .always("no-creation", "only what was broadcast is delivered", delivers_only_broadcasts)
-        .always("agreement", "in the end all that are up have delivered the same",
+        .always("no-creation", "every delivered message was broadcast", delivers_only_broadcasts)
+        .always("agreement", "all live nodes eventually deliver the same messages",
                 all_deliver_the_same)
-        .always("validity", "a sender that is up has delivered what it acknowledged",
+        .always("validity", "a live sender has delivered every broadcast that it acknowledged",
                 delivers_acknowledged);
 }
 

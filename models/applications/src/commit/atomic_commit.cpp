@@ -152,7 +152,7 @@ std::optional<finding> nonblocking(const evidence& trial) {
 std::vector<property> commitment_properties() {
     // A reversal comes first: it makes decisions differ, too.
     return {{"AC2", "no node reverses a decision", no_reversal},
-            {"AC1", "all that decide decide the same", agreement},
+            {"AC1", "all nodes that decide reach the same decision", agreement},
             {"AC3", "a commit requires that all nodes voted yes", unanimity},
             {"AC4", "without failures, a unanimous yes is committed", no_needless_abort},
             {"AC5", "every node that can learn the decision does", termination},

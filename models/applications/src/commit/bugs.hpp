@@ -6,23 +6,23 @@ namespace partita::commit {
 
 /// The planted bugs of atomic_commit().
 inline constexpr planted_bug bugs[] = {
-    {"T3", "late-vote", "a vote that comes after the abort still counts",
+    {"T3", "late-vote", "a vote that arrives after the abort still counts",
      "Partisan protocols/lampson_2pc.erl, bernstein_ctp.erl, skeen_3pc.erl",
      R"(app atomic-commit bug=late-vote
 n1 commit 42
 delay n3 -> n1 vote_cast #1 by 1s
 )"},
-    {"T4", "forgotten-abort", "who has aborted answers as if in doubt",
+    {"T4", "forgotten-abort", "a node that has aborted behaves as if in doubt",
      "Partisan protocols/bernstein_ctp.erl", R"(app atomic-commit bug=forgotten-abort
 n1 commit 42
 crash n1 at send n1 -> n3 vote_request #1
 )"},
-    {"T5", "waits-for-unknown", "who has not voted does not abort when asked",
+    {"T5", "waits-for-unknown", "a node that has not voted does not abort when queried",
      "Partisan protocols/bernstein_ctp.erl", R"(app atomic-commit bug=waits-for-unknown
 n1 commit 42
 crash n1 at send n1 -> n3 vote_request #1
 )"},
-    {"T6", "one-question", "a participant in doubt asks once; with resend=off it has to ask",
+    {"T6", "one-question", "a participant in doubt queries only once (needs resend=off)",
      "Partisan protocols/bernstein_ctp.erl", R"(app atomic-commit resend=off bug=one-question
 n1 commit 42
 omit n1 -> n3 decision_order #1
@@ -36,13 +36,13 @@ fault crash n1
 fault restart n1
 n1 commit 2
 )"},
-    {"T9", "vote-in-memory", "a participant votes yes before that is on disk",
+    {"T9", "vote-in-memory", "a participant sends its yes vote before it is on disk",
      "MartinKalema/horizontal-scaling-convex#101", R"(app atomic-commit bug=vote-in-memory
 n1 commit 42
 fault crash n2
 fault restart n2
 )"},
-    {"T10", "hasty-recovery", "a coordinator that restarts aborts what it had committed, too",
+    {"T10", "hasty-recovery", "a restarted coordinator also aborts committed transactions",
      "citusdata/citus#1030, scalar-labs/scalardb#2135", R"(app atomic-commit bug=hasty-recovery
 n1 commit 42
 fault crash n1
@@ -55,17 +55,17 @@ n1 commit 42
 fault crash n1
 fault restart n1
 )"},
-    {"T12", "impatient", "a participant that voted yes aborts when it hears nothing", "well known",
+    {"T12", "impatient", "a participant that voted yes aborts on timeout", "well known",
      R"(app atomic-commit bug=impatient
 n1 commit 42
 delay n1 -> n3 decision_order #1 by 2s
 )"},
-    {"T13", "majority-commits", "when the votes are due a majority is enough", "well known",
+    {"T13", "majority-commits", "on timeout, a majority of yes votes commits", "well known",
      R"(app atomic-commit bug=majority-commits
 n1 commit 42
 omit n1 -> n3 vote_request #1
 )"},
-    {"T14", "counted-votes", "votes are counted, not who cast them", "well known",
+    {"T14", "counted-votes", "duplicate votes are counted", "well known",
      R"(app atomic-commit bug=counted-votes
 n1 commit 42 no=n3
 duplicate n2 -> n1 vote_cast #1
@@ -99,8 +99,8 @@ omit n1 -> n3 commit #1
 };
 inline constexpr planted_bug skeen_bugs[] = {
     {"T7", "timeouts-decide",
-     "on timeout a prepared participant aborts, one told to precommit commits: messages that are "
-     "lost make both happen",
+     "on timeout, prepared participants abort and precommitted ones commit; message loss causes "
+     "both",
      "Partisan protocols/skeen_3pc.erl; Alvaro et al. 2015, figure 9",
      R"(app skeen-3pc nodes=4
 n1 broadcast 42

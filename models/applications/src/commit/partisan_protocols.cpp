@@ -397,7 +397,8 @@ application_builder commit_application(std::string_view name, std::string_view s
                                             .arguments = one_integer(0, 999)}))
         .workload({"n1 broadcast 42"})
         .commands_most(2)
-        .always("reliable-broadcast", "ok: every node delivered; failed: none did; never no answer",
+        .always("reliable-broadcast",
+                "every call returns; all nodes deliver if it succeeds, none if it fails",
                 reliable_broadcast);
 }
 

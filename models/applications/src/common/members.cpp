@@ -66,10 +66,8 @@ class member_watch {
 }  // namespace
 
 parameter members_option() {
-    return {"members",
-            "all",
-            "the other nodes: all from the start, or whom the overlay finds",
-            {"all", "overlay"}};
+    return {
+        "members", "all", "how peers are found: the node list, or the overlay", {"all", "overlay"}};
 }
 
 bool follows_overlay(const settings& settings) { return settings.is("members", "overlay"); }

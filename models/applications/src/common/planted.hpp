@@ -24,7 +24,7 @@ class bug_selector {
 
     /// Returns the definition of the parameter `bug`.
     [[nodiscard]] static parameter option() {
-        parameter result{"bug", "none", "a mistake on purpose", {"none"}};
+        parameter result{"bug", "none", "the planted bug to enable", {"none"}};
         for (const std::span<const planted_bug> table : {std::span<const planted_bug>(tables)...})
             for (const planted_bug& each : table) result.choices.emplace_back(each.name);
         return result;

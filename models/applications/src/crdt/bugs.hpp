@@ -6,7 +6,7 @@ namespace partita::crdt {
 
 /// The planted bugs of replicated().
 inline constexpr planted_bug bugs[] = {
-    {"D1", "applied-twice", "an update that comes once more is applied once more",
+    {"D1", "applied-twice", "a duplicate update is applied again",
      "sourcenetwork/defradb.rs#847, alex-shapiro/ditto#69",
      "app crdt type=g-counter transport=op bug=applied-twice nodes=2\n"
      "n1 increment 1\n"
@@ -16,7 +16,7 @@ inline constexpr planted_bug bugs[] = {
      "maximum",
      "app crdt type=g-counter transport=state bug=merge-by-sum nodes=3\n"
      "n1 increment 1\n"},
-    {"D3", "remove-all-tags", "a remove takes away adds that it did not see",
+    {"D3", "remove-all-tags", "a remove also deletes adds that it did not observe",
      "Shapiro, Preguiça, Baquero, Zawirski, RR-7506 (2011), specification 15: only the tags "
      "observed at the source",
      "app crdt type=or-set transport=op bug=remove-all-tags nodes=2\n"
@@ -30,13 +30,13 @@ inline constexpr planted_bug bugs[] = {
      "wait 20ms\n"
      "n2 remove a\n"
      "omit n1 -> n3 operation_is #1\n"},
-    {"D5", "local-clock", "a write is stamped by a clock that hears of no other",
+    {"D5", "local-clock", "a write's timestamp ignores the clocks of other nodes",
      "Lamport 1978, rule IR2; RR-7506, specification 8: timestamps consistent with causality",
      "app crdt type=lww-register transport=state bug=local-clock nodes=2\n"
      "n2 write 1\n"
      "wait 20ms\n"
      "n1 write 2\n"},
-    {"G8", "no-tie-break", "of two writes with one timestamp each replica keeps its own",
+    {"G8", "no-tie-break", "on equal timestamps, each replica keeps its own write",
      "Shapiro, Preguiça, Baquero, Zawirski, RR-7506 (2011), specification 8: timestamps are unique",
      "app crdt type=lww-register transport=state bug=no-tie-break nodes=2\n"
      "n1 write 1\n"
@@ -46,7 +46,7 @@ inline constexpr planted_bug bugs[] = {
      "two vectors",
      "app crdt type=pn-counter transport=state bug=one-map nodes=2\n"
      "n1 decrement 1\n"},
-    {"K5", "dots-forgotten", "a node that comes back counts its updates from 1 again",
+    {"K5", "dots-forgotten", "a restarted node numbers its updates from 1 again",
      "Bieniusa et al. 2012, section 4: dots are unique",
      "app crdt type=or-set transport=state bug=dots-forgotten nodes=2\n"
      "n1 add a\n"

@@ -60,27 +60,27 @@ std::vector<command_definition> object_commands() {
     const argument_generator element = one_of({"a", "a", "a", "b"});
     return {
         {.usage = "increment N",
-         .about = "counts N up",
+         .about = "adds N to the counter",
          .run = amount_command(update_kind::increment),
          .arguments = amount},
         {.usage = "decrement N",
-         .about = "counts N down",
+         .about = "subtracts N from the counter",
          .run = amount_command(update_kind::decrement),
          .arguments = amount},
         {.usage = "add V",
-         .about = "V is in the set",
+         .about = "adds V to the set",
          .run = value_command(update_kind::add),
          .arguments = element},
         {.usage = "remove V",
-         .about = "V is no longer in the set, as far as is known here",
+         .about = "removes the observed additions of V from the set",
          .run = value_command(update_kind::remove),
          .arguments = element},
         {.usage = "write V",
-         .about = "the register holds V",
+         .about = "sets the register to V",
          .run = value_command(update_kind::write),
          .arguments = one_integer(1, 99)},
         {.usage = "read",
-         .about = "the value that this replica has",
+         .about = "returns this replica's value",
          .run = read,
          .arguments = no_arguments()},
         common::idle_command({"2ms", "20ms", "1s"}),
@@ -209,7 +209,7 @@ application replicated() {
     return define_application("crdt")
         .about("conflict-free replicated counters, sets and register (Shapiro et al. 2011)")
         .nodes({.least = 1, .most = 10'000, .usual = 3})
-        .option({"type", "or-set", "what is replicated", types})
+        .option({"type", "or-set", "the replicated data type", types})
         .option(
             {"transport", "state", "replicas send states to merge, or updates", {"state", "op"}})
         .option(bug::option())
@@ -220,12 +220,11 @@ application replicated() {
         .commands(object_commands())
         .commands_most(32)
         .workload({"n1 add a", "n2 read"})
-        .always("value", "a replica's value is what the updates that it knows of say",
+        .always("value", "a replica's value matches the updates that it has received",
                 value_is_as_specified)
-        .always("converges", "in the end all that are up hold what all their updates come to",
+        .always("converges", "all live replicas end with the result of all their updates",
                 replicas_converge)
-        .always("counts", "what was acknowledged is counted once, what was not at most once",
-                counts);
+        .always("counts", "acknowledged updates count exactly once, others at most once", counts);
 }
 
 }  // namespace partita::crdt

@@ -223,22 +223,20 @@ property epidemic_property(std::string name, std::string summary, update_check* 
 }
 
 std::vector<property> gossip_properties() {
-    return {{"no-creation", "what a node holds or delivers was written", nothing_is_created},
-            {"no-duplication", "a node delivers a message once", nothing_is_delivered_twice},
-            epidemic_property("reliable-broadcast",
-                              "in the end all that are up have delivered the same messages",
-                              all_deliver),
-            epidemic_property("converges", "in the end all that are up hold the same",
-                              all_hold_the_same),
-            epidemic_property("last-update",
-                              "in the end nothing is held that a later update has overwritten",
-                              last_update_wins),
-            {"mail-arrives", "these three, of what nodes that are up in the end have written",
-             mail_arrives, [](const settings& settings) {
-                 // Mail does not reach members that the sender has not discovered yet.
-                 return settings.is("protocol", "direct-mail-acked") &&
-                        !common::follows_overlay(settings);
-             }}};
+    return {
+        {"no-creation", "every stored or delivered value was written", nothing_is_created},
+        {"no-duplication", "a node delivers a message once", nothing_is_delivered_twice},
+        epidemic_property("reliable-broadcast",
+                          "all live nodes eventually deliver the same messages", all_deliver),
+        epidemic_property("converges", "all live nodes end with the same data", all_hold_the_same),
+        epidemic_property("last-update", "no node ends with an overwritten value",
+                          last_update_wins),
+        {"mail-arrives", "the three properties above, for updates from live nodes", mail_arrives,
+         [](const settings& settings) {
+             // Mail does not reach members that the sender has not discovered yet.
+             return settings.is("protocol", "direct-mail-acked") &&
+                    !common::follows_overlay(settings);
+         }}};
 }
 
 }  // namespace
@@ -251,7 +249,7 @@ application demers() {
         .option({"protocol", "rumor-mongering", "how an update gets to the other nodes", protocols})
         .option({"certificates",
                  "500ms",
-                 "how long all keep a death certificate",
+                 "how long every node keeps a death certificate",
                  {"500ms", "2s", "10s"}})
         .option(bug::option())
         .option(common::members_option())
@@ -260,13 +258,12 @@ application demers() {
         })
         .model(common::used_values{})
         .command(common::with_new_value(1, {.usage = "put KEY VALUE",
-                                            .about = "KEY holds VALUE",
+                                            .about = "sets KEY to VALUE",
                                             .run = run_put,
                                             .arguments = each_of(key, one_integer(1, 99))}))
-        .command(
-            {.usage = "delete KEY", .about = "KEY holds nothing", .run = run_put, .arguments = key})
+        .command({.usage = "delete KEY", .about = "deletes KEY", .run = run_put, .arguments = key})
         .command({.usage = "read KEY",
-                  .about = "what this node holds of KEY",
+                  .about = "returns this node's value of KEY",
                   .run = run_read,
                   .arguments = key})
         .command(common::with_new_value(0, {.usage = "broadcast VALUE",

@@ -6,21 +6,20 @@ namespace partita::kv {
 
 /// Bugs in the guarantees that store() gives under any faults.
 inline constexpr planted_bug bugs[] = {
-    {"P13", "duplicate-acks", "a quorum counts answers, not who gave them", "folklore",
+    {"P13", "duplicate-acks", "duplicate replies count toward a quorum", "folklore",
      "app kv atomic=on r=1 w=3 bug=duplicate-acks\n"
      "fault duplication n2\n"
      "n1 write x 1\n"
      "n3 read x\n"
      "omit n1 -> n3 put_object #1\n"},
-    {"P9", "shrinking-quorum",
-     "a write is content with the replicas that answer in half the timeout",
+    {"P9", "shrinking-quorum", "a write needs only the replicas that reply within half the timeout",
      "Kafka replication as in Alvaro et al., Lineage-driven fault injection, 2015, "
      "figure 10",
      "app kv atomic=on bug=shrinking-quorum\n"
      "n1 write x 1\n"
      "n2 read x\n"
      "isolate n1 at receive n2 -> n1 object_found #1 for 2s\n"},
-    {"P10", "no-write-back", "a read does not store what it found before it answers",
+    {"P10", "no-write-back", "a read does not write its result back before it returns",
      "Attiya, Bar-Noy and Dolev, Sharing memory robustly, 1995",
      "app kv atomic=on bug=no-write-back repair=off handoff=off exchange=off\n"
      "n1 write x 1\n"
@@ -34,7 +33,7 @@ inline constexpr planted_bug bugs[] = {
      "n2 write x 1\n"
      "n1 write x 2\n"
      "n3 read x\n"},
-    {"G1", "no-tombstone", "a delete only erases",
+    {"G1", "no-tombstone", "a delete leaves no tombstone",
      "Demers et al., Epidemic algorithms, 1987, section 2; scylladb/scylladb#14991",
      "app kv bug=no-tombstone\n"
      "n1 write x 1\n"
@@ -55,7 +54,7 @@ inline constexpr planted_bug repair_bugs[] = {
      "n2 read x &\n"
      "n3 write x 1\n"
      "n1 delete x\n"},
-    {"KV2", "forgetful-hint", "what is kept for an absent replica is sent once",
+    {"KV2", "forgetful-hint", "a hint for an absent replica is sent only once",
      "DeCandia et al., Dynamo, 2007, section 4.6",
      "app kv bug=forgetful-hint exchange=off consistency=eventual\n"
      "fault partition { n3 } { n1 n2 }\n"
@@ -65,8 +64,8 @@ inline constexpr planted_bug repair_bugs[] = {
 
 /// Bugs in key transfer. Not searched for, because random workloads have no joins or leaves.
 inline constexpr planted_bug ring_bugs[] = {
-    {"KV3", "hasty-hand-over",
-     "a node that is no owner any more forgets a key before the owner has it", "well known",
+    {"KV3", "hasty-hand-over", "a former owner drops a key before the new owner has it",
+     "well known",
      "app kv replicas=1 r=1 w=1 bug=hasty-hand-over\n"
      "n1 write x 1\n"
      "leave n2\n"

@@ -231,7 +231,7 @@ application_builder membership_application(std::function<promises(const settings
     trial_bounds bounds;
     bounds.settle_max = std::chrono::minutes(2);  // several rounds of what a strategy repeats
     return define_application("membership")
-        .about("nodes that only keep an overlay, by any membership strategy")
+        .about("nodes that only maintain an overlay, with any membership strategy")
         .nodes({.least = 2, .most = 1'000, .usual = 8})
         .on_start([](node& here, const settings& settings) {
             here.spawn<view_sampler>(sampler_name, here, nodes_of(settings));
@@ -245,15 +245,13 @@ application_builder membership_application(std::function<promises(const settings
                   .run = run_change,
                   .arguments = no_arguments()})
         .workload({"wait 10s"})
-        .always("connected", "there is a way from each node to each", all_are_connected)
+        .always("connected", "every node can reach every other node", all_are_connected)
         .always("in-step", "no view contains a node that has left", views_are_current)
-        .always("bounds", "views are as promised",
+        .always("bounds", "views meet the strategy's guarantees",
                 [limits = std::move(limits)](const evidence& trial) {
                     return promises_are_kept(trial, limits(trial.settings));
                 })
-        .always("quiet",
-                "a node has at most 5,000 events a minute, and as many more for each change of the "
-                "overlay",
+        .always("quiet", "at most 5,000 events per node and minute, plus 5,000 per overlay switch",
                 is_quiet)
         .bounds(bounds);
 }

@@ -11,7 +11,7 @@ inline constexpr planted_bug bugs[] = {
      "app raft nodes=3 bug=ballot-in-memory\n"
      "n1 remove n1\n"
      "crash n1 at send n1 -> n3 append #2 for 1ms\n"},
-    {"R3", "vote-reset", "who learns of a leader forgets whom it voted for in this term",
+    {"R3", "vote-reset", "a server forgets its vote when it learns of a leader",
      "camunda/camunda#5356",
      "app raft nodes=3 bug=vote-reset\n"
      "fault ingress_delay n3 2s\n"
@@ -21,8 +21,7 @@ inline constexpr planted_bug bugs[] = {
      "app raft nodes=3 bug=own-vote-twice\n"
      "n1 campaign &\n"
      "n2 campaign\n"},
-    {"R17", "any-log-wins", "a vote goes to a candidate whose log lacks what the voter's has",
-     "paper, 5.4.1",
+    {"R17", "any-log-wins", "a candidate with an outdated log receives votes", "paper, 5.4.1",
      "app raft nodes=3 bug=any-log-wins\n"
      "n1 append x c\n"
      "delay n1 -> n2 append #1 by 208ms\n"},
@@ -37,13 +36,13 @@ inline constexpr planted_bug bugs[] = {
      "wait 5ms\n"
      "fault partition { n1 } { n2 n3 }\n"
      "delay n1 -> n3 append #2 by 2ms\n"},
-    {"R14", "blind-cut", "an append cuts the log off even where it agrees",
+    {"R14", "blind-cut", "an append truncates the log even without a conflict",
      "paper, 5.3: only if an existing entry conflicts",
      "app raft nodes=3 bug=blind-cut\n"
      "n2 append x a\n"
      "delay n2 -> n1 append #2 by 38ms\n"},
     {"R15", "commit-past-match",
-     "a follower commits what the leader has, beyond where their logs are known to agree",
+     "a follower commits beyond the last entry known to match the leader's log",
      "paper, figure 2: min(leaderCommit, index of last new entry)",
      "app raft nodes=3 bug=commit-past-match\n"
      "n2 read x\n"
@@ -65,13 +64,13 @@ inline constexpr planted_bug bugs[] = {
      "n2 remove n1\n"
      "n1 campaign\n"
      "omit n2 -> n3 append #2\n"},
-    {"R19", "two-changes", "members change while the change before is not committed", "thesis, 4.1",
+    {"R19", "two-changes", "members change before the previous change is committed", "thesis, 4.1",
      "app raft nodes=3 bug=two-changes\n"
      "n1 remove n3 &\n"
      "n1 remove n2\n"
      "n2 campaign\n"},
     {"R6", "committed-members-only",
-     "a candidate goes by the committed members and not by those in its log",
+     "a candidate uses the committed configuration instead of the latest",
      "thesis, 4.1; eBay/NuRaft#67, andy-yx-chen/jraft#1",
      "app raft nodes=3 bug=committed-members-only\n"
      "n1 remove n3\n"
@@ -89,7 +88,7 @@ inline constexpr planted_bug bugs[] = {
      "fault partition { n1 } { n2 n3 }\n"
      "n2 write x b\n"
      "n1 read x\n"},
-    {"R20", "no-sessions", "a request that comes again is done again", "thesis, 6.3",
+    {"R20", "no-sessions", "a duplicate request is applied again", "thesis, 6.3",
      "app raft nodes=3 bug=no-sessions\n"
      "n1 write x a\n"
      "n2 append x b\n"

@@ -256,28 +256,31 @@ std::vector<command_definition> register_commands() {
     const argument_generator server = one_of({"n3", "n1", "n2"});
     return {
         {.usage = "write KEY VALUE",
-         .about = "VALUE is what KEY holds from now on",
+         .about = "sets KEY to VALUE",
          .run = run_request,
          .arguments = key_and_value},
-        {.usage = "read KEY", .about = "the value of KEY", .run = run_request, .arguments = key},
+        {.usage = "read KEY",
+         .about = "returns the value of KEY",
+         .run = run_request,
+         .arguments = key},
         {.usage = "append KEY VALUE",
-         .about = "VALUE comes behind what KEY holds",
+         .about = "appends VALUE to the value of KEY",
          .run = run_request,
          .arguments = key_and_value},
         {.usage = "remove SERVER",
-         .about = "SERVER is no member any more",
+         .about = "removes SERVER from the cluster",
          .run = run_change,
          .arguments = server,
          .precondition = when<removed_servers>(may_leave),
          .next_state = then<removed_servers>(note_change)},
         {.usage = "add SERVER",
-         .about = "SERVER is a member",
+         .about = "adds SERVER to the cluster",
          .run = run_change,
          .arguments = server,
          .precondition = when<removed_servers>(may_join),
          .next_state = then<removed_servers>(note_change)},
         {.usage = "campaign",
-         .about = "the node's server wants to lead; whether it does within 5 ms",
+         .about = "starts an election; returns whether this server wins within 5 ms",
          .run = run_campaign,
          .arguments = no_arguments()},
     };
@@ -295,14 +298,14 @@ std::string describe_applied(const applied& note) {
 std::vector<property> raft_properties() {
     return {
         {"election-safety", "at most one leader is elected in a term", one_leader_per_term},
-        {"leader-completeness", "a leader has all that was committed in earlier terms",
+        {"leader-completeness", "a leader has all entries committed in earlier terms",
          leaders_are_complete},
         {"state-machine-safety", "no two servers apply different entries at one index",
          all_apply_the_same},
-        {"keeps-committed", "no server cuts off what it has applied", committed_entries_stay},
-        {"linearizable", "each operation took effect at one moment while it ran",
+        {"keeps-committed", "no server truncates an applied entry", committed_entries_stay},
+        {"linearizable", "each operation takes effect atomically while it runs",
          operations_are_linearizable},
-        {"converges", "in the end all members that are up have applied the same", members_converge},
+        {"converges", "all live members eventually apply the same entries", members_converge},
     };
 }
 
@@ -314,11 +317,11 @@ application service() {
         .nodes({.least = 1, .most = 9, .usual = 3})
         .option({"members",
                  "all",
-                 "how many nodes are members at first, from n1 on",
+                 "the number of initial members, starting with n1",
                  {"all", "1", "2", "3", "4", "5"}})
         .option({"lease",
                  "no",
-                 "whether a leader that was confirmed answers reads for a while without asking",
+                 "whether a leader serves reads locally while it holds a lease",
                  {"no", "yes"}})
         .option(bug::option())
         .on_start(start_node)
@@ -333,7 +336,7 @@ application service() {
         .tells<applied>(describe_applied)
         .sometimes("leader-changes", "a second leader is elected",
                    [](const evidence& trial) { return trial.trace.notes<elected>().size() > 1; })
-        .sometimes("log-cut", "a server gives entries up that no majority has",
+        .sometimes("log-cut", "a server truncates uncommitted entries",
                    [](const evidence& trial) { return !trial.trace.notes<log_cut>().empty(); })
         .always(raft_properties());
 }

@@ -6,7 +6,7 @@ namespace partita::replication {
 
 /// The planted bugs of primary_backup().
 inline constexpr planted_bug bugs[] = {
-    {"P1", "early-commit", "a write is answered and seen once the primary has it",
+    {"P1", "early-commit", "a write commits as soon as the primary has it",
      "Partisan protocols/alsberg_day.erl", R"(app primary-backup variant=acked bug=early-commit
 n1 write x 1
 omit n1 -> n2 replicate #1
@@ -17,13 +17,13 @@ n3 write x 1 &
 n1 write y 2
 omit n1 -> n2 replicate #1
 )"},
-    {"P3", "retry-overwrites", "an entry that comes again is done again, over newer ones",
+    {"P3", "retry-overwrites", "a resent entry overwrites newer ones",
      "Partisan protocols/alsberg_day_acked.erl",
      R"(app primary-backup variant=acked bug=retry-overwrites
 n1 write x 1
 omit n2 -> n1 replicated #1
 )"},
-    {"P4", "one-retry", "the timer of the retries is not set again",
+    {"P4", "one-retry", "the retry timer fires only once",
      "Partisan protocols/alsberg_day_acked.erl",
      R"(app primary-backup variant=acked bug=one-retry
 fault send_omission n1
@@ -41,7 +41,7 @@ omit n1 -> n2 replicate #1
 n1 write x 1
 crash n3 at receive n1 -> n3 replicate #1
 )"},
-    {"P7", "split-brain", "a candidate that is not answered goes on alone",
+    {"P7", "split-brain", "a candidate forms a view without a majority",
      "Partisan protocols/alsberg_day_acked_membership.erl; Alsberg and Day 1976",
      R"(app primary-backup variant=membership bug=split-brain
 fault partition { n1 } { n2 n3 }
@@ -62,19 +62,19 @@ fault receive_omission n1
 n2 read x
 n1 write x 1
 )"},
-    {"P13", "duplicate-acks", "acknowledgements are counted, not who gave them", "well known",
+    {"P13", "duplicate-acks", "duplicate acknowledgements are counted", "well known",
      R"(app primary-backup variant=acked bug=duplicate-acks
 n1 write x 1 &
 n1 write x 2
 omit n1 -> n2 replicate #1
 )"},
-    {"R10", "unconfirmed-read", "a primary answers reads without asking whether it still is one",
+    {"R10", "unconfirmed-read", "a primary serves reads without confirming its epoch",
      "deventlab/d-engine#381", R"(app primary-backup variant=membership bug=unconfirmed-read
 n1 write x 1
 fault send_omission n1
 n2 read x
 )"},
-    {"C4", "double-apply", "a request that is passed on again gets a second place", "well known",
+    {"C4", "double-apply", "a resent request is logged twice", "well known",
      R"(app primary-backup variant=acked bug=double-apply
 n1 write x 1
 omit n1 -> n2 replicate #1

@@ -132,11 +132,10 @@ application primary_backup() {
     return define_application("primary-backup")
         .about("primary-backup replication after Alsberg and Day, with and without view changes")
         .nodes({.least = 2, .most = 7, .usual = 3})
-        .option(
-            {"variant",
-             "membership",
-             "acked: sends again what is not acknowledged; membership: replaces dead nodes, too",
-             {"plain", "acked", "membership"}})
+        .option({"variant",
+                 "membership",
+                 "acked: resends unacknowledged writes; membership: also replaces failed nodes",
+                 {"plain", "acked", "membership"}})
         .option(bug::option())
         .on_start([](node& here, const settings& settings) {
             spawn_replica(here, options_of(settings), nodes_of(settings));
@@ -144,23 +143,23 @@ application primary_backup() {
         .model(common::used_values{})
         .command(common::with_new_value(
             1, {.usage = "write KEY VALUE",
-                .about = "VALUE is what KEY holds from now on",
+                .about = "sets KEY to VALUE",
                 .run = run_write,
                 .arguments = each_of(common::few_keys(), one_integer(1, 99))}))
         .command({.usage = "read KEY",
-                  .about = "the value of KEY; any node asks the primary",
+                  .about = "returns the value of KEY from the primary",
                   .run = run_read,
                   .arguments = common::few_keys()})
         .workload({"n1 write x 1", "n2 read x"})
         .commands_most(6)
         .clients_most(3)
-        .always("linearizable", "each operation took effect at one moment while it ran",
+        .always("linearizable", "each operation takes effect atomically while it runs",
                 linearizable)
         .always("kept", "an acknowledged write is kept, and no write is done twice",
                 writes_are_kept)
-        .always({{"converged", "what is up ends with one log, all of it committed", converged,
+        .always({{"converged", "live nodes end with the same, fully committed log", converged,
                   [](const settings& settings) { return options_of(settings).retries(); }}})
-        .always("quiet", "when all are up, there is an end to it", quiet);
+        .always("quiet", "retries stop once all nodes are up", quiet);
 }
 
 }  // namespace partita::replication

@@ -45,7 +45,7 @@ constexpr std::array statements{
     statement{"fill VALUE", "writes all rows",
               "UPDATE pair SET value = ?1, copies = " PARTITA_COPIES("?1")},
     statement{"delete KEY", "deletes one row", "DELETE FROM pair WHERE key = ?1"},
-    statement{"read KEY", "its value", "SELECT value FROM pair WHERE key = ?1", false},
+    statement{"read KEY", "reads one row", "SELECT value FROM pair WHERE key = ?1", false},
     statement{"checkpoint", "copies the WAL, if there is one, into the database",
               "PRAGMA wal_checkpoint(TRUNCATE)", false},
     statement{"vacuum", "rewrites the whole database", "VACUUM", false},
@@ -210,7 +210,7 @@ application database() {
     const argument_generator key = one_of({"a", "b", "c", "d", "e"});
     const argument_generator value = one_integer(1, 99);
     return define_application("sqlite")
-        .about("the SQLite library on a disk that keeps what was synced, and perhaps more")
+        .about("the SQLite library on a disk that may lose unsynced writes")
         .nodes({.least = 1, .most = 9, .usual = 1})
         .options(
             {{"synchronous", "full", "how often SQLite syncs", {"off", "normal", "full", "extra"}},
@@ -225,8 +225,8 @@ application database() {
                    command_of(3, key), command_of(4, no_arguments()),
                    command_of(5, no_arguments())})
         .workload({"n1 insert a 1", "n1 insert b 2", "n1 fill 3"})
-        .always("whole", "SQLite finds nothing wrong with a database", passes_integrity_check)
-        .always("durable", "a node restarts with all that it had committed, and none in part",
+        .always("whole", "the database passes SQLite's integrity check", passes_integrity_check)
+        .always("durable", "committed transactions survive a restart, and none is partial",
                 durable);
 }
 
