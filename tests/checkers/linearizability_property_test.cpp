@@ -233,15 +233,17 @@ TEST_P(order_search, does_not_depend_on_the_names_of_processes_and_keys) {
 
 /// Two calls in a row, or two responses, at each other's place: the same operations are concurrent.
 client_history swapped(client_history history, std::uint64_t position) {
-    std::array<std::uint64_t*, 2> invoked{};
+    std::array<client_operation*, 2> calls{};
     std::array<std::uint64_t*, 2> responded{};
     for (client_operation& each : history) {
         for (std::size_t i : {0U, 1U}) {
-            if (each.invoked == position + i) invoked[i] = &each.invoked;
+            if (each.invoked == position + i) calls[i] = &each;
             if (each.responded == position + i) responded[i] = &each.responded;
         }
     }
-    if (invoked[0] && invoked[1]) std::swap(*invoked[0], *invoked[1]);
+    // Calls of one process keep their order, on which sequential consistency depends.
+    if (calls[0] && calls[1] && calls[0]->process != calls[1]->process)
+        std::swap(calls[0]->invoked, calls[1]->invoked);
     if (responded[0] && responded[1]) std::swap(*responded[0], *responded[1]);
     std::sort(history.begin(), history.end(),
               [](const auto& one, const auto& other) { return one.invoked < other.invoked; });
