@@ -49,7 +49,7 @@ void vocabulary::spell(std::span<const decision> decisions, std::vector<deviatio
         std::uint64_t events = 0;
         while (arrival_of(site.id(), events) != each.site) ++events;
         const std::vector<std::string> past{"past", std::to_string(events + 1)};
-        const auto match = std::find_if(out.begin(), out.end(), [&](const deviation& line) {
+        const auto match = std::ranges::find_if(out, [&](const deviation& line) {
             return events > 0 && line.site == site && !line.arguments.empty() &&
                    line.arguments.front() == "past";
         });

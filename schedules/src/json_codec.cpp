@@ -6,6 +6,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
 
+#include "lexer.hpp"
 #include "site_words.hpp"
 
 namespace partita {
@@ -16,7 +17,7 @@ namespace {
 // its bytes are encoded too, to avoid ambiguity.
 constexpr char32_t byte_code_points = 0xef00;
 
-bool stands_for_byte(char32_t character) {
+bool encodes_byte(char32_t character) {
     return character >= byte_code_points + 0x80 && character <= byte_code_points + 0xff;
 }
 
@@ -25,7 +26,7 @@ std::string json_word(std::string_view word) {
     text.reserve(word.size());
     while (!word.empty()) {
         const utf8_letter character = first_letter(word);
-        const bool is_literal = character.size > 0 && !stands_for_byte(character.code);
+        const bool is_literal = character.size > 0 && !encodes_byte(character.code);
         const std::size_t size = is_literal ? character.size : 1;
         if (is_literal) {
             text += word.substr(0, size);
@@ -44,7 +45,7 @@ std::string plain_word(std::string_view text) {
     while (!text.empty()) {
         const utf8_letter character = first_letter(text);
         const std::size_t size = std::max<std::size_t>(character.size, 1);
-        if (stands_for_byte(character.code)) {
+        if (encodes_byte(character.code)) {
             word += static_cast<char>(character.code - byte_code_points);
         } else {
             word += text.substr(0, size);
@@ -95,11 +96,11 @@ std::string json_of(const deviation& input) {
 
 // ---- reading: rejects missing keys, unknown keys and wrong types -------------------------------
 
-std::string word_in(const json_reader& json) { return plain_word(json.text()); }
+std::string read_word(const json_reader& json) { return plain_word(json.text()); }
 
-std::vector<std::string> words_in(const json_reader& json) {
+std::vector<std::string> read_words(const json_reader& json) {
     std::vector<std::string> words;
-    for (const json_reader& each : json.items()) words.push_back(word_in(each));
+    for (const json_reader& each : json.items()) words.push_back(read_word(each));
     return words;
 }
 
@@ -117,69 +118,61 @@ void check_version(const json_reader& json) {
         json.expected("a version number from 1");
     }
     if (huge != nullptr || *number > schedule_version) {
-        json.refuse("version " +
-                        (huge != nullptr ? std::to_string(*huge) : std::to_string(*number)) +
-                        " is newer than " + std::to_string(schedule_version) +
-                        ", the newest that this build reads",
-                    error_code::unsupported);
+        const auto version = huge != nullptr ? std::to_string(*huge) : std::to_string(*number);
+        json.refuse(detail::newer_version_message(version), error_code::unsupported);
     }
 }
 
-application_reference application_in(const json_reader& json) {
+application_reference read_application(const json_reader& json) {
     json.expect_keys({"name", "parameters"});
-    application_reference output{word_in(json["name"]), {}};
+    application_reference output{read_word(json["name"]), {}};
     const json_reader parameters = json["parameters"];
     for (const auto& [key, value] : parameters.members()) {
         // A key can have two spellings: with plain bytes or with private-use characters.
         const auto [entry, is_new] = output.parameters.try_emplace(plain_word(key));
         if (!is_new) parameters.refuse("the key " + shown(key) + " is given twice");
-        entry->second = word_in(value);
+        entry->second = read_word(value);
     }
     return output;
 }
 
-command command_in(const json_reader& json) {
+command read_command(const json_reader& json) {
     json.expect_keys({"arguments", "name", "node"}, {"background"});
     const bool background = json.has("background");
     if (background) expect_true(json["background"]);
-    return {word_in(json["node"]), word_in(json["name"]), words_in(json["arguments"]), background};
+    return {read_word(json["node"]), read_word(json["name"]), read_words(json["arguments"]),
+            background};
 }
 
-fault_step fault_in(const json_reader& json) {
+fault_step read_fault_step(const json_reader& json) {
     json.expect_keys({"arguments", "name"});
-    return {word_in(json["name"]), words_in(json["arguments"])};
+    return {read_word(json["name"]), read_words(json["arguments"])};
 }
 
-step step_in(const json_reader& json) {
+step read_step(const json_reader& json) {
     const auto members = json.members();
-    if (members.size() != 1) {
-        json.refuse(
-            "expected one key, \"command\", \"fault\", \"wait_ns\", \"await\" or \"check\", "
-            "found " +
-            (members.empty() ? "none" : std::to_string(members.size()) + " keys"));
-    }
+    constexpr const char* expectation =
+        R"(expected one key, "command", "fault", "wait_ns", "await" or "check", found )";
+    if (members.size() != 1)
+        json.refuse(expectation +
+                    (members.empty() ? "none" : std::to_string(members.size()) + " keys"));
     const auto& [key, value] = members.front();
-    if (key == "command") return command_in(value);
-    if (key == "fault") return fault_in(value);
+    if (key == "command") return read_command(value);
+    if (key == "fault") return read_fault_step(value);
     if (key == "wait_ns") return wait_step{std::chrono::nanoseconds(value.count())};
-    if (key == "check") return check_step{word_in(value)};
-    if (key != "await") {
-        json.refuse(
-            "expected one key, \"command\", \"fault\", \"wait_ns\", \"await\" or \"check\", "
-            "found " +
-            shown(key));
-    }
+    if (key == "check") return check_step{read_word(value)};
+    if (key != "await") json.refuse(expectation + shown(key));
     expect_true(value);
     return await_step{};
 }
 
-deviation deviation_in(const json_reader& json) {
+deviation read_deviation(const json_reader& json) {
     json.expect_keys({"action", "arguments", "site"});
-    const std::string site = word_in(json["site"]);
+    const std::string site = read_word(json["site"]);
     if (const auto status = detail::check_label(site); !status) {
         json["site"].refuse(status.error().message);
     }
-    return {word_in(json["action"]), site_label(site), words_in(json["arguments"])};
+    return {read_word(json["action"]), site_label(site), read_words(json["arguments"])};
 }
 
 }  // namespace
@@ -214,10 +207,10 @@ schedule schedule_in(const json_reader& json) {
     check_version(json["partita_schedule"]);
     json.expect_keys({"application", "deviations", "partita_schedule", "steps"});
     schedule output;
-    output.application = application_in(json["application"]);
-    for (const json_reader& each : json["steps"].items()) output.steps.push_back(step_in(each));
+    output.application = read_application(json["application"]);
+    for (const json_reader& each : json["steps"].items()) output.steps.push_back(read_step(each));
     for (const json_reader& each : json["deviations"].items()) {
-        output.deviations.push_back(deviation_in(each));
+        output.deviations.push_back(read_deviation(each));
     }
     return output;
 }

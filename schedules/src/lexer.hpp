@@ -8,15 +8,12 @@
 
 namespace partita::detail {
 
-/// A line of an input, for errors of the form `source:line:column: message`. Lines and columns
-/// count from 1, columns in bytes.
-struct line_place {
-    std::string_view source;
-    std::size_t line = 1;
+/// Ends the parsing of a text; locate_schedule() adds source and line and returns it as an error.
+struct syntax_error {
+    std::size_t column = 1;  ///< in bytes, from 1
+    std::string message;
+    error_code code = error_code::bad_input;
 };
-[[nodiscard]] tl::unexpected<error> fail_at(const line_place&, std::size_t column,
-                                            const std::string& message,
-                                            error_code = error_code::bad_input);
 
 enum class word_kind {
     bare,         ///< as written
@@ -25,7 +22,6 @@ enum class word_kind {
     ordinal,      ///< a bare, valid ordinal such as #1
     open_brace,   ///< a bare {
     close_brace,  ///< a bare }
-    equals,       ///< the = of a parameter in an `app` line
 };
 
 struct word {
@@ -35,11 +31,13 @@ struct word {
 };
 
 /// Splits a line, without its line end, into words; a comment ends it. In a line that begins with
-/// `app`, each word from the third on is a parameter and gives three: key, equals, value.
-[[nodiscard]] result<std::vector<word>> words_of(std::string_view line, const line_place&,
-                                                 std::size_t words_max);
+/// `app`, each word from the third on is a parameter and gives two: key and value.
+/// Throws syntax_error.
+[[nodiscard]] std::vector<word> tokenize(std::string_view line, std::size_t words_max);
 
 /// Quotes the word unless it is non-empty, printable UTF-8 without blanks, quotes, `#` or braces.
-[[nodiscard]] std::string written(std::string_view word);
+[[nodiscard]] std::string quote_if_needed(std::string_view word);
+
+[[nodiscard]] std::string newer_version_message(const std::string& version);
 
 }  // namespace partita::detail

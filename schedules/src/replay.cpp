@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <iterator>
 #include <map>
 #include <set>
 #include <tuple>
@@ -19,20 +18,13 @@ namespace {
 /// The maximum number of missing deviations to branch on per step; the rest come later.
 constexpr std::size_t branches_max = 8;
 
-std::string ordinal_in_words(std::uint64_t number) {
+std::string ordinal_text(std::uint64_t number) {
     constexpr std::array words = {"first", "second",  "third",  "fourth", "fifth",
                                   "sixth", "seventh", "eighth", "ninth",  "tenth"};
     if (number >= 1 && number <= words.size()) return words[number - 1];
     const bool teen = number % 100 / 10 == 1;
     const std::uint64_t last = teen ? 0 : number % 10;
     return std::to_string(number) + (last == 1 ? "st" : last == 2 ? "nd" : last == 3 ? "rd" : "th");
-}
-
-std::vector<std::string> words_of(std::string_view text) {
-    std::vector<std::string> words;
-    for (auto word = detail::take_word(text); !word.empty(); word = detail::take_word(text))
-        words.emplace_back(word);
-    return words;
 }
 
 /// Returns the message label in a deviation's arguments, as in `until n1 -> n2 ack #1`. If there is
@@ -86,20 +78,21 @@ class repair {
     /// If a word of the missing site no longer occurs, and other sites differ only in that word, it
     /// may have been renamed. Returns one repair per candidate name, applied to all deviations.
     [[nodiscard]] std::vector<repair> renamed(std::size_t index, const label_list& sites) const {
-        const auto target = words_of(detail::parts_of(edited_[index]->site.text()).stem);
+        const auto target = detail::label_words(detail::parts_of(edited_[index]->site.text()).stem);
         std::set<std::string> site_words;
-        for (const std::string_view label : sites) site_words.merge(set_of(words_of(label)));
-        const auto old_name = std::find_if(target.begin(), target.end(), [&](const auto& word) {
-            return !site_words.contains(word);
-        });
+        for (const std::string_view label : sites) {
+            for (std::string& word : detail::label_words(label)) site_words.insert(std::move(word));
+        }
+        const auto old_name = std::ranges::find_if(
+            target, [&](const auto& word) { return !site_words.contains(word); });
         // A single word does not identify a site.
-        if (old_name == target.end() || target.size() < 2 || detail::names_node(*old_name))
+        if (old_name == target.end() || target.size() < 2 || detail::is_node_name(*old_name))
             return {};
         std::set<std::string> names;
         for (const std::string_view label : sites) {
-            auto words = words_of(detail::parts_of(label).stem);
+            auto words = detail::label_words(detail::parts_of(label).stem);
             const auto position = static_cast<std::size_t>(old_name - target.begin());
-            if (words.size() != target.size() || detail::names_node(words[position])) continue;
+            if (words.size() != target.size() || detail::is_node_name(words[position])) continue;
             const std::string name = std::exchange(words[position], *old_name);
             if (words == target) names.insert(name);
         }
@@ -111,8 +104,8 @@ class repair {
     /// Adding or removing a message shifts later ordinals. Returns the schedules with one ordinal,
     /// or all of them, shifted by one.
     [[nodiscard]] std::vector<repair> neighbours(const label_list& sites) const {
-        std::vector<std::vector<ordinal_place>> groups;
-        std::vector<ordinal_place> all;
+        std::vector<std::vector<ordinal_position>> groups;
+        std::vector<ordinal_position> all;
         for (std::size_t index = 0; index < edited_.size(); ++index) {
             for (const bool in_arguments : {false, true}) {
                 if (!edited_[index]) continue;
@@ -147,19 +140,19 @@ class repair {
     [[nodiscard]] std::vector<std::string> edits() const {
         std::vector<std::string> sentences;
         for (std::size_t index = 0; index < edited_.size(); ++index) {
-            if (is_edited(index)) sentences.push_back(edit_of(index));
+            if (is_edited(index)) sentences.push_back(edit_text(index));
         }
         return sentences;
     }
 
    private:
     /// An ordinal of a deviation: of its site, or of the message that its arguments name.
-    struct ordinal_place {
+    struct ordinal_position {
         std::size_t index = 0;
         bool in_arguments = false;
     };
 
-    [[nodiscard]] std::optional<repair> moved(const std::vector<ordinal_place>& group,
+    [[nodiscard]] std::optional<repair> moved(const std::vector<ordinal_position>& group,
                                               bool up) const {
         repair next = *this;
         next.is_neighbour_ = true;
@@ -174,7 +167,7 @@ class repair {
                 continue;
             }
             each.site = site_label(std::string(stem) + " " + word);
-            if (group.size() == 1 && carries(each.site.text())) return std::nullopt;
+            if (group.size() == 1 && has_deviation_at(each.site.text())) return std::nullopt;
         }
         return next;
     }
@@ -185,23 +178,20 @@ class repair {
         return edited_[index] && detail::parts_of(edited_[index]->site.text()).stem !=
                                      detail::parts_of(stored_->deviations[index].site.text()).stem;
     }
-    [[nodiscard]] static std::set<std::string> set_of(std::vector<std::string> words) {
-        return {std::make_move_iterator(words.begin()), std::make_move_iterator(words.end())};
-    }
     [[nodiscard]] repair with_name(const std::string& old_name, const std::string& new_name) const {
         repair copy = *this;
         for (auto& each : copy.edited_) {
             if (!each) continue;
             std::string label;
-            for (const std::string& word : words_of(each->site.text()))
+            for (const std::string& word : detail::label_words(each->site.text()))
                 label += (word == old_name ? new_name : word) + " ";
             each->site = site_label(label);
         }
         return copy;
     }
-    [[nodiscard]] bool carries(std::string_view label) const {
-        return std::any_of(edited_.begin(), edited_.end(),
-                           [&](const auto& each) { return each && each->site.text() == label; });
+    [[nodiscard]] bool has_deviation_at(std::string_view label) const {
+        return std::ranges::any_of(
+            edited_, [&](const auto& each) { return each && each->site.text() == label; });
     }
     [[nodiscard]] std::optional<site_label> nearest(std::size_t index,
                                                     const label_list& sites) const {
@@ -210,7 +200,8 @@ class repair {
         std::pair<std::uint64_t, std::uint64_t> best_rank{UINT64_MAX, 0};  // distance, ordinal
         for (const std::string_view label : sites) {
             const auto parts = detail::parts_of(label);
-            if (parts.stem != target.stem || parts.ordinal == 0 || carries(label)) continue;
+            if (parts.stem != target.stem || parts.ordinal == 0 || has_deviation_at(label))
+                continue;
             const std::pair rank{
                 std::max(parts.ordinal, target.ordinal) - std::min(parts.ordinal, target.ordinal),
                 parts.ordinal};
@@ -220,7 +211,7 @@ class repair {
         }
         return best ? std::optional(site_label(*best)) : std::nullopt;
     }
-    [[nodiscard]] std::string edit_of(std::size_t index) const {
+    [[nodiscard]] std::string edit_text(std::size_t index) const {
         const deviation& original = stored_->deviations[index];
         if (!edited_[index]) return "left out " + to_text(original) + " (site not met)";
         if (is_renamed(index)) {
@@ -234,7 +225,7 @@ class repair {
                (same_arguments ? ordinal : to_text(*edited_[index])) +
                (is_neighbour_
                     ? " (no failure as stored)"
-                    : " (no " + ordinal_in_words(detail::parts_of(original.site.text()).ordinal) +
+                    : " (no " + ordinal_text(detail::parts_of(original.site.text()).ordinal) +
                           " one any more)");
     }
 
@@ -254,7 +245,7 @@ class repair_search {
 
     replay_outcome run() {
         const repair root(stored_);
-        const trial_report first = try_out(stored_);
+        const trial_report first = run_trial(stored_);
         missing_ = root.missing(first);
         const bool is_changed = options_.trace_hash != 0 && options_.trace_hash != first.trace_hash;
         if (expected_ && is_changed) neighbours_left_ = options_.neighbours_max;
@@ -272,7 +263,7 @@ class repair_search {
    private:
     using priority = std::tuple<std::size_t, std::size_t, std::size_t>;
 
-    [[nodiscard]] trial_report try_out(const schedule& candidate) {
+    [[nodiscard]] trial_report run_trial(const schedule& candidate) {
         ++trials_;
         return runner_.run_one({&candidate, {}, wanted::sites});
     }
@@ -314,9 +305,9 @@ class repair_search {
                 if (best_ || neighbours_left_ == 0) continue;
                 --neighbours_left_;
             }
-            trial_report report = try_out(next.applied());
+            trial_report report = run_trial(next.applied());
             const bool fits = next.missing(report).empty();
-            if (fits && mends(next, report)) {
+            if (fits && is_acceptable(next, report)) {
                 best_ = next;
                 best_report_ = std::move(report);
             } else {
@@ -327,7 +318,7 @@ class repair_search {
     }
 
     /// Without a failure to reproduce, a repair must keep at least one deviation.
-    [[nodiscard]] bool mends(const repair& candidate, const trial_report& report) const {
+    [[nodiscard]] bool is_acceptable(const repair& candidate, const trial_report& report) const {
         if (!expected_) return !candidate.applied().deviations.empty();
         return report.violation && same_failure(*report.violation, *expected_);
     }

@@ -48,7 +48,7 @@ schedule canonical(schedule input) {
 
 std::size_t fault_count(const schedule& input) {
     const auto is_fault = [](const step& each) { return std::holds_alternative<fault_step>(each); };
-    const auto steps = std::count_if(input.steps.begin(), input.steps.end(), is_fault);
+    const auto steps = std::ranges::count_if(input.steps, is_fault);
     return input.deviations.size() + static_cast<std::size_t>(steps);
 }
 

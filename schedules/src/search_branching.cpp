@@ -97,10 +97,11 @@ void branching_search::run_level(std::size_t deviations) {
         spill_queue& queue = levels_[deviations].branches;
         const branch& parent =
             parents_.emplace_back(branch{queue.pop_list(), queue.pop_list(), queue.pop_list()});
-        const bool is_dealt = parent.decisions.size() + 1 == part_decisions;
+        const bool is_distributed = parent.decisions.size() + 1 == part_decisions;
         for (std::uint32_t offer = 0; offer < parent.offers.size(); ++offer) {
             if (recorder_.stopped()) return recorder_.cut_by_stop();
-            if (!is_dealt || dealt_++ % part_.count == part_.index) extend(parent, offer);
+            if (!is_distributed || distributed_++ % part_.count == part_.index)
+                extend(parent, offer);
         }
         if (levels_[deviations].branches.size() == 0) run_batch();
     }
@@ -152,7 +153,7 @@ void branching_search::take(const pending& trial, const decision_set& set,
                             const trial_report& report) {
     if (!trial.is_sample) require_met(set, report);
     if (symmetry_ && symmetry_filter::applies_to(set) && !symmetry_->agrees(set, report)) {
-        recorder_.sums.asymmetry = difference_at(trials_.describe({&base_, set}));
+        recorder_.sums.asymmetry = asymmetry_message(trials_.describe({&base_, set}));
         return recorder_.stop();
     }
     if (trial.is_sample) return;

@@ -104,7 +104,7 @@ class branching_search {
     branch_rule rule_;
     std::uint32_t decisions_max_;
     search_part part_;
-    std::uint64_t dealt_ = 0;                  ///< sets distributed among the parts so far
+    std::uint64_t distributed_ = 0;            ///< sets distributed among the parts so far
     std::optional<symmetry_filter> symmetry_;  ///< none: all nodes differ
     trial_batch batch_;
     std::vector<level> levels_;  ///< by deviations, as is the next

@@ -13,10 +13,10 @@ namespace {
 /// Every offer is a branch, and so is the wait of an earlier message that races for the first time:
 /// a backward revisit (Kokologiannakis et al., Truly Stateless, Optimal Dynamic Partial Order
 /// Reduction, POPL 2022). A branch remembers the messages whose wait is still open.
-class every_offer {
+class dynamic_rule {
    public:
     /// `contested`: the nodes at which waits are tried, until a trial contests another one.
-    every_offer(detail::decision_interner& decisions, std::uint64_t contested)
+    dynamic_rule(detail::decision_interner& decisions, std::uint64_t contested)
         : decisions_(decisions), contested_(contested) {}
 
     void operator()(detail::branching_search& search, const detail::tree_position& position,
@@ -103,7 +103,7 @@ certificate exhaust_dynamic(runner& trials, const schedule& base, const exhaust_
     detail::recorder record(options, on_progress, on_failure);
     if (const auto baseline = run_undisturbed(trials, base, record)) {
         const bool sees_all = options.decisions_max == UINT32_MAX && options.part.count == 1;
-        const every_offer rule(record.decisions(), sees_all ? baseline->contested : UINT64_MAX);
+        const dynamic_rule rule(record.decisions(), sees_all ? baseline->contested : UINT64_MAX);
         detail::branching_search search(trials, base, record, rule, options.decisions_max,
                                         options.part);
         if (options.alike.size() > 1) {

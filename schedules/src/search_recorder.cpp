@@ -22,9 +22,7 @@ std::uint64_t edge_of(std::uint32_t parent, decision_number number) {
 // ---- tables ------------------------------------------------------------------------------------
 
 decision_number decision_interner::number_of(const decision& choice) {
-    // The combined digest is as collision-resistant as its inputs.
-    const auto [number, is_new] =
-        numbers_.insert(mix_bits(choice.site.value ^ mix_bits(choice.action.value)));
+    const auto [number, is_new] = numbers_.insert(digest_of(choice));
     if (is_new) {
         number = static_cast<decision_number>(decisions_.size());
         decisions_.push_back(choice);
@@ -61,7 +59,7 @@ bool minimal_sets::has_subset_of(std::span<const decision_number> numbers, node 
 
 // ---- the certificate ---------------------------------------------------------------------------
 
-failing_trial kept_trial(const decision_set& decisions, const trial_report& report) {
+failing_trial compact_trial(const decision_set& decisions, const trial_report& report) {
     failing_trial trial{decisions, {}};
     trial.report.verdict = report.verdict;
     trial.report.violation = report.violation;
@@ -97,7 +95,7 @@ void recorder::count(const decision_set& decisions, const trial_report& report) 
         sums.minimal_by_decisions.resize(size + 1);
     }
     ++sums.by_decisions[size];
-    if (size != 0) note_tried(decisions.back());
+    if (size != 0) record_tried(decisions.back());
     sums.virtual_time_max = std::max(sums.virtual_time_max, report.virtual_time);
     sums.overlapping_max = std::max(sums.overlapping_max, report.overlapping);
     sums.lost += report.lost ? 1 : 0;
@@ -110,7 +108,7 @@ void recorder::count(const decision_set& decisions, const trial_report& report) 
         ++sums.failed;
         ++sums.failing;
         ++sums.failing_by_decisions[size];
-        if (failing_) failing_(detail::kept_trial(decisions, report));
+        if (failing_) failing_(compact_trial(decisions, report));
         stopped_ = options_.stop_at_first;
     }
     stopped_ = stopped_ || sums.trials == options_.trials_max;
@@ -131,8 +129,13 @@ void recorder::keep_if_minimal(const decision_set& decisions, const trial_report
     ++sums.minimal;
     ++sums.minimal_by_decisions[deviations_of(decisions)];
     if (sums.minimal_failing.size() < options_.failing_kept_max) {
-        sums.minimal_failing.push_back(detail::kept_trial(decisions, report));
+        sums.minimal_failing.push_back(compact_trial(decisions, report));
     }
+}
+
+void recorder::keep_minimal(std::vector<failing_trial>& failures) {
+    std::ranges::stable_sort(failures, {}, [](const auto& it) { return it.decisions.size(); });
+    for (const failing_trial& each : failures) keep_if_minimal(each.decisions, each.report);
 }
 
 bool recorder::is_minimal(const decision_set& decisions) {
@@ -145,7 +148,7 @@ bool recorder::is_minimal(const decision_set& decisions) {
 }
 
 /// The other decisions of the set were recorded with its prefixes.
-void recorder::note_tried(const decision& last) {
+void recorder::record_tried(const decision& last) {
     const decision_number number = decisions_.number_of(last);
     if (number >= is_tried_.size()) is_tried_.resize(number + 1);
     if (is_tried_[number]) return;
@@ -194,9 +197,9 @@ certificate recorder::finish() {
     sums.stopped = cut_by_stop_;
     if (sums.deviations_completed >= options_.decisions_max) {
         sums.deviations_completed = options_.decisions_max;
-        sums.deviations_next = estimate(left_out_);
+        sums.deviations_next = estimate(sets_skipped_);
     }
-    sums.bound = cut_by_stop_ ? stop_in_words() : "";
+    sums.bound = cut_by_stop_ ? stop_reason() : "";
     if (cut_by_decisions_) {
         sums.bound += sums.bound.empty() ? "" : ", ";
         sums.bound += "at most " + counted(options_.decisions_max, "deviation") + " a schedule";
@@ -204,7 +207,7 @@ certificate recorder::finish() {
     return std::exchange(sums, {});
 }
 
-std::string recorder::stop_in_words() const {
+std::string recorder::stop_reason() const {
     if (interrupted_by_ != nullptr) {
         return "stopped: " + std::string(interrupted_by_) + " after " +
                counted(sums.trials, "trial");

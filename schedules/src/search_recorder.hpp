@@ -18,6 +18,11 @@ namespace partita::detail {
 /// A decision as a small number, in order of first appearance.
 using decision_number = std::uint32_t;
 
+/// As collision-resistant as the digests of site and action.
+[[nodiscard]] inline std::uint64_t digest_of(const decision& choice) {
+    return mix_bits(choice.site.value ^ mix_bits(choice.action.value));
+}
+
 /// Numbers decisions, so that frontiers and indexes need 4 bytes per decision instead of 16.
 class decision_interner {
    public:
@@ -42,7 +47,7 @@ class minimal_sets {
    public:
     /// Adds the set and returns true, unless it contains a stored set.
     /// Requires: `numbers` ascend strictly; no earlier call had a larger set. Throws
-    /// std::length_error at 2^32 nodes.
+    /// `interrupted` at 2^32 nodes.
     bool add(std::span<const decision_number> numbers);
 
    private:
@@ -66,7 +71,8 @@ class recorder {
     void record(const decision_set&, const trial_report&);
     /// The steps of record(). count() accepts trials in any order of size.
     void count(const decision_set&, const trial_report&);
-    void keep_if_minimal(const decision_set&, const trial_report&);
+    /// Sorts the failures of an unordered search by size, and keeps the minimal ones.
+    void keep_minimal(std::vector<failing_trial>&);
     /// Call last: the progress function may throw `interrupted`.
     void report_progress() const;
 
@@ -81,7 +87,7 @@ class recorder {
     /// Records that decisions_max excluded this many sets, with their extensions.
     void cut_by_decisions(std::uint64_t sets) {
         cut_by_decisions_ = true;
-        left_out_ += sets;
+        sets_skipped_ += sets;
     }
 
     /// Records that all sets with up to `deviations` were tried. The next level starts with `next`
@@ -94,7 +100,7 @@ class recorder {
     /// Runs `part`, and stops the search if it throws `interrupted`.
     void attempt(const std::function<void()>& part);
 
-    /// What was recorded, with completeness and bound filled in. Leaves the recorder empty.
+    /// Completes and returns the certificate. Leaves the recorder empty.
     [[nodiscard]] certificate finish();
 
     [[nodiscard]] decision_interner& decisions() { return decisions_; }
@@ -103,9 +109,10 @@ class recorder {
 
    private:
     [[nodiscard]] std::uint64_t estimate(std::uint64_t offers) const;
-    void note_tried(const decision&);
+    void keep_if_minimal(const decision_set&, const trial_report&);
+    void record_tried(const decision&);
     [[nodiscard]] bool is_minimal(const decision_set&);
-    [[nodiscard]] std::string stop_in_words() const;
+    [[nodiscard]] std::string stop_reason() const;
 
     const exhaust_options& options_;
     const progress_function& on_progress_;
@@ -117,7 +124,7 @@ class recorder {
     std::uint64_t trials_expected_ = UINT64_MAX;
     bool stopped_ = false;
     const char* interrupted_by_ = nullptr;
-    std::uint64_t left_out_ = 0;
+    std::uint64_t sets_skipped_ = 0;
     std::uint64_t offered_ = 0;   ///< sets of the current level when it began
     double yield_ = 1;            ///< schedules for each of these, in the last level
     std::vector<bool> is_tried_;  ///< by decision_number
@@ -129,7 +136,7 @@ class recorder {
 inline constexpr std::size_t part_decisions = 2;
 
 /// Copies a failing trial without the large fields that only branching needs.
-[[nodiscard]] failing_trial kept_trial(const decision_set&, const trial_report&);
+[[nodiscard]] failing_trial compact_trial(const decision_set&, const trial_report&);
 
 /// Runs `base` and collects its offers. Returns nullopt if the search has stopped.
 [[nodiscard]] std::optional<trial_report> run_undisturbed(runner&, const schedule& base, recorder&);

@@ -64,8 +64,7 @@ std::string estimate(const std::vector<double>& sizes, std::uint64_t trials) {
 
 std::uint64_t digest_of(const decision_set& set) {
     std::uint64_t digest = 0;
-    for (const decision& each : set)
-        digest = mix_bits(digest ^ mix_bits(each.site.value ^ mix_bits(each.action.value)));
+    for (const decision& each : set) digest = mix_bits(digest ^ detail::digest_of(each));
     return digest;
 }
 
@@ -109,18 +108,17 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
             if (offers.insert(digest_of(each.taken)).fresh) new_sets.push_back(each.taken);
         }
         for (auto next = new_sets.begin(); next != new_sets.end() && !record.stopped();) {
-            const auto first = next;
             while (next != new_sets.end() && !batch.full(record.trials_left()))
                 batch.add() = *next++;
             const auto take = [&](std::size_t index, const trial_report& report) {
                 if (record.stopped()) return;
-                const decision_set& set = first[static_cast<std::ptrdiff_t>(index)];
+                const decision_set& set = batch[index];
                 detail::require_met(set, report);
                 *offers.find(digest_of(set)) = report.offers;
                 if (report.vain) vain.insert(digest_of(set));
                 record.count(set, report);
                 if (report.verdict == verdict::violated)
-                    failures.push_back(detail::kept_trial(set, report));
+                    failures.push_back(detail::compact_trial(set, report));
                 record.report_progress();
             };
             record.attempt([&] { batch.run(take); });
@@ -130,11 +128,8 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
             if (vain.find(digest_of(each.taken)) != nullptr) each.size -= each.width;
         }
     }
-    std::stable_sort(failures.begin(), failures.end(), [](const auto& one, const auto& other) {
-        return one.decisions.size() < other.decisions.size();
-    });
+    record.keep_minimal(failures);
     for (const failing_trial& each : failures) {
-        record.keep_if_minimal(each.decisions, each.report);
         if (on_failure) on_failure(each);
     }
     record.cut_by_stop();

@@ -44,8 +44,7 @@ subset_counts subsets_by_size(std::span<const std::size_t> alternatives, std::si
 }
 
 /// The elements of the powerset: decisions grouped by site, in the order the sites were met.
-class site_list {
-   public:
+struct site_list {
     /// Groups the offers of an undisturbed run by site and removes duplicates.
     explicit site_list(const std::vector<decision>& offers) {
         std::map<site_id, std::size_t> indexes;
@@ -54,33 +53,22 @@ class site_list {
             const std::size_t site = indexes.try_emplace(offer.site, by_site.size()).first->second;
             if (site == by_site.size()) by_site.emplace_back();
             auto& choices = by_site[site];
-            if (std::find(choices.begin(), choices.end(), offer) == choices.end()) {
-                choices.push_back(offer);
-            }
+            if (std::ranges::count(choices, offer) == 0) choices.push_back(offer);
         }
         for (const std::vector<decision>& choices : by_site) {
-            site_of_.insert(site_of_.end(), choices.size(), alternatives_.size());
-            begins_.push_back(decisions_.size());
-            alternatives_.push_back(choices.size());
-            decisions_.insert(decisions_.end(), choices.begin(), choices.end());
+            site_of.insert(site_of.end(), choices.size(), sites());
+            first_decision.push_back(decisions.size());
+            alternatives.push_back(choices.size());
+            decisions.insert(decisions.end(), choices.begin(), choices.end());
         }
     }
 
-    [[nodiscard]] const std::vector<decision>& decisions() const { return decisions_; }
-    [[nodiscard]] std::size_t sites() const { return alternatives_.size(); }
-    [[nodiscard]] std::size_t site_of(std::size_t decision) const { return site_of_[decision]; }
-    /// How many decisions each site has.
-    [[nodiscard]] const std::vector<std::size_t>& alternatives() const { return alternatives_; }
-    /// The first decision of a site; decisions().size() for the site after the last.
-    [[nodiscard]] std::size_t begin_of(std::size_t site) const {
-        return site < sites() ? begins_[site] : decisions_.size();
-    }
+    [[nodiscard]] std::size_t sites() const { return alternatives.size(); }
 
-   private:
-    std::vector<decision> decisions_;
-    std::vector<std::size_t> site_of_;  ///< by decision
-    std::vector<std::size_t> begins_;
-    std::vector<std::size_t> alternatives_;
+    std::vector<decision> decisions;
+    std::vector<std::size_t> site_of;         ///< by decision
+    std::vector<std::size_t> first_decision;  ///< by site
+    std::vector<std::size_t> alternatives;    ///< by site: the number of its decisions
 };
 
 // ---- every subset ------------------------------------------------------------------------------
@@ -104,28 +92,28 @@ class powerset_walk {
         chosen_.resize(chosen_.size() + 1);
         return choose_from(0, 0);
     }
-    void spell(decision_set& set) const {
+    void copy_to(decision_set& set) const {
         set.clear();
-        for (const std::size_t position : chosen_) set.push_back(list_.decisions()[position]);
+        for (const std::size_t position : chosen_) set.push_back(list_.decisions[position]);
     }
 
    private:
     /// Puts `decision` at `position` and fills the rest with its earliest successors. Returns false
     /// if there are too few.
     bool choose_from(std::size_t position, std::size_t decision) {
-        if (decision >= list_.decisions().size()) return false;
+        if (decision >= list_.decisions.size()) return false;
         const std::size_t remainder = chosen_.size() - position - 1;
-        if (list_.site_of(decision) + remainder >= list_.sites()) return false;
+        if (list_.site_of[decision] + remainder >= list_.sites()) return false;
         chosen_[position] = decision;
         for (++position; position < chosen_.size(); ++position) {
-            chosen_[position] = list_.begin_of(list_.site_of(chosen_[position - 1]) + 1);
+            chosen_[position] = list_.first_decision[list_.site_of[chosen_[position - 1]] + 1];
         }
         return true;
     }
 
     const site_list& list_;
     std::size_t size_max_;
-    std::vector<std::size_t> chosen_;  ///< positions in site_list::decisions(), ascending
+    std::vector<std::size_t> chosen_;  ///< positions in site_list::decisions, ascending
 };
 
 /// Runs every subset but the empty one. `total`: how many trials there may be.
@@ -139,7 +127,7 @@ void run_all(runner& trials, const schedule& base, recorder& record, powerset_wa
     record.expect(total);
     bool more = walk.advance();
     while (more && !record.stopped()) {
-        walk.spell(batch.add());
+        walk.copy_to(batch.add());
         more = walk.advance();
         if (more && !batch.full(record.trials_left())) continue;
         record.attempt([&] { batch.run(take); });
@@ -158,8 +146,8 @@ class powerset_rule {
     /// that a decision's number is its place in the list.
     powerset_rule(const site_list& list, detail::decision_interner& decisions, std::size_t size_max)
         : list_(list), decisions_(decisions), size_max_(std::min(size_max, list.sites())) {
-        for (const decision& choice : list.decisions()) (void)decisions.number_of(choice);
-        for (const std::size_t alternatives : list.alternatives()) {
+        for (const decision& choice : list.decisions) (void)decisions.number_of(choice);
+        for (const std::size_t alternatives : list.alternatives) {
             const auto match = std::find(classes_.begin(), classes_.end(), alternatives);
             class_of_.push_back(static_cast<std::size_t>(match - classes_.begin()));
             if (match == classes_.end()) classes_.push_back(alternatives);
@@ -176,7 +164,7 @@ class powerset_rule {
         std::vector<decision_number> offers;
         for (const decision& offer : report.offers) {
             const decision_number number = decisions_.number_of(offer);
-            if (number >= list_.decisions().size() || offer.site == last) continue;
+            if (number >= list_.decisions.size() || offer.site == last) continue;
             choices.push_back(offer);
             offers.push_back(number);
         }
@@ -224,7 +212,7 @@ class powerset_rule {
         // Alternatives of one site are offered one after the other.
         std::size_t counted_last = list_.sites();
         for (const decision_number number : offers) {
-            const std::size_t site = list_.site_of(number);
+            const std::size_t site = list_.site_of[number];
             if (site != counted_last) ++counts[class_of_[site]];
             counted_last = site;
         }
@@ -242,7 +230,7 @@ class powerset_rule {
 };
 
 /// Replaces counts of trials by counts of the subsets they stand for.
-void weigh(certificate& summary, const powerset_rule& rule) {
+void count_subsets(certificate& summary, const powerset_rule& rule) {
     summary.by_decisions = rule.subsets();
     summary.failing_by_decisions = rule.subsets({verdict::violated});
     summary.minimal_by_decisions.resize(summary.by_decisions.size());
@@ -252,7 +240,7 @@ void weigh(certificate& summary, const powerset_rule& rule) {
 }
 
 /// Records the completed levels. `sizes` counts all subsets up to one beyond the bound.
-void note_levels(certificate& summary, const subset_counts& sizes) {
+void record_levels(certificate& summary, const subset_counts& sizes) {
     std::size_t next = 1;
     while (next < std::min(sizes.size(), summary.by_decisions.size()) &&
            (!summary.stopped || summary.by_decisions[next] == sizes[next]))
@@ -277,9 +265,9 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
     // Only a trial that collects offers detects a redundant wait.
     const bool has_waits = std::ranges::any_of(baseline->offers, is_wait);
     const site_list list(baseline->offers);
-    const subset_counts sizes = subsets_by_size(list.alternatives(), options.decisions_max);
+    const subset_counts sizes = subsets_by_size(list.alternatives, options.decisions_max);
     const subset_counts all_sizes =
-        subsets_by_size(list.alternatives(), std::size_t{options.decisions_max} + 1);
+        subsets_by_size(list.alternatives, std::size_t{options.decisions_max} + 1);
     if (list.sites() > options.decisions_max)
         record.cut_by_decisions(all_sizes[options.decisions_max + 1]);
     certificate summary;
@@ -294,14 +282,14 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
                 "search without the reduction");
         }
         summary = record.finish();
-        weigh(summary, rule);
+        count_subsets(summary, rule);
     } else {
         run_all(trials, base, record, powerset_walk(list, options.decisions_max), total_of(sizes),
                 has_waits ? wanted::offers : wanted::verdict);
         summary = record.finish();
     }
     summary.schedules = total_of(sizes);
-    note_levels(summary, all_sizes);
+    record_levels(summary, all_sizes);
     return summary;
 }
 

@@ -6,24 +6,22 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/text/list.hpp>
 
+#include "search_recorder.hpp"
+
 namespace partita::detail {
 namespace {
 
-std::uint64_t digest_of(const decision& choice) {
-    return mix_bits(choice.site.value ^ mix_bits(choice.action.value));
-}
-
 /// The verdict and sites of a trial after renaming its nodes.
-struct course {
+struct trial_summary {
     partita::verdict verdict;
     std::multiset<std::string> sites;
-    bool operator==(const course&) const = default;
+    bool operator==(const trial_summary&) const = default;
 };
 
-course course_of(runner& trials, const schedule& base, const decision_set& set,
-                 const name_map& names) {
+trial_summary summarize(runner& trials, const schedule& base, const decision_set& set,
+                        const name_map& names) {
     const trial_report report = trials.run_one({&base, set, wanted::sites});
-    course outcome{report.verdict, {}};
+    trial_summary outcome{report.verdict, {}};
     for (const std::string_view label : report.sites)
         outcome.sites.insert(with_names(label, names));
     return outcome;
@@ -31,14 +29,14 @@ course course_of(runner& trials, const schedule& base, const decision_set& set,
 
 }  // namespace
 
-std::string difference_at(const schedule& witness) {
+std::string asymmetry_message(const schedule& witness) {
     std::vector<std::string> lines;
     for (const deviation& each : witness.deviations) lines.push_back("'" + to_text(each) + "'");
     return "the nodes are not alike" + (lines.empty() ? "" : ": see " + joined(lines));
 }
 
-symmetry_filter::symmetry_filter(const runner& words, const std::vector<std::string>& nodes)
-    : words_(words), names_(nodes) {
+symmetry_filter::symmetry_filter(const runner& trials, const std::vector<std::string>& nodes)
+    : runner_(trials), names_(nodes) {
     names_.resize(std::min(names_.size(), names_max));
     std::sort(names_.begin(), names_.end());
     std::vector<std::string> order = names_;
@@ -53,7 +51,7 @@ const std::vector<std::uint64_t>& symmetry_filter::renamed(const decision& choic
     const auto [digests, is_first] = digests_.insert(digest_of(choice));
     if (is_first) {
         for (const name_map& names : renamings_)
-            digests.push_back(digest_of(words_.renamed(choice, names)));
+            digests.push_back(digest_of(runner_.renamed(choice, names)));
     }
     return digests;
 }
@@ -68,29 +66,30 @@ std::uint64_t symmetry_filter::key_of(std::span<const decision> set) {
 }
 
 bool symmetry_filter::is_new(std::span<const decision> set) {
-    return endings_.insert(key_of(set)).fresh;
+    return verdicts_.insert(key_of(set)).fresh;
 }
 
 std::vector<decision_set> symmetry_filter::samples_of(std::span<const decision> set) {
     constexpr std::uint64_t threshold = 32;
     constexpr std::size_t samples_max = 6;
-    const std::uint64_t period = ++new_ / threshold + 1;
-    if (mix_bits(new_) % period != 0) return {};
+    const std::uint64_t period = ++new_sets_ / threshold + 1;
+    if (mix_bits(new_sets_) % period != 0) return {};
     std::vector<decision_set> samples(std::min(renamings_.size() - 1, samples_max));
     for (std::size_t index = 0; index < samples.size(); ++index) {
-        const std::size_t permutation = 1 + (mix_bits(new_) + index) % (renamings_.size() - 1);
+        const std::size_t permutation = 1 + (mix_bits(new_sets_) + index) % (renamings_.size() - 1);
         for (const decision& each : set)
-            samples[index].push_back(words_.renamed(each, renamings_[permutation]));
+            samples[index].push_back(runner_.renamed(each, renamings_[permutation]));
     }
     return samples;
 }
 
 bool symmetry_filter::agrees(std::span<const decision> set, const trial_report& report) {
     const std::uint64_t kind = report.violation ? name_hash(report.violation->kind) : 0;
-    const std::uint64_t ending = mix_bits(kind + static_cast<std::uint64_t>(report.verdict)) | 1;
-    std::uint64_t& reference = endings_.insert(key_of(set)).value;
-    if (reference == 0) reference = ending;
-    return reference == ending;
+    const std::uint64_t verdict_digest =
+        mix_bits(kind + static_cast<std::uint64_t>(report.verdict)) | 1;
+    std::uint64_t& reference = verdicts_.insert(key_of(set)).value;
+    if (reference == 0) reference = verdict_digest;
+    return reference == verdict_digest;
 }
 
 std::string symmetry_filter::difference(runner& trials, const schedule& base,
@@ -103,9 +102,9 @@ std::string symmetry_filter::difference(runner& trials, const schedule& base,
         const name_map swap{{names_[index], names_[index + 1]}, {names_[index + 1], names_[index]}};
         for (const decision_set& set : sets) {
             decision_set other;
-            for (const decision& each : set) other.push_back(words_.renamed(each, swap));
-            if (course_of(trials, base, set, {}) == course_of(trials, base, other, swap)) continue;
-            return difference_at(trials.describe({&base, set}));
+            for (const decision& each : set) other.push_back(runner_.renamed(each, swap));
+            if (summarize(trials, base, set, {}) == summarize(trials, base, other, swap)) continue;
+            return asymmetry_message(trials.describe({&base, set}));
         }
     }
     return {};

@@ -39,15 +39,15 @@ class symmetry_filter {
     [[nodiscard]] const std::vector<std::uint64_t>& renamed(const decision&);
     [[nodiscard]] std::uint64_t key_of(std::span<const decision> set);
 
-    const runner& words_;
+    const runner& runner_;
     std::vector<std::string> names_;
     std::vector<name_map> renamings_;                   // the identity first
     digest_table<std::vector<std::uint64_t>> digests_;  // of a decision under each renaming
-    digest_table<std::uint64_t> endings_;               // of the trials of sets; 0: not known yet
-    std::uint64_t new_ = 0;
+    digest_table<std::uint64_t> verdicts_;              // of the trials of sets; 0: not known yet
+    std::uint64_t new_sets_ = 0;
 };
 
 /// Formats the asymmetry that the schedule revealed.
-[[nodiscard]] std::string difference_at(const schedule&);
+[[nodiscard]] std::string asymmetry_message(const schedule&);
 
 }  // namespace partita::detail

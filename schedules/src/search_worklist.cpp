@@ -31,33 +31,28 @@ std::vector<sent_message> messages_in(const label_list& sites,
     static const action_id omit = action_id_of("omit", {});
     std::vector<sent_message> messages;
     for (const std::string_view label : sites) {
-        std::vector<std::string_view> words;
-        std::string_view rest = label;
-        for (auto word = detail::take_word(rest); !word.empty(); word = detail::take_word(rest)) {
-            words.push_back(word);
-        }
+        const std::vector<std::string> words = detail::label_words(label);
         if (words.size() < 5 || words[1] != "->") continue;
-        const std::string type(words[words.size() - 2]);
-        const bool is_background =
-            std::find(background.begin(), background.end(), type) != background.end();
-        messages.push_back({type, std::string(words[0]), {site_id_of(label), omit}, is_background});
+        const std::string& type = words[words.size() - 2];
+        const bool is_background = std::ranges::count(background, type) != 0;
+        messages.push_back({type, words[0], {site_id_of(label), omit}, is_background});
     }
     return messages;
 }
 
 /// A message type as a trace shows it: sent, or received as well.
-struct shown_type {
+struct traced_type {
     std::string type;
     bool received = false;
-    auto operator<=>(const shown_type&) const = default;
+    auto operator<=>(const traced_type&) const = default;
 };
 
 /// The foreground types that a trial with these omissions shows: a message omitted is sent and not
 /// received.
-std::set<shown_type> types_shown(const std::vector<sent_message>& messages,
-                                 const decision_set& omissions) {
+std::set<traced_type> traced_types(const std::vector<sent_message>& messages,
+                                   const decision_set& omissions) {
     const std::set<decision> omitted(omissions.begin(), omissions.end());
-    std::set<shown_type> types;
+    std::set<traced_type> types;
     for (const sent_message& each : messages) {
         if (each.background) continue;
         types.insert({each.type, false});
@@ -73,7 +68,7 @@ std::set<decision> omissions_of(const std::vector<sent_message>& messages) {
 }
 
 template <typename Set>
-Set in_first_only(const Set& first, const Set& second) {
+Set difference(const Set& first, const Set& second) {
     Set rest;
     std::set_difference(first.begin(), first.end(), second.begin(), second.end(),
                         std::inserter(rest, rest.end()));
@@ -81,10 +76,10 @@ Set in_first_only(const Set& first, const Set& second) {
 }
 
 /// An entry of the worklist.
-struct waiting_trace {
+struct worklist_entry {
     std::vector<sent_message> messages;
     decision_set omissions;           ///< that produced it, in order
-    std::set<shown_type> new_types;   ///< absent from the parent trace
+    std::set<traced_type> new_types;  ///< absent from the parent trace
     std::set<decision> new_messages;  ///< absent from the parent trace
 };
 
@@ -95,7 +90,7 @@ class candidate_walk {
    public:
     /// `first`: every set of foreground messages; otherwise the omissions that the trace came from,
     /// and these with all its new foreground messages.
-    candidate_walk(const waiting_trace& trace, bool first)
+    candidate_walk(const worklist_entry& trace, bool first)
         : first_(first), omitted_(trace.messages.size()) {
         const std::set<decision> base(trace.omissions.begin(), trace.omissions.end());
         for (std::size_t index = 0; index < trace.messages.size(); ++index) {
@@ -150,7 +145,7 @@ class candidate_walk {
 };
 
 /// The range of trace positions in which a sender omits messages.
-struct faulty_stretch {
+struct faulty_range {
     std::size_t first = SIZE_MAX;
     std::size_t last = 0;
     bool recovers = false;  ///< it sends a foreground message after `last`
@@ -160,10 +155,10 @@ struct faulty_stretch {
 /// omission, or to the end if it sends no later foreground message.
 decision_set with_background(const std::vector<sent_message>& messages,
                              const std::vector<bool>& omitted) {
-    std::map<std::string, faulty_stretch> stretches;
+    std::map<std::string, faulty_range> stretches;
     for (std::size_t index = 0; index < messages.size(); ++index) {
         if (omitted[index]) {
-            faulty_stretch& stretch = stretches[messages[index].source];
+            faulty_range& stretch = stretches[messages[index].source];
             stretch = {std::min(stretch.first, index), index, false};
         } else if (!messages[index].background && stretches.contains(messages[index].source)) {
             stretches[messages[index].source].recovers = true;
@@ -205,10 +200,9 @@ class protocol_rules {
     [[nodiscard]] schedule_class class_of(const std::vector<std::uint32_t>& remaining) const {
         schedule_class flags;
         for (const std::vector<condition>& conditions : annotations_) {
-            flags.push_back(
-                std::all_of(conditions.begin(), conditions.end(), [&](const condition& each) {
-                    return (each.type == absent_ ? 0 : remaining[each.type]) >= each.count;
-                }));
+            flags.push_back(std::ranges::all_of(conditions, [&](const condition& each) {
+                return (each.type == absent_ ? 0 : remaining[each.type]) >= each.count;
+            }));
         }
         return flags;
     }
@@ -217,8 +211,8 @@ class protocol_rules {
     [[nodiscard]] bool is_possible(const std::vector<std::uint32_t>& remaining) const {
         for (std::size_t type = 0; type < dependencies_.size(); ++type) {
             const auto& [binding, causes] = dependencies_[type];
-            const bool caused = std::any_of(causes.begin(), causes.end(),
-                                            [&](auto cause) { return remaining[cause] > 0; });
+            const bool caused =
+                std::ranges::any_of(causes, [&](auto cause) { return remaining[cause] > 0; });
             if (remaining[type] > 0 && binding && !caused) return false;
         }
         return true;
@@ -273,15 +267,15 @@ class worklist_search {
         if (!is_stopped()) {
             recorder_.attempt([this] {
                 undisturbed_ = trials_.run_one({&base_, {}, wanted::sites});
-                waiting_.push_back(
+                worklist_.push_back(
                     {messages_in(undisturbed_.sites, protocol_.background), {}, {}, {}});
             });
         }
         bool is_cut = is_stopped();
-        for (bool first = true; !waiting_.empty() && !is_cut; first = false) {
-            const waiting_trace next = std::move(waiting_.front());
-            waiting_.pop_front();
-            recorder_.attempt([&] { is_cut = !work_on(next, first); });
+        for (bool first = true; !worklist_.empty() && !is_cut; first = false) {
+            const worklist_entry next = std::move(worklist_.front());
+            worklist_.pop_front();
+            recorder_.attempt([&] { is_cut = !expand(next, first); });
             is_cut = is_cut || recorder_.is_cut_by_stop();
         }
         if (is_cut) recorder_.cut_by_stop();
@@ -290,7 +284,7 @@ class worklist_search {
 
    private:
     /// False: a bound cut it short.
-    bool work_on(const waiting_trace& trace, bool first) {
+    bool expand(const worklist_entry& trace, bool first) {
         std::set<protocol_rules::schedule_class> classes;
         candidate_walk walk(trace, first);
         const protocol_rules rules(protocol_, options_.original_causality, walk.type_numbers());
@@ -315,27 +309,26 @@ class worklist_search {
         return !options_.pruning || flags.empty() || classes.insert(std::move(flags)).second;
     }
 
-    void try_set(const waiting_trace& trace, const decision_set& omissions) {
+    void try_set(const worklist_entry& trace, const decision_set& omissions) {
         const trial_report report =
             omissions.empty() ? undisturbed_ : trials_.run_one({&base_, omissions, wanted::sites});
         recorder_.count(omissions, report);
         if (report.verdict == verdict::violated) {
-            failed_.push_back(detail::kept_trial(omissions, report));
+            failed_.push_back(detail::compact_trial(omissions, report));
         }
         add_work(trace, omissions, messages_in(report.sites, protocol_.background));
         recorder_.report_progress();
     }
 
     /// Queues a trial that has new types, unless a queued trace has the same ones.
-    void add_work(const waiting_trace& parent, const decision_set& omissions,
+    void add_work(const worklist_entry& parent, const decision_set& omissions,
                   std::vector<sent_message> messages) {
-        auto types = in_first_only(types_shown(messages, omissions),
-                                   types_shown(parent.messages, parent.omissions));
-        const bool waits = std::any_of(waiting_.begin(), waiting_.end(),
-                                       [&](const auto& each) { return each.new_types == types; });
+        auto types = difference(traced_types(messages, omissions),
+                                traced_types(parent.messages, parent.omissions));
+        const bool waits = std::ranges::count(worklist_, types, &worklist_entry::new_types) != 0;
         if (types.empty() || waits) return;
-        auto new_messages = in_first_only(omissions_of(messages), omissions_of(parent.messages));
-        waiting_.push_back(
+        auto new_messages = difference(omissions_of(messages), omissions_of(parent.messages));
+        worklist_.push_back(
             {std::move(messages), omissions, std::move(types), std::move(new_messages)});
     }
 
@@ -345,12 +338,7 @@ class worklist_search {
 
     /// Trials are not ordered by size, so minimality is only known at the end.
     certificate finish() {
-        std::stable_sort(failed_.begin(), failed_.end(), [](const auto& left, const auto& right) {
-            return left.decisions.size() < right.decisions.size();
-        });
-        for (const failing_trial& each : failed_) {
-            recorder_.keep_if_minimal(each.decisions, each.report);
-        }
+        recorder_.keep_minimal(failed_);
         const bool by_trials = recorder_.stopped();
         certificate summary = recorder_.finish();
         if (!summary.complete && !by_trials) {
@@ -367,7 +355,7 @@ class worklist_search {
     exhaust_options bounds_;
     detail::recorder recorder_;
     trial_report undisturbed_;
-    std::deque<waiting_trace> waiting_;
+    std::deque<worklist_entry> worklist_;
     std::vector<failing_trial> failed_;
 };
 

@@ -72,8 +72,8 @@ elements difference(const elements& all, const elements& subset) {
 
 /// A word of a schedule that may hold a number: an argument of an element, or the duration of a
 /// wait.
-struct word_place {
-    element where = 0;
+struct word_position {
+    element index = 0;
     std::size_t argument = 0;
 };
 
@@ -87,32 +87,33 @@ auto arguments_of(Schedule& input, element index) -> decltype(&input.deviations[
     return fault != nullptr ? &fault->arguments : nullptr;
 }
 
-std::vector<word_place> word_places(const schedule& input) {
-    std::vector<word_place> places;
+std::vector<word_position> word_positions(const schedule& input) {
+    std::vector<word_position> positions;
     for (element index = 0; index < element_count(input); ++index) {
         const auto* const arguments = arguments_of(input, index);
         const bool is_wait =
             index < input.steps.size() && std::holds_alternative<wait_step>(input.steps[index]);
         const std::size_t count = arguments != nullptr ? arguments->size() : is_wait ? 1 : 0;
         for (std::size_t argument = 0; argument < count; ++argument) {
-            places.push_back({index, argument});
+            positions.push_back({index, argument});
         }
     }
-    return places;
+    return positions;
 }
 
-std::string word_at(const schedule& input, word_place place) {
-    const auto* const arguments = arguments_of(input, place.where);
-    return arguments != nullptr ? (*arguments)[place.argument]
-                                : to_text(std::get<wait_step>(input.steps[place.where]).duration);
+std::string word_at(const schedule& input, word_position position) {
+    const auto* const arguments = arguments_of(input, position.index);
+    return arguments != nullptr
+               ? (*arguments)[position.argument]
+               : to_text(std::get<wait_step>(input.steps[position.index]).duration);
 }
 
 /// The schedule with that word replaced. Requires, for a wait: `word` is a duration.
-schedule with_word(schedule input, word_place place, const std::string& word) {
-    if (auto* const arguments = arguments_of(input, place.where)) {
-        (*arguments)[place.argument] = word;
+schedule with_word(schedule input, word_position position, const std::string& word) {
+    if (auto* const arguments = arguments_of(input, position.index)) {
+        (*arguments)[position.argument] = word;
     } else {
-        std::get<wait_step>(input.steps[place.where]).duration = parse_duration(word).value();
+        std::get<wait_step>(input.steps[position.index]).duration = parse_duration(word).value();
     }
     return input;
 }
@@ -187,7 +188,7 @@ class shrinker {
         : runner_(trials), options_(options), smallest_(failing) {}
 
     shrink_outcome run() {
-        report_ = try_out(smallest_);
+        report_ = run_trial(smallest_);
         tried_.insert(to_text(smallest_));
         if (report_.verdict == verdict::holds || !report_.violation) {
             return {smallest_, report_, trials_, false};
@@ -199,42 +200,36 @@ class shrinker {
                 reduce();
             } while (take_single_step());
         } catch (const interrupted&) {
-            refused_ = true;
+            stopped_ = true;
         }
-        return {smallest_, report_, trials_, !refused_};
+        return {smallest_, report_, trials_, !stopped_};
     }
 
    private:
-    [[nodiscard]] trial_report try_out(const schedule& candidate) {
+    [[nodiscard]] trial_report run_trial(const schedule& candidate) {
         ++trials_;
         return runner_.run_one({&candidate, {}, wanted::sites});
     }
 
     /// Whether the candidate fails in the same way; if so it is now the smallest. False without a
-    /// trial when it was tried before, and when there are no trials left (then refused_ is set).
+    /// trial when it was tried before, and when there are no trials left (then stopped_ is set).
     bool attempt(schedule candidate) {
         auto text = to_text(candidate);
         if (tried_.contains(text)) return false;
         if (trials_ >= options_.trials_max) {
-            refused_ = true;
+            stopped_ = true;
             return false;
         }
-        tried_.insert(std::move(text));
-        return adopt_if_failing(std::move(candidate));
+        tried_.insert(text);
+        trial_report report = run_trial(candidate);
+        if (!has_same_failure(report)) return false;
+        smallest_ = std::move(candidate);
+        report_ = std::move(report);
+        failing_.emplace(std::move(text), report_);
+        return true;
     }
 
-    bool adopt_if_failing(schedule candidate) {
-        trial_report report = try_out(candidate);
-        const bool fails = fails_alike(report);
-        if (fails) {
-            smallest_ = std::move(candidate);
-            report_ = std::move(report);
-            failing_.emplace(to_text(smallest_), report_);
-        }
-        return fails;
-    }
-
-    [[nodiscard]] bool fails_alike(const trial_report& report) const {
+    [[nodiscard]] bool has_same_failure(const trial_report& report) const {
         return report.verdict != verdict::holds && report.violation &&
                same_failure(*report.violation, failure_);
     }
@@ -244,9 +239,10 @@ class shrinker {
             drop_unmet();
             remove(element_kind::fault);
             remove(element_kind::workload);
-            while (!refused_ && (bring_one_forward() || join_waits())) {
+            while (!stopped_ && (move_one_to_foreground() || join_waits())) {
             }
-            weaken();
+            while (!stopped_ && weaken_once()) {
+            }
         } while (take_last_resort());
         shorten();
     }
@@ -270,18 +266,21 @@ class shrinker {
         const auto all = elements_of(base, kind);
         if (all.empty() || attempt(without(base, all))) return;
         auto rest = all;
-        const auto keep = [&](elements subset) {
-            const bool fails = attempt(without(base, difference(all, subset)));
-            if (fails) rest = std::move(subset);
-            return fails;
+        // Tries to keep only one part of `rest`, or all but one.
+        const auto keep_any = [&](std::size_t parts, bool complement) {
+            for (std::size_t part = 0; part < parts && !stopped_; ++part) {
+                elements subset = part_of(rest, part, parts);
+                if (complement) subset = difference(rest, subset);
+                if (!attempt(without(base, difference(all, subset)))) continue;
+                rest = std::move(subset);
+                return true;
+            }
+            return false;
         };
-        for (std::size_t parts = 2; rest.size() > 1 && !refused_;) {
-            if (keep_any(parts,
-                         [&](std::size_t part) { return keep(part_of(rest, part, parts)); })) {
+        for (std::size_t parts = 2; rest.size() > 1 && !stopped_;) {
+            if (keep_any(parts, false)) {
                 parts = 2;
-            } else if (keep_any(parts, [&](std::size_t part) {
-                           return keep(difference(rest, part_of(rest, part, parts)));
-                       })) {
+            } else if (keep_any(parts, true)) {
                 parts = std::max<std::size_t>(parts - 1, 2);
             } else if (parts >= rest.size()) {
                 return;
@@ -291,42 +290,29 @@ class shrinker {
         }
     }
 
-    template <typename Keep>
-    bool keep_any(std::size_t parts, const Keep& keep) {
-        for (std::size_t part = 0; part < parts && !refused_; ++part) {
-            if (keep(part)) return true;
-        }
-        return false;
-    }
-
-    void weaken() {
-        while (!refused_ && weaken_once()) {
-        }
-    }
-
     bool weaken_once() {
         const auto candidates =
             options_.weaken ? options_.weaken(smallest_) : std::vector<schedule>{};
         const auto limit = element_count(smallest_);
-        return std::any_of(candidates.begin(), candidates.end(), [&](const schedule& candidate) {
+        return std::ranges::any_of(candidates, [&](const schedule& candidate) {
             return element_count(candidate) <= limit && attempt(candidate);
         });
     }
 
     void shorten() {
-        for (const auto place : word_places(smallest_)) {
-            shorten_to_least(place);
-            shorten_to_round(place);
-            while (!refused_ && shorten_once(place)) {
+        for (const auto position : word_positions(smallest_)) {
+            shorten_to_minimum(position);
+            shorten_to_round(position);
+            while (!stopped_ && shorten_once(position)) {
             }
         }
     }
 
     /// Tries a smaller number. If it is known to fail and was later rounded up, restores it without
     /// a trial, because the larger number is not minimal.
-    bool attempt_at(word_place place, const std::optional<quantity>& smaller) {
-        if (!smaller || says_less(place, *smaller)) return false;
-        schedule candidate = with_word(smallest_, place, text_of(*smaller));
+    bool attempt_at(word_position position, const std::optional<quantity>& smaller) {
+        if (!smaller || is_ambiguous(position, *smaller)) return false;
+        schedule candidate = with_word(smallest_, position, text_of(*smaller));
         const auto match = failing_.find(to_text(candidate));
         if (match == failing_.end()) return attempt(std::move(candidate));
         smallest_ = std::move(candidate);
@@ -336,42 +322,42 @@ class shrinker {
 
     /// Whether the number would be ambiguous to a reader: 0, or the same as in another command of
     /// that name.
-    [[nodiscard]] bool says_less(word_place place, const quantity& number) const {
-        const auto* const call = place.where < smallest_.steps.size()
-                                     ? std::get_if<command>(&smallest_.steps[place.where])
+    [[nodiscard]] bool is_ambiguous(word_position position, const quantity& number) const {
+        const auto* const call = position.index < smallest_.steps.size()
+                                     ? std::get_if<command>(&smallest_.steps[position.index])
                                      : nullptr;
         if (call == nullptr || number.unit) return false;
         const std::string word = text_of(number);
-        return number.count == 0 ||
-               std::any_of(smallest_.steps.begin(), smallest_.steps.end(), [&](const step& each) {
+        return number.count == 0 || std::ranges::any_of(smallest_.steps, [&](const step& each) {
                    const auto* const other = std::get_if<command>(&each);
                    return other != nullptr && other->name == call->name &&
-                          other->arguments.size() > place.argument &&
-                          other->arguments[place.argument] == word;
+                          other->arguments.size() > position.argument &&
+                          other->arguments[position.argument] == word;
                });
     }
 
-    [[nodiscard]] std::optional<quantity> quantity_at(word_place place) const {
-        return quantity_of(word_at(smallest_, place));
+    [[nodiscard]] std::optional<quantity> quantity_at(word_position position) const {
+        return quantity_of(word_at(smallest_, position));
     }
 
-    void shorten_to_least(word_place place) {
-        auto minimum = quantity_at(place);
+    void shorten_to_minimum(word_position position) {
+        auto minimum = quantity_at(position);
         if (!minimum || minimum->count == 0) return;
         const std::uint64_t current = std::exchange(minimum->count, 0);
-        while (minimum->count < current && says_less(place, *minimum)) ++minimum->count;
-        if (minimum->count < current) attempt_at(place, minimum);
+        while (minimum->count < current && is_ambiguous(position, *minimum)) ++minimum->count;
+        if (minimum->count < current) attempt_at(position, minimum);
     }
 
     /// Tries a few round durations, because failure is often not monotone in the duration.
-    void shorten_to_round(word_place place) {
-        const auto current = parse_duration(word_at(smallest_, place));
+    void shorten_to_round(word_position position) {
+        const auto current = parse_duration(word_at(smallest_, position));
         if (!current) return;
         std::int64_t power = 1;
         while (power <= current->count() / 10) power *= 10;
         const auto try_round = [&](std::int64_t round) {
             return round > 0 && round != current->count() &&
-                   attempt(with_word(smallest_, place, to_text(std::chrono::nanoseconds(round))));
+                   attempt(
+                       with_word(smallest_, position, to_text(std::chrono::nanoseconds(round))));
         };
         for (const std::int64_t unit : {power / 10, power}) {
             for (const int times : {1, 2, 3, 5}) {
@@ -381,32 +367,32 @@ class shrinker {
         if (current->count() % power != 0) (void)try_round((current->count() / power + 1) * power);
     }
 
-    bool shorten_once(word_place place) {
-        const auto current = quantity_at(place);
+    bool shorten_once(word_position position) {
+        const auto current = quantity_at(position);
         if (!current || current->count == 0) return false;
         const auto half = halved(*current);
-        if (attempt_at(place, half)) return true;
-        if (!attempt_at(place, one_less(*current))) return false;
-        bisect(place, half->count);
+        if (attempt_at(position, half)) return true;
+        if (!attempt_at(position, one_less(*current))) return false;
+        bisect(position, half->count);
         return true;
     }
 
     /// Binary search for the smallest failing count above `passing`, assuming monotonicity. The
     /// single steps that follow verify the result.
-    void bisect(word_place place, std::uint64_t passing) {
-        auto middle = *quantity_at(place);
+    void bisect(word_position position, std::uint64_t passing) {
+        auto middle = *quantity_at(position);
         auto failing = middle.count;
-        while (failing > passing && failing - passing > 1 && !refused_) {
+        while (failing > passing && failing - passing > 1 && !stopped_) {
             middle.count = passing + (failing - passing) / 2;
-            (attempt_at(place, middle) ? failing : passing) = middle.count;
+            (attempt_at(position, middle) ? failing : passing) = middle.count;
         }
     }
 
     /// Tries every single step from the smallest schedule. When none keeps the failure and none was
     /// refused, this has proved that the schedule is 1-minimal.
     bool take_single_step() {
-        refused_ = false;
-        return remove_one() || bring_one_forward() || join_waits() || weaken_once() ||
+        stopped_ = false;
+        return remove_one() || move_one_to_foreground() || join_waits() || weaken_once() ||
                shorten_one();
     }
 
@@ -414,9 +400,9 @@ class shrinker {
     /// per element count, before shorter durations narrow the window for the failure.
     bool take_last_resort() {
         constexpr std::size_t batch = 64;
-        if (!options_.last_resort || refused_ || element_count(smallest_) >= resorted_at_)
+        if (!options_.last_resort || stopped_ || element_count(smallest_) >= last_resort_size_)
             return false;
-        resorted_at_ = element_count(smallest_);
+        last_resort_size_ = element_count(smallest_);
         const std::vector<schedule> all = options_.last_resort(smallest_);
         for (std::size_t start = 0; start < all.size(); start += batch) {
             const auto subset = std::span(all).subspan(start, std::min(batch, all.size() - start));
@@ -426,7 +412,7 @@ class shrinker {
             for (const schedule& each : subset) requests.push_back({&each, {}, wanted::sites});
             const schedule* match = nullptr;
             runner_.run(requests, [&](std::size_t index, const trial_report& report) {
-                if (match != nullptr || !fails_alike(report)) return;
+                if (match != nullptr || !has_same_failure(report)) return;
                 match = &subset[index];
                 report_ = report;
             });
@@ -438,8 +424,8 @@ class shrinker {
     }
 
     /// Tries to move one background command to the foreground.
-    bool bring_one_forward() {
-        for (std::size_t index = 0; index < smallest_.steps.size() && !refused_; ++index) {
+    bool move_one_to_foreground() {
+        for (std::size_t index = 0; index < smallest_.steps.size() && !stopped_; ++index) {
             auto candidate = smallest_;
             auto* const call = std::get_if<command>(&candidate.steps[index]);
             if (call == nullptr || !std::exchange(call->background, false)) continue;
@@ -450,7 +436,7 @@ class shrinker {
 
     /// Tries to merge two adjacent waits.
     bool join_waits() {
-        for (std::size_t index = 1; index < smallest_.steps.size() && !refused_; ++index) {
+        for (std::size_t index = 1; index < smallest_.steps.size() && !stopped_; ++index) {
             const auto* const first = std::get_if<wait_step>(&smallest_.steps[index - 1]);
             const auto* const second = std::get_if<wait_step>(&smallest_.steps[index]);
             if (first == nullptr || second == nullptr) continue;
@@ -462,17 +448,17 @@ class shrinker {
     }
 
     bool remove_one() {
-        for (element index = 0; index < element_count(smallest_) && !refused_; ++index) {
+        for (element index = 0; index < element_count(smallest_) && !stopped_; ++index) {
             if (attempt(without(smallest_, {index}))) return true;
         }
         return false;
     }
 
     bool shorten_one() {
-        for (const auto place : word_places(smallest_)) {
-            const auto current = quantity_at(place);
-            if (current &&
-                (attempt_at(place, halved(*current)) || attempt_at(place, one_less(*current)))) {
+        for (const auto position : word_positions(smallest_)) {
+            const auto current = quantity_at(position);
+            if (current && (attempt_at(position, halved(*current)) ||
+                            attempt_at(position, one_less(*current)))) {
                 return true;
             }
         }
@@ -487,8 +473,8 @@ class shrinker {
     std::set<std::string> tried_;
     std::map<std::string, trial_report> failing_;  // subset of tried_
     std::size_t trials_ = 0;
-    std::size_t resorted_at_ = SIZE_MAX;  // elements
-    bool refused_ = false;
+    std::size_t last_resort_size_ = SIZE_MAX;  // elements
+    bool stopped_ = false;
 };
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace detail {
 namespace {
 
 /// The words of one fault, without ordinals and durations; nodes still under their own names.
-using bare_fault = std::vector<std::string>;
+using fault_words = std::vector<std::string>;
 
 /// The number of orders of similar faults to compare before breaking ties by input order.
 constexpr std::size_t orders_max = 1'000;
@@ -25,68 +25,50 @@ constexpr std::size_t orders_max = 1'000;
 /// Above this count, faults are lettered in input order. No shrunk schedule is that large.
 constexpr std::size_t ordered_faults_max = 64;
 
-void append_words(bare_fault& fault, const std::vector<std::string>& words) {
+void append_words(fault_words& fault, const std::vector<std::string>& words) {
     for (const auto& word : words) {
-        if (!ordinal_of(word) && !parse_duration(word)) {
-            fault.push_back(word);
-        }
+        if (!ordinal_of(word) && !parse_duration(word)) fault.push_back(word);
     }
-}
-
-std::vector<std::string> words_of_label(std::string_view label) {
-    std::vector<std::string> words;
-    for (auto word = take_word(label); !word.empty(); word = take_word(label)) {
-        words.emplace_back(word);
-    }
-    return words;
 }
 
 /// a, b, ..., z, aa, ab, ...
-std::string letters_of(std::size_t index) {
+std::string alias_of(std::size_t index) {
     std::string letters(1, static_cast<char>('a' + index % 26));
-    return index < 26 ? letters : letters_of(index / 26 - 1) + letters;
+    return index < 26 ? letters : alias_of(index / 26 - 1) + letters;
 }
 
-bool has_groups(const bare_fault& fault) {
+bool has_groups(const fault_words& fault) {
     return std::find(fault.begin(), fault.end(), "{") != fault.end();
 }
 
 /// Assigns letters to nodes.
-class lettering {
+class node_aliases {
    public:
-    [[nodiscard]] std::string line_of(const bare_fault& fault) const {
-        auto copy = *this;
-        return copy.add(fault);
-    }
-
     /// The line of a fault; its new nodes get the next letters.
-    std::string add(const bare_fault& fault) {
-        std::string line;
-        for (const auto& word : arranged(fault)) {
-            line.append(line.empty() ? "" : " ").append(lettered_word(word));
-        }
-        return line;
+    std::string add(const fault_words& fault) {
+        return joined_names(
+            arranged(fault), [this](const auto& word) { return anonymize(word); }, " ");
     }
 
    private:
     /// Sorts the nodes within braces and the groups of a partition, whose order is irrelevant.
-    [[nodiscard]] bare_fault arranged(const bare_fault& fault) const {
+    [[nodiscard]] fault_words arranged(const fault_words& fault) const {
         if (!has_groups(fault)) return fault;
         const auto first = std::find(fault.begin(), fault.end(), "{");
         std::vector<std::vector<std::string>> groups;
-        bare_fault suffix;  // what follows them
+        fault_words suffix;  // what follows them
         for (auto word = first; word != fault.end(); ++word) {
             if (*word == "{") {
                 groups.emplace_back();
-            } else if (names_node(*word)) {
+            } else if (is_node_name(*word)) {
                 groups.back().push_back(*word);
             } else if (*word != "}") {
                 suffix.push_back(*word);
             }
         }
         const auto place_of = [&](const std::string& node) {
-            const auto match = letters_.find(node);
-            return std::pair(match == letters_.end() ? "~" : match->second, node);
+            const auto match = aliases_.find(node);
+            return std::pair(match == aliases_.end() ? "~" : match->second, node);
         };
         const auto comes_first = [&](const std::string& one, const std::string& other) {
             return place_of(one) < place_of(other);
@@ -99,7 +81,7 @@ class lettering {
                                                     other.end(), comes_first);
             });
         }
-        bare_fault words(fault.begin(), first);
+        fault_words words(fault.begin(), first);
         for (const auto& each : groups) {
             words.emplace_back("{");
             words.insert(words.end(), each.begin(), each.end());
@@ -109,20 +91,19 @@ class lettering {
         return words;
     }
 
-    std::string lettered_word(const std::string& word) {
-        if (names_node(word)) {
-            return letters_.try_emplace(word, letters_of(letters_.size())).first->second;
-        }
-        return word == "{" || word == "}" ? word : written(word);
+    std::string anonymize(const std::string& word) {
+        if (is_node_name(word))
+            return aliases_.try_emplace(word, alias_of(aliases_.size())).first->second;
+        return word == "{" || word == "}" ? word : quote_if_needed(word);
     }
 
-    std::map<std::string, std::string> letters_;
+    std::map<std::string, std::string> aliases_;
 };
 
 /// Tries every order of faults that minimises each next line, and keeps the smallest result.
-class ordering {
+class order_search {
    public:
-    std::vector<std::string> run(std::vector<bare_fault> faults) {
+    std::vector<std::string> run(std::vector<fault_words> faults) {
         extend({}, {}, std::move(faults));
         return std::move(*best_);
     }
@@ -130,48 +111,34 @@ class ordering {
    private:
     using lines = std::vector<std::string>;
 
-    void extend(const lettering& letters, lines prefix, std::vector<bare_fault> rest) {
+    void extend(const node_aliases& letters, lines prefix, std::vector<fault_words> rest) {
         if (rest.empty()) {
-            finish(std::move(prefix));
+            ++orders_;
+            std::sort(prefix.begin(), prefix.end());
+            if (!best_ || prefix < *best_) best_ = std::move(prefix);
             return;
         }
         // Groups come last, because only the other faults distinguish their nodes.
-        const bool only_groups = std::all_of(rest.begin(), rest.end(), has_groups);
-        const auto next = lines_of(letters, rest);
+        const bool only_groups = std::ranges::all_of(rest, has_groups);
+        lines next;
         std::optional<std::string> minimum;
         for (std::size_t index = 0; index < rest.size(); ++index) {
+            next.push_back(node_aliases(letters).add(rest[index]));
             if (has_groups(rest[index]) != only_groups) continue;
             if (!minimum || next[index] < *minimum) minimum = next[index];
         }
         for (std::size_t index = 0; index < rest.size() && orders_ < orders_max; ++index) {
             const auto end = rest.begin() + static_cast<std::ptrdiff_t>(index);
             const bool is_repetition = std::find(rest.begin(), end, rest[index]) != end;
-            if (next[index] == *minimum && !is_repetition) {
-                take(letters, prefix, rest, index);
-            }
+            if (next[index] == *minimum && !is_repetition) take(letters, prefix, rest, index);
         }
     }
 
-    void take(lettering letters, lines prefix, std::vector<bare_fault> rest, std::size_t index) {
+    void take(node_aliases letters, lines prefix, std::vector<fault_words> rest,
+              std::size_t index) {
         prefix.push_back(letters.add(rest[index]));
         rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(index));
         extend(letters, std::move(prefix), std::move(rest));
-    }
-
-    static lines lines_of(const lettering& letters, const std::vector<bare_fault>& faults) {
-        lines all;
-        for (const auto& fault : faults) {
-            all.push_back(letters.line_of(fault));
-        }
-        return all;
-    }
-
-    void finish(lines prefix) {
-        ++orders_;
-        std::sort(prefix.begin(), prefix.end());
-        if (!best_ || prefix < *best_) {
-            best_ = std::move(prefix);
-        }
     }
 
     std::size_t orders_ = 0;
@@ -179,17 +146,17 @@ class ordering {
 };
 
 /// The deviations and fault steps of a schedule, in canonical order.
-std::vector<bare_fault> bare_faults(const schedule& input) {
-    std::vector<bare_fault> faults;
+std::vector<fault_words> faults_of(const schedule& input) {
+    std::vector<fault_words> faults;
     for (const auto& each : canonical(input).deviations) {
-        bare_fault fault{each.action};
-        append_words(fault, words_of_label(each.site.text()));
+        fault_words fault{each.action};
+        append_words(fault, label_words(each.site.text()));
         append_words(fault, each.arguments);
         faults.push_back(std::move(fault));
     }
     for (const auto& each : input.steps) {
         if (const auto* const entry = std::get_if<fault_step>(&each)) {
-            bare_fault fault{"fault", entry->name};
+            fault_words fault{"fault", entry->name};
             append_words(fault, entry->arguments);
             faults.push_back(std::move(fault));
         }
@@ -200,16 +167,12 @@ std::vector<bare_fault> bare_faults(const schedule& input) {
 /// Returns the faults as sorted lines with nodes replaced by a, b, ... in order of first
 /// appearance. Faults are ordered to minimise each next line, so schedules that differ only in node
 /// names give equal lines. All ties are tried, up to orders_max orders.
-std::vector<std::string> lettered(const std::vector<bare_fault>& faults) {
-    if (faults.size() <= ordered_faults_max) {
-        return ordering().run(faults);
-    }
-    lettering letters;
+std::vector<std::string> anonymized_lines(const std::vector<fault_words>& faults) {
+    if (faults.size() <= ordered_faults_max) return order_search().run(faults);
+    node_aliases letters;
     std::vector<std::string> lines;
     lines.reserve(faults.size());
-    for (const auto& fault : faults) {
-        lines.push_back(letters.add(fault));
-    }
+    for (const auto& fault : faults) lines.push_back(letters.add(fault));
     std::sort(lines.begin(), lines.end());
     return lines;
 }
@@ -218,7 +181,7 @@ std::vector<std::string> lettered(const std::vector<bare_fault>& faults) {
 }  // namespace detail
 
 std::string skeleton(const schedule& input) {
-    return joined(detail::lettered(detail::bare_faults(input)), "; ");
+    return joined(detail::anonymized_lines(detail::faults_of(input)), "; ");
 }
 
 std::string signature_of(const schedule& input, const violation& failure) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <partita/text/result.hpp>
 
@@ -14,9 +15,10 @@ namespace partita::detail {
 
 /// Takes the next word off the front of `rest`; empty when there is none.
 [[nodiscard]] std::string_view take_word(std::string_view& rest);
+[[nodiscard]] std::vector<std::string> label_words(std::string_view label);
 
 /// Whether a word names a node: n1, n2, ...
-[[nodiscard]] bool names_node(std::string_view word);
+[[nodiscard]] bool is_node_name(std::string_view word);
 
 /// The number of an ordinal word: `#` and 1 to 2^64 - 1, without leading zeros.
 [[nodiscard]] std::optional<std::uint64_t> ordinal_of(std::string_view word);

@@ -1,7 +1,10 @@
-#include <optional>
+#include <algorithm>
+#include <span>
+#include <utility>
 
 #include <partita/schedules/codec.hpp>
 
+#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
@@ -28,16 +31,14 @@ constexpr std::string_view background_mark = "&";
 bool is_reserved(std::string_view first_word) {
     return first_word == "partita" || first_word == "app" || first_word == "wait" ||
            first_word == "await" || first_word == "check" || first_word == "fault" ||
-           first_word == arrow || names_node(first_word);
+           first_word == arrow || is_node_name(first_word);
 }
 
 /// Whether the braces among the words pair up from left to right; only then are they written bare.
-bool braces_pair(const std::vector<std::string>& words) {
+bool braces_balanced(const std::vector<std::string>& words) {
     std::size_t depth = 0;
     for (const auto& word : words) {
-        if (word == "}" && depth == 0) {
-            return false;
-        }
+        if (word == "}" && depth == 0) return false;
         depth += word == "{" ? 1U : 0U;
         depth -= word == "}" ? 1U : 0U;
     }
@@ -51,30 +52,30 @@ struct bare_words {
 };
 
 void append_arguments(std::string& line, const std::vector<std::string>& words, bare_words bare) {
-    const bool paired = braces_pair(words);
+    const bool paired = braces_balanced(words);
     for (const auto& word : words) {
         const bool brace = paired && (word == "{" || word == "}");
         const bool ordinal = bare.ordinals && ordinal_of(word);
         line += ' ';
         const bool is_special =
             (!bare.arrows && (word == arrow || word == at_event)) || word == background_mark;
-        line += brace || ordinal ? word : is_special ? in_quotes(word) : written(word);
+        line += brace || ordinal ? word : is_special ? in_quotes(word) : quote_if_needed(word);
     }
 }
 
 /// Formats the first word of a line, quoting it if it is reserved.
-std::string written_first(std::string_view name) {
+std::string quote_first_word(std::string_view name) {
     const bool needs_quotes = is_reserved(name) || name.starts_with('@');
-    return needs_quotes ? in_quotes(name) : written(name);
+    return needs_quotes ? in_quotes(name) : quote_if_needed(name);
 }
 
 std::string line_of(const command& input) {
     std::string line;
     if (input.node.empty()) {
-        line = written_first(input.name);
+        line = quote_first_word(input.name);
     } else {
-        const auto node = written(input.node);
-        line = (names_node(input.node) ? node : '@' + node) + ' ' + written(input.name);
+        const auto node = quote_if_needed(input.node);
+        line = (is_node_name(input.node) ? node : '@' + node) + ' ' + quote_if_needed(input.name);
     }
     append_arguments(line, input.arguments, {.arrows = !input.node.empty()});
     if (input.background) line.append(" ").append(background_mark);
@@ -82,24 +83,23 @@ std::string line_of(const command& input) {
 }
 
 std::string line_of(const fault_step& input) {
-    auto line = "fault " + written(input.name);
+    auto line = "fault " + quote_if_needed(input.name);
     append_arguments(line, input.arguments, {});
     return line;
 }
 
 std::string line_of(const wait_step& input) { return "wait " + partita::to_text(input.duration); }
 std::string line_of(const await_step&) { return "await"; }
-std::string line_of(const check_step& input) { return "check " + written(input.property); }
+std::string line_of(const check_step& input) { return "check " + quote_if_needed(input.property); }
 
 /// Only the first `=` is a separator, so a bare value may contain `=` but a key may not.
 std::string line_of(const application_reference& input) {
-    const auto written_before_equals = [](const std::string& word) {
-        return word.find('=') == std::string::npos ? written(word) : in_quotes(word);
+    const auto quote_key = [](const std::string& word) {
+        return word.find('=') == std::string::npos ? quote_if_needed(word) : in_quotes(word);
     };
-    auto line = "app " + written_before_equals(input.name);
-    for (const auto& [key, value] : input.parameters) {
-        line += ' ' + written_before_equals(key) + '=' + written(value);
-    }
+    auto line = "app " + quote_key(input.name);
+    for (const auto& [key, value] : input.parameters)
+        line += ' ' + quote_key(key) + '=' + quote_if_needed(value);
     return line;
 }
 
@@ -109,336 +109,212 @@ bool is_bare(const word& token, std::string_view text) {
     return token.kind == word_kind::bare && token.text == text;
 }
 
-/// Reads a text line by line. Every read_ function takes the words of one line, adds to the
-/// schedule and returns true, or notes the first error and returns false.
+bool is_node(const word& token) {
+    return token.kind == word_kind::node ||
+           (token.kind == word_kind::bare && is_node_name(token.text));
+}
+
+[[noreturn]] void refuse(const word& token, const std::string& message) {
+    throw syntax_error{token.column, message};
+}
+[[noreturn]] void refuse_word(const word& token, const std::string& expectation) {
+    refuse(token, "expected " + expectation + ", found " + shown(token.text));
+}
+
+/// A name must be a bare or quoted word, not an ordinal or a brace.
+std::string read_name(const word& token, const std::string& expectation) {
+    if (token.kind != word_kind::bare && token.kind != word_kind::quoted)
+        refuse_word(token, expectation);
+    return token.text;
+}
+
+using token_list = std::span<const word>;
+
+std::vector<std::string> texts_of(token_list tokens) {
+    std::vector<std::string> texts;
+    texts.reserve(tokens.size());
+    for (const word& each : tokens) texts.push_back(each.text);
+    return texts;
+}
+
+void check_braces(token_list tokens) {
+    std::vector<const word*> open;
+    for (const word& each : tokens) {
+        if (each.kind == word_kind::open_brace) open.push_back(&each);
+        if (each.kind != word_kind::close_brace) continue;
+        if (open.empty()) refuse(each, "unmatched } (quote it to use it as a word)");
+        open.pop_back();
+    }
+    if (!open.empty())
+        refuse(*open.back(), "unmatched { on this line (quote it to use it as a word)");
+}
+
+void check_version_line(token_list tokens) {
+    if (tokens.size() != 3 || tokens[1].text != "schedule")
+        refuse(tokens[0], "expected `partita schedule " + std::to_string(schedule_version) + '`');
+    const std::string& text = tokens[2].text;
+    if (!std::ranges::all_of(text, is_digit) || text.find_first_not_of('0') == std::string::npos)
+        refuse_word(tokens[2], "a version number from 1");
+    if (!parse_number<int>(text, 1, schedule_version))
+        throw syntax_error{tokens[2].column, newer_version_message(text), error_code::unsupported};
+}
+
+/// Reads a text line by line. Every read_ function takes the words of one line, and may throw
+/// syntax_error.
 class text_parser {
    public:
-    text_parser(std::string_view text, std::string_view source, const parse_bounds& bounds)
-        : rest_(text), place_{source, 0}, bounds_(bounds) {}
+    explicit text_parser(const parse_bounds& bounds) : bounds_(bounds) {}
 
-    result<located_schedule> read() {
-        if (rest_.size() > bounds_.bytes_max) {
-            return fail_at({place_.source, 1}, 1,
-                           "more than " + std::to_string(bounds_.bytes_max) + " bytes");
+    [[nodiscard]] std::size_t line() const { return line_; }
+
+    located_schedule parse(std::string_view text) {
+        if (text.size() > bounds_.bytes_max)
+            throw syntax_error{1, "more than " + std::to_string(bounds_.bytes_max) + " bytes"};
+        for (text = without_mark(text); !text.empty(); ++line_) {
+            std::string_view content = text.substr(0, text.find('\n'));
+            text.remove_prefix(std::min(content.size() + 1, text.size()));
+            if (content.ends_with('\r')) content.remove_suffix(1);
+            line_end_.column = content.size() + 1;
+            read_line(tokenize(content, bounds_.words_max));
         }
-        rest_ = without_mark(rest_);
-        while (!rest_.empty()) {
-            if (!read_line(take_line())) {
-                return tl::unexpected(*error_);
-            }
-        }
-        if (output_.app_line == 0) {
-            ++place_.line;
-            refuse(1, "expected `app NAME`, found the end of the text");
-            return tl::unexpected(*error_);
-        }
+        if (output_.app_line == 0)
+            throw syntax_error{1, "expected `app NAME`, found the end of the text"};
         return std::move(output_);
     }
 
    private:
-    using words = std::vector<word>;
-
-    bool refuse(std::size_t column, const std::string& message,
-                error_code code = error_code::bad_input) {
-        error_ = fail_at(place_, column, message, code).value();
-        return false;
+    void read_line(token_list tokens) {
+        if (tokens.empty()) return;
+        check_braces(tokens);
+        const bool version_allowed = std::exchange(version_allowed_, false);
+        if (is_bare(tokens[0], "partita")) {
+            if (!version_allowed)
+                refuse(tokens[0], "the version line must come first and appear only once");
+            return check_version_line(tokens);
+        }
+        if (is_bare(tokens[0], "app")) return read_app(tokens);
+        if (output_.app_line == 0) refuse_word(tokens[0], "`app NAME` before all other lines");
+        const auto ordinal = std::ranges::find(tokens, word_kind::ordinal, &word::kind);
+        if (ordinal == tokens.end()) {
+            output_.schedule.steps.push_back(read_step(tokens));
+            output_.step_lines.push_back(line_);
+        } else {
+            const auto index = static_cast<std::size_t>(ordinal - tokens.begin());
+            output_.schedule.deviations.push_back(read_deviation(tokens, index));
+            output_.deviation_lines.push_back(line_);
+        }
     }
 
-    std::string_view take_line() {
-        ++place_.line;
-        const auto end = rest_.find('\n');
-        auto line = rest_.substr(0, end);
-        rest_.remove_prefix(end == std::string_view::npos ? rest_.size() : end + 1);
-        if (line.ends_with('\r')) {
-            line.remove_suffix(1);
+    void read_app(token_list tokens) {
+        if (output_.app_line != 0)
+            refuse(tokens[0],
+                   "a second `app` line; the first is line " + std::to_string(output_.app_line));
+        if (tokens.size() < 2) refuse(line_end_, "expected the name of an application after `app`");
+        if (tokens[1].kind == word_kind::bare && tokens[1].text.find('=') != std::string::npos)
+            refuse(tokens[1], "expected the name of an application before the parameter " +
+                                  shown(tokens[1].text));
+        output_.app_line = line_;
+        application_reference& application = output_.schedule.application;
+        application.name = read_name(tokens[1], "the name of an application");
+        for (std::size_t index = 2; index < tokens.size(); index += 2) {
+            const word& key = tokens[index];
+            if (!application.parameters.emplace(key.text, tokens[index + 1].text).second)
+                refuse(key, "the parameter " + shown(key.text) + " is given twice");
         }
-        return line;
     }
 
-    bool read_line(std::string_view line) {
-        const auto tokens = words_of(line, place_, bounds_.words_max);
-        if (!tokens) {
-            error_ = tokens.error();
-            return false;
+    [[nodiscard]] step read_step(token_list tokens) const {
+        const auto require_size = [&](std::size_t size, const char* message) {
+            if (tokens.size() < size) refuse(line_end_, message);
+            if (tokens.size() > size) refuse(tokens[size], message);
+        };
+        if (output_.schedule.steps.size() == bounds_.steps_max)
+            refuse(tokens[0], "more than " + std::to_string(bounds_.steps_max) + " steps");
+        if (is_bare(tokens[0], "wait")) {
+            require_size(2, "expected `wait` and one duration such as 1500ms");
+            const auto duration = parse_duration(tokens[1].text);
+            if (!duration) refuse(tokens[1], duration.error().message);
+            return wait_step{*duration};
         }
-        end_column_ = line.size() + 1;
-        if (tokens->empty()) {
-            return true;
+        if (is_bare(tokens[0], "await")) {
+            require_size(1, "expected nothing after `await`");
+            return await_step{};
         }
-        if (!check_braces(*tokens) || !read_directive(*tokens)) {
-            return false;
+        if (is_bare(tokens[0], "check")) {
+            require_size(2, "expected `check` and the name of one property");
+            return check_step{read_name(tokens[1], "the name of a property")};
         }
-        output_.step_lines.resize(output_.schedule.steps.size(), place_.line);
-        output_.deviation_lines.resize(output_.schedule.deviations.size(), place_.line);
-        return true;
+        if (is_bare(tokens[0], "fault")) {
+            if (tokens.size() < 2) refuse(line_end_, "expected the name of a fault after `fault`");
+            return fault_step{read_name(tokens[1], "the name of a fault"),
+                              texts_of(tokens.subspan(2))};
+        }
+        return read_command(tokens);
     }
 
-    bool check_braces(const words& tokens) {
-        std::vector<std::size_t> open;
-        for (const auto& each : tokens) {
-            if (each.kind == word_kind::open_brace) {
-                open.push_back(each.column);
-            } else if (each.kind == word_kind::close_brace) {
-                if (open.empty()) {
-                    return refuse(each.column,
-                                  "a } that no { opens (as a plain word it must be quoted)");
-                }
-                open.pop_back();
-            }
+    [[nodiscard]] command read_command(token_list tokens) const {
+        command output;
+        const bool has_node = is_node(tokens[0]);
+        if (has_node) {
+            output.node = tokens[0].text;
+            tokens = tokens.subspan(1);
+            if (tokens.empty())
+                refuse(line_end_, "expected a command after the node " + shown(output.node));
         }
-        return open.empty() ||
-               refuse(open.back(),
-                      "a { that no } closes on this line (as a plain word it must be quoted)");
-    }
-
-    bool read_directive(const words& tokens) {
-        const auto& first = tokens[0];
-        if (is_bare(first, "partita")) {
-            return read_version(tokens);
-        }
-        version_allowed_ = false;
-        if (is_bare(first, "app")) {
-            return read_app(tokens);
-        }
-        if (output_.app_line == 0) {
-            return refuse(first.column,
-                          "expected `app NAME` before all other lines, found " + shown(first.text));
-        }
-        return read_step_or_deviation(tokens);
-    }
-
-    bool read_step_or_deviation(const words& tokens) {
-        const bool is_wait = is_bare(tokens[0], "wait");
-        const bool is_fault = is_bare(tokens[0], "fault");
-        for (std::size_t index = 0; index < tokens.size(); ++index) {
-            if (tokens[index].kind != word_kind::ordinal) {
-                continue;
-            }
-            return is_wait || is_fault ? refuse_ordinal(tokens[index])
-                                       : read_deviation(tokens, index);
-        }
-        if (output_.schedule.steps.size() == bounds_.steps_max) {
-            return refuse(tokens[0].column,
-                          "more than " + std::to_string(bounds_.steps_max) + " steps");
-        }
-        return is_wait                       ? read_wait(tokens)
-               : is_fault                    ? read_fault(tokens)
-               : is_bare(tokens[0], "await") ? read_await(tokens)
-               : is_bare(tokens[0], "check") ? read_check(tokens)
-                                             : read_command(tokens);
-    }
-
-    bool refuse_ordinal(const word& ordinal) {
-        return refuse(ordinal.column, "only a deviation has an ordinal; write \"" + ordinal.text +
-                                          "\" in quotes, or a blank after # for a comment");
-    }
-
-    bool read_version(const words& tokens) {
-        if (!version_allowed_) {
-            return refuse(tokens[0].column,
-                          "expected the version line before all others, and once");
-        }
-        version_allowed_ = false;
-        if (tokens.size() != 3 || tokens[1].text != "schedule") {
-            return refuse(tokens[0].column,
-                          "expected `partita schedule " + std::to_string(schedule_version) + '`');
-        }
-        return check_version(tokens[2]);
-    }
-
-    bool check_version(const word& token) {
-        const auto& text = token.text;
-        if (text.find_first_not_of("0123456789") != std::string::npos ||
-            text.find_first_not_of('0') == std::string::npos) {
-            return refuse(token.column, "expected a version number from 1, found " + shown(text));
-        }
-        if (!parse_number<int>(text, 1, schedule_version)) {
-            return refuse(token.column,
-                          "version " + text.substr(0, 20) + " is newer than " +
-                              std::to_string(schedule_version) +
-                              ", the newest that this build reads",
-                          error_code::unsupported);
-        }
-        return true;
-    }
-
-    bool read_app(const words& tokens) {
-        if (output_.app_line != 0) {
-            return refuse(tokens[0].column, "a second `app` line; the first is line " +
-                                                std::to_string(output_.app_line));
-        }
-        if (tokens.size() < 2) {
-            return refuse(end_column_, "expected the name of an application after `app`");
-        }
-        if (tokens[1].kind == word_kind::bare && tokens[1].text.find('=') != std::string::npos) {
-            return refuse(tokens[1].column,
-                          "expected the name of an application before the parameter " +
-                              shown(tokens[1].text));
-        }
-        if (!check_name(tokens[1], "the name of an application")) {
-            return false;
-        }
-        output_.app_line = place_.line;
-        output_.schedule.application.name = tokens[1].text;
-        return read_parameters(tokens);
-    }
-
-    bool read_parameters(const words& tokens) {
-        for (std::size_t index = 2; index < tokens.size(); index += 3) {
-            const auto& key = tokens[index];
-            const auto& value = tokens[index + 2];  // after the `=`
-            if (!output_.schedule.application.parameters.emplace(key.text, value.text).second) {
-                return refuse(key.column, "the parameter " + shown(key.text) + " is given twice");
-            }
-        }
-        return true;
-    }
-
-    /// A name must be a bare or quoted word, not an ordinal or a brace.
-    bool check_name(const word& token, const std::string& expectation) {
-        return token.kind == word_kind::bare || token.kind == word_kind::quoted ||
-               refuse(token.column, "expected " + expectation + ", found " + shown(token.text));
-    }
-
-    bool read_wait(const words& tokens) {
-        if (tokens.size() != 2) {
-            const auto column = tokens.size() < 2 ? end_column_ : tokens[2].column;
-            return refuse(column, "expected `wait` and one duration such as 1500ms");
-        }
-        const auto duration = parse_duration(tokens[1].text);
-        if (!duration) {
-            return refuse(tokens[1].column, duration.error().message);
-        }
-        output_.schedule.steps.emplace_back(wait_step{*duration});
-        return true;
-    }
-
-    bool read_await(const words& tokens) {
-        if (tokens.size() != 1) {
-            return refuse(tokens[1].column, "expected nothing after `await`");
-        }
-        output_.schedule.steps.emplace_back(await_step{});
-        return true;
-    }
-
-    bool read_check(const words& tokens) {
-        if (tokens.size() != 2) {
-            const auto column = tokens.size() < 2 ? end_column_ : tokens[2].column;
-            return refuse(column, "expected `check` and the name of one property");
-        }
-        if (!check_name(tokens[1], "the name of a property")) {
-            return false;
-        }
-        output_.schedule.steps.emplace_back(check_step{tokens[1].text});
-        return true;
-    }
-
-    bool read_fault(const words& tokens) {
-        if (tokens.size() < 2) {
-            return refuse(end_column_, "expected the name of a fault after `fault`");
-        }
-        if (!check_name(tokens[1], "the name of a fault")) {
-            return false;
-        }
-        output_.schedule.steps.emplace_back(
-            fault_step{tokens[1].text, texts(tokens, 2, tokens.size())});
-        return true;
-    }
-
-    bool read_command(const words& tokens) {
-        const auto& first = tokens[0];
-        const bool has_node = first.kind == word_kind::node ||
-                              (first.kind == word_kind::bare && names_node(first.text));
-        if (has_node && tokens.size() < 2) {
-            return refuse(end_column_, "expected a command after the node " + shown(first.text));
-        }
-        if (!check_name(tokens[has_node ? 1 : 0], "a command") ||
-            (!has_node && !check_arrows(tokens))) {
-            return false;
-        }
-        const auto node = has_node ? first.text : std::string{};
-        const std::size_t name = has_node ? 1 : 0;
-        const bool background = tokens.size() > name + 1 && is_bare(tokens.back(), background_mark);
-        const std::size_t end = tokens.size() - (background ? 1 : 0);
-        output_.schedule.steps.emplace_back(
-            command{node, tokens[name].text, texts(tokens, name + 1, end), background});
-        return true;
+        output.name = read_name(tokens[0], "a command");
+        if (!has_node) check_arrows(tokens);
+        output.arguments = texts_of(tokens.subspan(1));
+        output.background = tokens.size() > 1 && is_bare(tokens.back(), background_mark);
+        if (output.background) output.arguments.pop_back();
+        return output;
     }
 
     /// An arrow in a line without a node, or `crash n1 at`, almost always means a deviation with a
     /// missing ordinal.
-    bool check_arrows(const words& tokens) {
+    void check_arrows(token_list tokens) const {
         const bool at_node =
-            tokens.size() > 2 && names_node(tokens[1].text) && is_bare(tokens[2], at_event);
-        for (const auto& each : tokens) {
-            if (is_bare(each, arrow) || (at_node && is_bare(each, at_event))) {
-                return refuse(end_column_,
-                              "expected an ordinal such as #1 after the site (in a command " +
-                                  each.text + " must be quoted)");
-            }
+            tokens.size() > 2 && is_node_name(tokens[1].text) && is_bare(tokens[2], at_event);
+        for (const word& each : tokens) {
+            if (is_bare(each, arrow) || (at_node && is_bare(each, at_event)))
+                refuse(line_end_, "expected an ordinal such as #1 after the site (in a command " +
+                                      each.text + " must be quoted)");
         }
-        return true;
     }
 
-    bool read_deviation(const words& tokens, std::size_t ordinal) {
-        if (output_.schedule.deviations.size() == bounds_.deviations_max) {
-            return refuse(tokens[0].column,
-                          "more than " + std::to_string(bounds_.deviations_max) + " deviations");
-        }
-        if (!check_action(tokens[0])) {
-            return false;
-        }
-        std::string site;
-        for (std::size_t index = 1; index <= ordinal; ++index) {
-            if (!append_site_word(site, tokens[index])) {
-                return false;
-            }
-        }
-        output_.schedule.deviations.push_back(
-            {tokens[0].text, site_label(site), texts(tokens, ordinal + 1, tokens.size())});
-        return true;
+    [[nodiscard]] deviation read_deviation(token_list tokens, std::size_t ordinal) const {
+        if (is_bare(tokens[0], "wait") || is_bare(tokens[0], "fault"))
+            refuse(tokens[ordinal], "only a deviation has an ordinal; write \"" +
+                                        tokens[ordinal].text +
+                                        "\" in quotes, or a blank after # for a comment");
+        if (output_.schedule.deviations.size() == bounds_.deviations_max)
+            refuse(tokens[0],
+                   "more than " + std::to_string(bounds_.deviations_max) + " deviations");
+        if (is_node(tokens[0]) || ordinal == 0)
+            refuse(tokens[0], "expected an action such as omit before the site, found " +
+                                  shown(tokens[0].text) + " (in a command #1 must be quoted)");
+        std::string action = read_name(tokens[0], "an action such as omit");
+        const token_list site = tokens.subspan(1, ordinal);
+        for (const word& each : site)
+            if (each.text.empty() || std::ranges::any_of(each.text, is_blank))
+                refuse_word(each, "a non-empty site word without blanks");
+        return {std::move(action), site_label(joined_names(site, &word::text, " ")),
+                texts_of(tokens.subspan(ordinal + 1))};
     }
 
-    bool check_action(const word& token) {
-        const bool is_node = token.kind == word_kind::node ||
-                             (token.kind == word_kind::bare && names_node(token.text));
-        if (is_node || token.kind == word_kind::ordinal) {
-            return refuse(token.column, "expected an action such as omit before the site, found " +
-                                            shown(token.text) +
-                                            " (in a command #1 must be quoted)");
-        }
-        return check_name(token, "an action such as omit");
-    }
-
-    bool append_site_word(std::string& site, const word& token) {
-        if (token.text.empty() || token.text.find_first_of(" \t") != std::string::npos) {
-            return refuse(token.column,
-                          "expected a word of a site, without blanks and not empty, found " +
-                              shown(token.text));
-        }
-        site.append(site.empty() ? "" : " ").append(token.text);
-        return true;
-    }
-
-    static std::vector<std::string> texts(const words& tokens, std::size_t begin, std::size_t end) {
-        std::vector<std::string> list;
-        list.reserve(end - begin);
-        for (auto index = begin; index < end; ++index) {
-            list.push_back(tokens[index].text);
-        }
-        return list;
-    }
-
-    std::string_view rest_;
-    line_place place_;
     parse_bounds bounds_;
-    std::size_t end_column_ = 1;
+    std::size_t line_ = 1;
+    word line_end_;  // the position for errors about a missing word
     bool version_allowed_ = true;
     located_schedule output_;
-    std::optional<error> error_;
 };
 
 }  // namespace
+
+std::string newer_version_message(const std::string& version) {
+    return "version " + version.substr(0, 20) + " is newer than " +
+           std::to_string(schedule_version) + ", the newest that this build reads";
+}
+
 }  // namespace detail
 
 std::string to_text(const step& input) {
@@ -448,12 +324,12 @@ std::string to_text(const step& input) {
 std::string to_text(const command& input) { return detail::line_of(input); }
 
 std::string to_text(const deviation& input) {
-    auto line = detail::written_first(input.action);
+    auto line = detail::quote_first_word(input.action);
     std::string_view rest = input.site.text();
     for (auto word = detail::take_word(rest); !word.empty(); word = detail::take_word(rest)) {
         const bool is_ordinal = rest.empty() && detail::ordinal_of(word);
         line += ' ';
-        line += is_ordinal ? std::string(word) : detail::written(word);
+        line += is_ordinal ? std::string(word) : detail::quote_if_needed(word);
     }
     detail::append_arguments(line, input.arguments, {.ordinals = true});
     return line;
@@ -462,12 +338,8 @@ std::string to_text(const deviation& input) {
 std::string to_text(const schedule& input) {
     auto text = "partita schedule " + std::to_string(schedule_version) + '\n' +
                 detail::line_of(input.application) + '\n';
-    for (const auto& each : input.steps) {
-        text.append(to_text(each)).append(1, '\n');
-    }
-    for (const auto& each : input.deviations) {
-        text.append(to_text(each)).append(1, '\n');
-    }
+    for (const auto& each : input.steps) text.append(to_text(each)).append(1, '\n');
+    for (const auto& each : input.deviations) text.append(to_text(each)).append(1, '\n');
     return text;
 }
 
@@ -480,7 +352,13 @@ result<schedule> parse_schedule(std::string_view text, std::string_view source,
 
 result<located_schedule> locate_schedule(std::string_view text, std::string_view source,
                                          const parse_bounds& bounds) {
-    return detail::text_parser(text, source, bounds).read();
+    detail::text_parser parser(bounds);
+    try {
+        return parser.parse(text);
+    } catch (const detail::syntax_error& failure) {
+        return fail(failure.code, std::string(source) + ':' + std::to_string(parser.line()) + ':' +
+                                      std::to_string(failure.column) + ": " + failure.message);
+    }
 }
 
 }  // namespace partita

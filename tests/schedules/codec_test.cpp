@@ -216,9 +216,9 @@ TEST(codec, the_version_is_checked_and_a_newer_one_is_unsupported) {
               "bad.schedule:1:18: expected a version number from 1, found \"1x\"");
     EXPECT_EQ(error_of("partita 1"), "bad.schedule:1:1: expected `partita schedule 1`");
     EXPECT_EQ(error_of("partita schedule 1\npartita schedule 1"),
-              "bad.schedule:2:1: expected the version line before all others, and once");
+              "bad.schedule:2:1: the version line must come first and appear only once");
     EXPECT_EQ(error_of("app kv\npartita schedule 1"),
-              "bad.schedule:2:1: expected the version line before all others, and once");
+              "bad.schedule:2:1: the version line must come first and appear only once");
 }
 
 TEST(codec, a_wait_has_one_duration) {
@@ -266,12 +266,10 @@ TEST(codec, an_ordinal_stands_only_in_a_deviation_behind_its_action) {
               "(in a command #1 must be quoted)");
     EXPECT_EQ(error_of_line("{ n1 } #1"),
               "bad.schedule:2:1: expected an action such as omit, found \"{\"");
-    EXPECT_EQ(
-        error_of_line("omit n1 \"a b\" #1"),
-        "bad.schedule:2:9: expected a word of a site, without blanks and not empty, found \"a b\"");
-    EXPECT_EQ(
-        error_of_line("omit n1 \"\" #1"),
-        "bad.schedule:2:9: expected a word of a site, without blanks and not empty, found \"\"");
+    EXPECT_EQ(error_of_line("omit n1 \"a b\" #1"),
+              "bad.schedule:2:9: expected a non-empty site word without blanks, found \"a b\"");
+    EXPECT_EQ(error_of_line("omit n1 \"\" #1"),
+              "bad.schedule:2:9: expected a non-empty site word without blanks, found \"\"");
 }
 
 TEST(codec, quotes_are_closed_and_escapes_known) {
@@ -295,10 +293,9 @@ TEST(codec, quotes_are_closed_and_escapes_known) {
 
 TEST(codec, braces_pair_up_on_their_line) {
     EXPECT_EQ(error_of_line("fault partition { n1 } { n2"),
-              "bad.schedule:2:24: a { that no } closes on this line (as a plain word it stands in "
-              "quotes)");
+              "bad.schedule:2:24: unmatched { on this line (quote it to use it as a word)");
     EXPECT_EQ(error_of_line("fault partition n1 }"),
-              "bad.schedule:2:20: a } that no { opens (as a plain word it must be quoted)");
+              "bad.schedule:2:20: unmatched } (quote it to use it as a word)");
 }
 
 TEST(codec, bytes_that_are_no_text_stand_only_in_quotes) {

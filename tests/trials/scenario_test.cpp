@@ -72,7 +72,7 @@ TEST(scenario, tells_the_first_line_that_is_not_as_expected) {
 
 TEST(scenario, that_says_no_verdict_must_hold) {
     const std::string silent(lost_commit.substr(0, lost_commit.find("verdict")));
-    EXPECT_EQ(mismatch_of(silent).substr(0, 57),
+    EXPECT_EQ(mismatch_of(silent).substr(0, 59),
               "17: - holds (the default without `verdict`)\n+ violated: rel");
     const scenario it = read(silent);
     EXPECT_EQ(rewritten(it, played(it)), lost_commit);
@@ -92,8 +92,7 @@ TEST(scenario, errors_name_the_line_of_the_file) {
               "\"soon\"");
     EXPECT_EQ(error_of("app a\nverdict\nverdict\n"), "s:3:1: a second `verdict`");
     EXPECT_EQ(error_of("app a\nverdict\nn1 go\n"), "s:3:1: a step after `verdict`");
-    EXPECT_EQ(error_of("app a\nn1 go }\n"),
-              "s:2:7: a } that no { opens (as a plain word it must be quoted)");
+    EXPECT_EQ(error_of("app a\nn1 go }\n"), "s:2:7: unmatched } (quote it to use it as a word)");
 }
 
 }  // namespace
