@@ -242,16 +242,16 @@ TEST(causal_checker, refuses_what_it_cannot_read_by_line) {
     twice.write(0, "x", 1).write(1, "y", 1).write(1, "x", 1);
     EXPECT_EQ(refusal(twice),
               "line 3: writes 1 again, after line 1; each value may be written once, so that reads "
-              "tell who wrote it");
+              "identify its writer");
     history_writer swaps;
     swaps.add(0, "cas", value("x"), numbers({1, 2}), nothing);
-    EXPECT_EQ(refusal(swaps), "line 1: no function `cas`; read or write");
+    EXPECT_EQ(refusal(swaps), "line 1: unknown function cas; expected read or write");
     history_writer nothings;
     nothings.write(0, "x", 1).add(0, "write", value("x"), nothing, nothing);
-    EXPECT_EQ(refusal(nothings), "line 2: a write of nothing, which is the initial value");
+    EXPECT_EQ(refusal(nothings), "line 2: cannot write null, which is the initial value");
     client_history fileless = nothings;
     fileless[1].line = 0;
-    EXPECT_EQ(refusal(fileless), "operation 1: a write of nothing, which is the initial value");
+    EXPECT_EQ(refusal(fileless), "operation 1: cannot write null, which is the initial value");
 }
 
 /// Replicas that apply each other's writes late: in causal order, or in any.

@@ -237,11 +237,11 @@ TEST(set_checker, refuses_what_it_cannot_read_by_line) {
         return check_set(history, freshness::eventual).error().message;
     };
     EXPECT_EQ(refusal(history_writer().write(0, "x", 1)),
-              "line 1: no function `write`; add, broadcast or read");
+              "line 1: unknown function write; expected add, broadcast or read");
     EXPECT_EQ(refusal(counting_writer().read(0, value(1))),
-              "line 1: a read returns a list of elements");
+              "line 1: read returned 1; expected a list of elements");
     EXPECT_EQ(refusal(history_writer().add(0, "add", nothing, nothing, nothing)),
-              "line 1: adds nothing");
+              "line 1: add of null; expected an element");
 }
 
 // Identifiers.
@@ -280,7 +280,7 @@ TEST(unique_ids_checker, leaves_out_what_was_not_answered_and_refuses_nothing_as
     history.add(0, "generate", nothing, nothing, nothing, response_kind::unknown);
     EXPECT_EQ(check_unique_ids(history)->verdict, verdict::holds);
     history.add(0, "generate", nothing, nothing, nothing);
-    EXPECT_EQ(check_unique_ids(history).error().message, "line 2: no identifier given");
+    EXPECT_EQ(check_unique_ids(history).error().message, "line 2: generate returned no identifier");
 }
 
 // Counters.
@@ -417,13 +417,13 @@ TEST(counter_checker, refuses_what_it_cannot_read_by_line) {
         return check_counter(history, rules).error().message;
     };
     EXPECT_EQ(refusal(counting_writer().add(0, 1).add(0, -1), {.grows_only = true}),
-              "line 2: adds a negative number to what only grows");
+              "line 2: add of -1; expected a non-negative number");
     EXPECT_EQ(refusal(counting_writer().read(0, value("1"))),
-              "line 1: a read returns a whole number");
+              "line 1: read returned \"1\"; expected a whole number");
     EXPECT_EQ(refusal(history_writer().add(0, "add", nothing, value("1"), nothing)),
-              "line 1: adds no number");
+              "line 1: add of \"1\"; expected a whole number");
     EXPECT_EQ(refusal(history_writer().write(0, "x", 1)),
-              "line 1: no function `write`; add or read");
+              "line 1: unknown function write; expected add or read");
     constexpr std::int64_t most = std::numeric_limits<std::int64_t>::max();
     EXPECT_EQ(refusal(counting_writer().add(0, most).add(0, 1)),
               "line 2: the sum of all adds does not fit 64 bits");

@@ -282,14 +282,15 @@ TEST(history_codec, an_event_says_who_what_and_how_it_ended) {
     check(R"({"process":1,"type":5,"f":"read"})", "{:process 1 :type 5 :f :read}",
           "type: expected invoke, ok, fail or info, found 5");
     check(R"({"process":1,"type":"invoke","f":["read"]})", "{:process 1 :type :invoke :f [:read]}",
-          R"(f: expected a text, found ["read"])");
+          R"(f: expected a string, found ["read"])");
     check(R"({"process":null,"type":"invoke","f":"read"})", "{:process nil :type :invoke :f :read}",
           "expected a process");
     check(R"({"process":[1],"type":"invoke","f":"read"})", "{:process [1] :type :invoke :f :read}",
           "process: expected a whole number or a name, found [1]");
     check(R"({"process":1,"type":"ok","type":"ok","f":"read"})",
-          "{:process 1 :type :ok :type :ok :f :read}", "type: twice");
-    check(R"({"type":"ok","value":1,"value":2})", "{:type :ok :value 1 :value 2}", "value: twice");
+          "{:process 1 :type :ok :type :ok :f :read}", "type: given twice");
+    check(R"({"type":"ok","value":1,"value":2})", "{:type :ok :value 1 :value 2}",
+          "value: given twice");
 }
 
 TEST(history_codec, events_of_one_process_take_turns) {
@@ -298,7 +299,7 @@ TEST(history_codec, events_of_one_process_take_turns) {
         EXPECT_EQ(edn_refusal(edn_begin + edn), "h:2: " + why);
     };
     check(R"({"process":0,"type":"invoke","f":"read"})", "{:process 0 :type :invoke :f :read}",
-          "process 0 waits for the response to its invocation of line 1");
+          "process 0 still has an open invocation from line 1");
     check(R"({"process":0,"type":"ok","f":"write"})", "{:process 0 :type :ok :f :write}",
           R"(a response to "write", but process 0 invoked "read" on line 1)");
     EXPECT_EQ(json_refusal(json_begin + R"({"process":0,)" +
@@ -325,9 +326,9 @@ TEST(history_codec, equal_numbers_and_equal_maps_are_equal_values) {
         EXPECT_EQ(edn_argument(text), expected);
     }
     EXPECT_EQ(edn_argument("[0x10 2.0M]"), numbers({16, 2}));
-    EXPECT_EQ(json_value("1e400"), "h:2: a number that is out of range");
+    EXPECT_EQ(json_value("1e400"), "h:2: number out of range");
     for (const char* found : {"NaN", "Infinity", "-Infinity", "01", "+1", "0x10", "nil", "'a'"}) {
-        EXPECT_TRUE(json_value(found).starts_with("h:2: not JSON, from byte ")) << found;
+        EXPECT_TRUE(json_value(found).starts_with("h:2: not JSON at column ")) << found;
     }
     EXPECT_EQ(to_text(json_argument(R"({"b":1,"a":2})")), R"([["a",2],["b",1]])");
     EXPECT_EQ(edn_argument("{:a 2 :b 1}"), json_argument(R"({"b":1,"a":2})"));
@@ -342,18 +343,16 @@ TEST(history_codec, keyed_values_that_are_no_pairs_are_refused) {
 }
 
 TEST(history_codec, what_is_not_json_is_refused_with_its_line) {
-    EXPECT_EQ(json_refusal(json_begin + "\n{\"process\":1,"),
-              "h:3: not JSON, from byte 14 of the line on");
+    EXPECT_EQ(json_refusal(json_begin + "\n{\"process\":1,"), "h:3: not JSON at column 14");
     EXPECT_EQ(json_refusal("{\"process\":1,\n" + json_begin),
-              "h:2: not JSON, from byte 1 of the line on, in the event of line 1");
-    EXPECT_EQ(json_refusal("[" + json_begin), "h:1: a list of events that nothing closes");
+              "h:2: not JSON at column 1, in the event of line 1");
+    EXPECT_EQ(json_refusal("[" + json_begin), "h:1: unterminated list of events");
     EXPECT_EQ(json_refusal("5"), "h:1: expected an object, found 5");
     using namespace std::string_literals;
     for (const std::string& value :
          {"\"\xff\""s, "\"\xc0\x80\""s, "\"\xed\xa0\x80\""s, "\"a"s, "\0"s, "\"\0\""s,
           "\"\\ud800\""s, "\"\\x\""s, "[1,"s, "[1}"s, ""s}) {
-        EXPECT_TRUE(json_value(value).starts_with("h:2: not JSON, from byte "))
-            << json_value(value);
+        EXPECT_TRUE(json_value(value).starts_with("h:2: not JSON at column ")) << json_value(value);
     }
 }
 
@@ -362,11 +361,11 @@ TEST(history_codec, what_is_not_edn_is_refused_with_its_line) {
     using namespace std::string_literals;
     EXPECT_EQ(refused("5"), "h:2: expected a map such as {:process 0, :type :invoke, ...}");
     EXPECT_EQ(refused("\0"s), "h:2: expected a map such as {:process 0, :type :invoke, ...}");
-    EXPECT_EQ(refused("{:process 1 :type :invoke\n\n"), "h:2: a form that nothing closes");
+    EXPECT_EQ(refused("{:process 1 :type :invoke\n\n"), "h:2: unterminated form");
     EXPECT_EQ(refused("{:process 1 :value \n[1 2}"), "h:3: expected a value, found }");
     EXPECT_EQ(refused("{:process 1 :value\n}"), "h:3: expected a value, found }");
     EXPECT_EQ(refused("{:process 1 :a {:b}}"), "h:2: expected a value, found }");
-    EXPECT_EQ(refused("{:process 1 :value\n\"a}\n\n"), "h:3: a text that no \" ends");
+    EXPECT_EQ(refused("{:process 1 :value\n\"a}\n\n"), "h:3: unterminated string");
     EXPECT_EQ(refused("{:process 1} }"),
               "h:2: expected a type (invoke, ok, fail, info), or start and end");
     EXPECT_EQ(refused(R"({"process":0,"type":"invoke","f":"read"})"),
@@ -374,21 +373,21 @@ TEST(history_codec, what_is_not_edn_is_refused_with_its_line) {
     EXPECT_EQ(refused("}"), "h:2: expected a map such as {:process 0, :type :invoke, ...}");
     EXPECT_EQ(refused("\n#jepsen.history.Op"), "h:3: a tag without a value");
     EXPECT_EQ(refused("{#"), "h:2: a tag without a value");
-    EXPECT_EQ(refused("#_"), "h:2: a form that nothing closes");
-    EXPECT_EQ(edn_refusal("\n[" + edn_begin), "h:2: a list of events that nothing closes");
+    EXPECT_EQ(refused("#_"), "h:2: unterminated form");
+    EXPECT_EQ(edn_refusal("\n[" + edn_begin), "h:2: unterminated list of events");
     EXPECT_EQ(edn_refusal("[]\n" + edn_begin), "h:2: text after the end of the list of events");
-    const std::string no_text = "h:2: a text that is not UTF-8";
+    const std::string no_text = "h:2: invalid UTF-8 in a string";
     for (const char* bytes :
          {"\xff", "\xc0\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\xe2\x82", "\\ud800"}) {
         EXPECT_EQ(edn_value("\"" + std::string(bytes) + "\""), no_text);
     }
-    EXPECT_EQ(edn_value("\xff"), "h:2: bytes that are no word of UTF-8");
-    EXPECT_EQ(edn_value("a\0b"s), "h:2: bytes that are no word of UTF-8");
-    EXPECT_EQ(edn_value("a\x1b[2J"), "h:2: bytes that are no word of UTF-8");
+    EXPECT_EQ(edn_value("\xff"), "h:2: control character or invalid UTF-8 in a word");
+    EXPECT_EQ(edn_value("a\0b"s), "h:2: control character or invalid UTF-8 in a word");
+    EXPECT_EQ(edn_value("a\x1b[2J"), "h:2: control character or invalid UTF-8 in a word");
     EXPECT_EQ(edn_value("\"\\u12x4\""), "h:2: \\u: expected four hexadecimal digits");
     EXPECT_EQ(edn_value("\"\\u12"), "h:2: \\u: expected four hexadecimal digits");
     EXPECT_EQ(edn_value("\"\\x\""),
-              "h:2: \\ in a text: expected one of n, t, r, b, f, u, \" and \\ after it");
+              "h:2: \\ in a string: expected one of n, t, r, b, f, u, \" and \\ after it");
 }
 
 TEST(history_codec, no_more_is_read_than_the_bounds_say) {
@@ -396,14 +395,14 @@ TEST(history_codec, no_more_is_read_than_the_bounds_say) {
     options.bounds = {200, 100, 3};
     const std::string begin = R"({"process":1,"type":"invoke","f":"f","value":)";
     EXPECT_EQ(json_refusal(begin + "[[[]]]}", options), "read 1 operations");
-    EXPECT_EQ(json_refusal(begin + "[[[[]]]]}", options), "h:1: values in values, deeper than 3");
+    EXPECT_EQ(json_refusal(begin + "[[[[]]]]}", options), "h:1: values nested deeper than 3");
     EXPECT_EQ(json_refusal(R"({"process":1,"x":{"a":{"b":[{}]}}})", options),
-              "h:1: values in values, deeper than 3");
+              "h:1: values nested deeper than 3");
     const std::string edn = "{:process 1 :type :invoke :f :f :value ";
     EXPECT_EQ(edn_refusal(edn + "[#{(0)}]}", options), "read 1 operations");
     for (const char* deep : {"[[[[0]]]]", "[#{[()]}]", "{:a {:a {:a {}}}}", "#_#_#_#_ 1 2 3 4 5"}) {
         EXPECT_EQ(edn_refusal("\n" + edn + deep + "}", options),
-                  "h:2: values in values, deeper than 3");
+                  "h:2: values nested deeper than 3");
     }
     EXPECT_EQ(json_refusal("\n{" + std::string(100, ' ') + "}", options),
               "h:2: an event of more than 100 bytes");

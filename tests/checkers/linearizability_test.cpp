@@ -238,13 +238,13 @@ TEST(linearizability, refuses_what_the_model_cannot_read) {
     EXPECT_EQ(error_of("cas-register", story().does(1, "read").does(1, "cas").told()),
               "line 3: cas of null; expected [from, to]");
     EXPECT_EQ(error_of("counter", story().does(1, "read", {}, {}, value("1")).told()),
-              "line 1: read answered \"1\"; expected a number");
+              "line 1: read returned \"1\"; expected a number");
     EXPECT_EQ(error_of("kv", story().does(1, "append", {}, value(1)).told()),
-              "line 1: append of 1; expected a text");
+              "line 1: append of 1; expected a string");
     EXPECT_EQ(error_of("set", story().does(1, "contains", {}, value(1)).told()),
-              "line 1: contains answered null; expected true or false");
+              "line 1: contains returned null; expected true or false");
     EXPECT_EQ(error_of("fenced-lock", story().does(1, "acquire", {}, {}, value(true)).told()),
-              "line 1: acquire answered true; expected a fence: a whole number");
+              "line 1: acquire returned true; expected a fence: a whole number");
     EXPECT_EQ(error_of("queue", story().does(1, "enqueue").told()),
               "line 1: enqueue of null; expected a value");
     client_history unwritten = story().does(1, "push").told();

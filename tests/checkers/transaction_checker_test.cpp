@@ -357,11 +357,11 @@ TEST(transaction_checker, refuses_what_it_cannot_read_by_line) {
               "so that reads identify its writer");
     history_writer other;
     other.write(0, "x", 1);
-    EXPECT_EQ(refusal(other), "line 1: no function `write`; txn");
+    EXPECT_EQ(refusal(other), "line 1: unknown function write; expected txn");
     client_history wrong = transaction_writer().txn(0, {append("x", 1)}).done();
     wrong[0].result = list({list({value("append"), value("x"), value(2)})});
     EXPECT_EQ(refusal(wrong),
-              "line 1: the result `[\"append\",\"x\",2]` answers another question than "
+              "line 1: the result `[\"append\",\"x\",2]` does not match the request "
               "`[\"append\",\"x\",1]`");
     wrong[0].result = list({});
     EXPECT_EQ(refusal(wrong), "line 1: the result is not the list of its micro-operations");

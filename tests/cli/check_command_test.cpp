@@ -122,7 +122,7 @@ TEST(check_command, a_history_of_jepsen_is_known_by_its_looks) {
         << run;
     EXPECT_EQ(check(here, "--model cas-register --format edn", history).out, run.out);
     EXPECT_EQ(refusal(check(here, "--model cas-register --format json", history)),
-              "h:1: not JSON, from byte 1 of the line on");
+              "h:1: not JSON at column 1");
     EXPECT_EQ(refusal(check(here, "--model register --format edn", stale_read)),
               "h:1: expected EDN, found JSON");
 }
@@ -213,7 +213,7 @@ TEST(check_command, what_is_no_history_is_refused) {
     }
     const std::string cut = stale_read.substr(0, stale_read.size() - 10);
     EXPECT_TRUE(
-        refusal(check(here, "--model register", cut)).starts_with("h:9: not JSON, from byte "));
+        refusal(check(here, "--model register", cut)).starts_with("h:9: not JSON at column "));
     EXPECT_EQ(refusal(check(here, "--model register",
                             event(0, "invoke", "a\\u001b[2J", "") + event(0, "ok", "read", ""))),
               R"(h:2: a response to "read", but process 0 invoked "a\u001b[2J" on line 1)");
@@ -228,8 +228,7 @@ TEST(check_command, a_huge_line_takes_no_more_memory_than_the_file) {
         std::filesystem::resize_file(here / "h", file_bytes);
         return refusal(here.call({"check", "--model", "register", "--format", format, "h"}));
     };
-    EXPECT_EQ(refused("{\"process\":0,\"value\":\"", "json"),
-              "h:1: not JSON, from byte 23 of the line on");
+    EXPECT_EQ(refused("{\"process\":0,\"value\":\"", "json"), "h:1: not JSON at column 23");
     EXPECT_EQ(refused("{:process 0 :value \"", "edn"), "h:1: an event of more than 67108864 bytes");
     EXPECT_EQ(refused("{:process 0 :value a", "edn"), "h:1: an event of more than 67108864 bytes");
     rusage used{};

@@ -12,9 +12,8 @@ namespace {
 /// Returns the writer's last write among the first `count` events of its chain, or none.
 std::uint32_t last_write(const register_view& view, const register_view::writer& writer,
                          std::uint32_t count) {
-    const auto end = std::partition_point(
-        writer.writes.begin(), writer.writes.end(),
-        [&](std::uint32_t write) { return view.events[write].position < count; });
+    const auto end = std::ranges::partition_point(
+        writer.writes, [&](std::uint32_t write) { return view.events[write].position < count; });
     return end == writer.writes.begin() ? none : *(end - 1);
 }
 
@@ -26,7 +25,7 @@ class causal_clocks {
         const std::size_t events = view.events.size();
         if (!meter.reserve(std::uint64_t{sizeof(std::uint32_t)} * events * width_)) return;
         clocks_.resize(events * width_);
-        const auto sequence = sequence_of({events, causal_edges(view)}, meter);
+        const auto sequence = topological_order({events, causal_edges(view)}, meter);
         if (sequence.size() < events) return;
         for (const std::uint32_t number : sequence) {
             const register_event& event = view.events[number];
@@ -58,12 +57,12 @@ check_outcome overwritten_read(const register_view& view, std::uint32_t read, st
     const relation_graph graph(view.events.size(), causal_edges(view));
     const std::uint32_t source = view.events[read].source;
     const auto operation = [&](std::uint32_t event) { return view.events[event].operation; };
-    quotation quote(*view.history);
+    quoter quote(*view.history);
     std::string text = quote(operation(read));
     text += " returned the value of " + quote(operation(source));
     text += ", although it knew of the later " + quote(operation(newer)) + ". ";
-    text += explained_path(view, shortest_path(graph, source, newer, meter), quote) + ". ";
-    text += explained_path(view, shortest_path(graph, newer, read, meter), quote);
+    text += path_text(view, shortest_path(graph, source, newer, meter), quote) + ". ";
+    text += path_text(view, shortest_path(graph, newer, read, meter), quote);
     return violated("read of an overwritten value", text,
                     {operation(read), operation(newer), operation(source)}, meter);
 }
@@ -92,7 +91,7 @@ check_outcome check_weak(const register_view& view, const causal_clocks& clocks,
         if (view.events[event].write) continue;
         check_outcome outcome = check_read(view, clocks, event, meter);
         if (outcome.verdict == verdict::violated) return outcome;
-        if (meter.spent()) return gave_up(meter);
+        if (meter.spent()) return bound_exceeded(meter);
     }
     return holds(meter);
 }
@@ -111,7 +110,7 @@ check_outcome check_convergence(const register_view& view, const causal_clocks& 
             edges.push_back({visible_write, event.source, overwritten, number});
         }
     }
-    if (!meter.reserve(edges.size() * 2 * sizeof(graph_edge))) return gave_up(meter);
+    if (!meter.reserve(edges.size() * 2 * sizeof(graph_edge))) return bound_exceeded(meter);
     return check_acyclic(
         view, edges, {"no order of writes", "No one order of the writes explains what was read. "},
         meter);
@@ -142,8 +141,8 @@ class process_memory {
                 return initial_read(view_, initial_read_, initial_after_write_, all_edges(),
                                     meter_);
             }
-            changed = spread() || changed;
-            if (meter_.spent()) return gave_up(meter_);
+            changed = propagate() || changed;
+            if (meter_.spent()) return bound_exceeded(meter_);
         }
         const std::size_t operation = view_.events[own_.front()].operation;
         const std::string process = std::to_string((*view_.history)[operation].process);
@@ -169,7 +168,7 @@ class process_memory {
         bool changed = false;
         std::size_t own = std::exchange(first_grown_, own_.size());
         for (; own < own_.size() && !meter_.spent(); ++own) {
-            if (own > 0) changed = raise(past(own), past(own - 1)) || changed;
+            if (own > 0) changed = merge_clock(past(own), past(own - 1)) || changed;
             if (!view_.events[own_[own]].write) changed = order_writes(own) || changed;
             if (initial_after_write_ != none) return true;
         }
@@ -200,18 +199,18 @@ class process_memory {
     }
 
     /// Adds the predecessors of each write to the first clock that includes the write.
-    bool spread() {
+    bool propagate() {
         bool changed = false;
         for (const auto& [later, earlier] : predecessors_) {
-            const std::size_t first = first_to_know(later.first);
+            const std::size_t first = first_observer(later.first);
             meter_.spend();
-            if (!raise(past(first), clocks_[earlier.write])) continue;
+            if (!merge_clock(past(first), clocks_[earlier.write])) continue;
             first_grown_ = std::min(first_grown_, first);
             changed = true;
         }
         return changed;
     }
-    std::size_t first_to_know(std::uint32_t write) {
+    std::size_t first_observer(std::uint32_t write) {
         const register_event& event = view_.events[write];
         std::size_t low = 0;
         for (std::size_t high = own_.size() - 1; low < high;) {
@@ -224,7 +223,7 @@ class process_memory {
         }
         return low;
     }
-    bool raise(std::uint32_t* clock, const std::uint32_t* other) {
+    bool merge_clock(std::uint32_t* clock, const std::uint32_t* other) {
         bool changed = false;
         meter_.spend(clock_steps(width_));
         for (std::size_t chain = 0; chain < width_; ++chain) {
@@ -258,10 +257,10 @@ class process_memory {
 check_outcome check_memory(const register_view& view, const causal_clocks& clocks,
                            step_meter& meter) {
     const std::uint64_t entries = view.events.size() * view.chains.size();
-    if (!meter.reserve(sizeof(std::uint32_t) * entries)) return gave_up(meter);
+    if (!meter.reserve(sizeof(std::uint32_t) * entries)) return bound_exceeded(meter);
     for (const std::vector<std::uint32_t>& own : view.chains) {
-        const bool reads = std::any_of(
-            own.begin(), own.end(), [&](std::uint32_t event) { return !view.events[event].write; });
+        const bool reads = std::ranges::any_of(
+            own, [&](std::uint32_t event) { return !view.events[event].write; });
         if (!reads) continue;
         check_outcome outcome = process_memory(view, clocks, own, meter).check();
         if (outcome.verdict != verdict::holds) return outcome;
@@ -271,7 +270,7 @@ check_outcome check_memory(const register_view& view, const causal_clocks& clock
 
 check_outcome check_level(const register_view& view, causal_level level, step_meter& meter) {
     const causal_clocks clocks(view, meter);
-    if (meter.spent()) return gave_up(meter);
+    if (meter.spent()) return bound_exceeded(meter);
     if (!clocks.complete()) {
         return check_acyclic(view, causal_edges(view), {"causal cycle", "", reads_from}, meter);
     }

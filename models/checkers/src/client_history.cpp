@@ -13,7 +13,7 @@ namespace {
 /// Quotes a name only if it is empty or contains a space or a control character.
 std::string name_text(const std::string& name) {
     const bool plain = !name.empty() && name.find(' ') == std::string::npos &&
-                       std::none_of(name.begin(), name.end(), is_control);
+                       std::ranges::none_of(name, is_control);
     return plain ? name : json_quoted(name);
 }
 

@@ -13,8 +13,6 @@ namespace {
 
 // ---- sets ----
 
-constexpr std::size_t absent = SIZE_MAX;
-
 bool is_add(const client_operation& operation) {
     return operation.function == "add" || operation.function == "broadcast";
 }
@@ -22,17 +20,17 @@ bool is_add(const client_operation& operation) {
 struct element_facts {
     std::size_t add = absent;  ///< the first that did not fail
     std::size_t failed_add = absent;
-    std::uint64_t begun = client_operation::never;
+    std::uint64_t invoked = client_operation::never;
     std::uint64_t acknowledged = client_operation::never;
-    std::uint64_t known = client_operation::never;  ///< first acknowledged or read
-    std::size_t known_by = absent;
+    std::uint64_t confirmed = client_operation::never;  ///< first acknowledged or read
+    std::size_t confirmed_by = absent;
     std::vector<std::size_t> reads;  ///< that returned it, in invocation order
 };
 
-class one_set {
+class set_checker {
    public:
-    one_set(const client_history& history, freshness level, step_meter& meter)
-        : history_(history), level_(level), meter_(meter) {}
+    set_checker(const client_history& history, freshness level, step_meter& meter)
+        : history_(history), level_(level), meter_(meter), quote_(history) {}
 
     void add(std::size_t index) {
         const client_operation& operation = history_[index];
@@ -42,19 +40,17 @@ class one_set {
             return;
         }
         if (facts.add == absent) facts.add = index;
-        facts.begun = std::min(facts.begun, operation.invoked);
+        facts.invoked = std::min(facts.invoked, operation.invoked);
         if (operation.outcome != response_kind::ok) return;
         facts.acknowledged = std::min(facts.acknowledged, operation.responded);
-        know(facts, index);
+        confirm(facts, index);
     }
     void read(std::size_t index) { reads_.push_back(index); }
 
     check_outcome check() {
-        std::stable_sort(reads_.begin(), reads_.end(), [&](std::size_t one, std::size_t other) {
-            return history_[one].invoked < history_[other].invoked;
-        });
+        std::ranges::stable_sort(reads_, {}, [&](std::size_t it) { return history_[it].invoked; });
         for (const std::size_t read : reads_) {
-            check_outcome outcome = see(read);
+            check_outcome outcome = check_read(read);
             if (outcome.verdict != verdict::holds) return outcome;
         }
         for (std::uint32_t number = 0; number < facts_.size(); ++number) {
@@ -79,28 +75,28 @@ class one_set {
         if (number == facts_.size()) facts_.emplace_back();
         return facts_[number];
     }
-    void know(element_facts& facts, std::size_t index) {
-        if (history_[index].responded >= facts.known) return;
-        facts.known = history_[index].responded;
-        facts.known_by = index;
+    void confirm(element_facts& facts, std::size_t index) {
+        if (history_[index].responded >= facts.confirmed) return;
+        facts.confirmed = history_[index].responded;
+        facts.confirmed_by = index;
     }
     [[nodiscard]] bool acknowledged_before(std::uint64_t time) const {
-        return std::any_of(facts_.begin(), facts_.end(),
-                           [&](const element_facts& facts) { return facts.acknowledged < time; });
+        return std::ranges::any_of(
+            facts_, [&](const element_facts& facts) { return facts.acknowledged < time; });
     }
 
-    check_outcome see(std::size_t read) {
+    check_outcome check_read(std::size_t read) {
         for (const history_value& element : *history_[read].result.list()) {
-            if (!meter_.spend()) return gave_up(meter_);
+            if (!meter_.spend()) return bound_exceeded(meter_);
             element_facts& facts = facts_of(element);
             if (!facts.reads.empty() && facts.reads.back() == read) {
-                return violated("duplicate element", read, {}, [&](quotation& quote) {
-                    return quote(read) + " returned " + to_text(element) + " more than once";
-                });
+                return violated("duplicate element",
+                                quote_(read) + " returned " + to_text(element) + " more than once",
+                                {read}, meter_);
             }
             facts.reads.push_back(read);
-            if (facts.begun > history_[read].responded) return unexpected(read, element, facts);
-            know(facts, read);
+            if (facts.invoked > history_[read].responded) return unexpected(read, element, facts);
+            confirm(facts, read);
         }
         return holds(meter_);
     }
@@ -108,92 +104,71 @@ class one_set {
     check_outcome unexpected(std::size_t read, const history_value& element,
                              const element_facts& facts) {
         const std::size_t add = facts.add == absent ? facts.failed_add : facts.add;
-        return violated("unexpected element", read, {add}, [&](quotation& quote) {
-            const std::string text = quote(read) + " returned " + to_text(element) + ", which ";
-            if (add == absent) return text + "nobody added";
-            if (facts.add == absent) return text + quote(add) + " failed to add";
-            return text + quote(add) + " began to add only afterwards";
-        });
+        std::string text = quote_(read) + " returned " + to_text(element) + ", which ";
+        const char* const verb =
+            facts.add == absent ? " failed to add" : " began to add only afterwards";
+        text += add == absent ? "nobody added" : quote_(add) + verb;
+        return violated("unexpected element", text, {read, add}, meter_);
     }
 
     check_outcome check_element(std::uint32_t number) {
         const element_facts& facts = facts_[number];
-        if (facts.known == client_operation::never || reads_.empty()) return holds(meter_);
-        std::uint64_t seen_until = facts.known;
+        if (facts.confirmed == client_operation::never || reads_.empty()) return holds(meter_);
+        std::uint64_t seen_until = facts.confirmed;
         for (const std::size_t read : facts.reads) {
             seen_until = std::max(seen_until, history_[read].responded);
         }
-        if (!meter_.spend(1 + facts.reads.size())) return gave_up(meter_);
+        if (!meter_.spend(1 + facts.reads.size())) return bound_exceeded(meter_);
         if (history_[reads_.back()].invoked > seen_until) {
-            return lost(number, *begun_after(reads_, seen_until));
+            const std::size_t read = *first_invoked_after(reads_, seen_until);
+            const std::size_t last_hit = facts.reads.empty() ? absent : facts.reads.back();
+            return violated("lost element",
+                            missing_text(number, read) + ", and no later read returned it",
+                            {read, facts.confirmed_by, last_hit}, meter_);
         }
         return level_ == freshness::immediate ? check_fresh(number) : holds(meter_);
     }
 
     /// Returns the first read invoked after `time`.
-    [[nodiscard]] read_list::const_iterator begun_after(const read_list& reads,
-                                                        std::uint64_t time) const {
-        return std::partition_point(reads.begin(), reads.end(), [&](std::size_t read) {
-            return history_[read].invoked <= time;
-        });
-    }
-
-    check_outcome lost(std::uint32_t number, std::size_t read) {
-        const element_facts& facts = facts_[number];
-        std::vector<std::size_t> others{facts.known_by};
-        if (!facts.reads.empty()) others.push_back(facts.reads.back());
-        return violated("lost element", read, others, [&](quotation& quote) {
-            return missing(number, read, quote) + ", and no later read returned it";
-        });
+    [[nodiscard]] read_list::const_iterator first_invoked_after(const read_list& reads,
+                                                                std::uint64_t time) const {
+        return std::ranges::partition_point(
+            reads, [&](std::size_t read) { return history_[read].invoked <= time; });
     }
 
     /// Checks that every read invoked after the element was known returns it.
     check_outcome check_fresh(std::uint32_t number) {
         const element_facts& facts = facts_[number];
-        auto read = begun_after(reads_, facts.known);
-        auto hit = begun_after(facts.reads, facts.known);
+        auto read = first_invoked_after(reads_, facts.confirmed);
+        auto hit = first_invoked_after(facts.reads, facts.confirmed);
         if (reads_.end() - read == facts.reads.end() - hit) return holds(meter_);
         for (; hit != facts.reads.end() && *hit == *read; ++hit) ++read;
-        return violated("stale read", *read, {facts.known_by},
-                        [&](quotation& quote) { return missing(number, *read, quote); });
+        return violated("stale read", missing_text(number, *read), {*read, facts.confirmed_by},
+                        meter_);
     }
 
-    std::string missing(std::uint32_t number, std::size_t read, quotation& quote) {
-        const std::size_t known_by = facts_[number].known_by;
-        const char* verb = is_add(history_[known_by]) ? " had added" : " had returned";
-        const std::string text = quote(read) + " lacks " + to_text(elements_[number]) + ", which ";
-        return text + quote(known_by) + verb + " before it began";
-    }
-
-    template <typename Words>
-    check_outcome violated(const char* kind, std::size_t read, std::vector<std::size_t> others,
-                           Words explain) {
-        quotation quote(history_);
-        others.insert(others.begin(), read);
-        std::erase(others, absent);
-        return detail::violated(kind, explain(quote), others, meter_);
+    std::string missing_text(std::uint32_t number, std::size_t read) {
+        const std::size_t confirmed_by = facts_[number].confirmed_by;
+        const char* verb = is_add(history_[confirmed_by]) ? " had added" : " had returned";
+        const std::string text = quote_(read) + " lacks " + to_text(elements_[number]) + ", which ";
+        return text + quote_(confirmed_by) + verb + " before it began";
     }
 
     const client_history& history_;
     freshness level_;
     step_meter& meter_;
+    quoter quote_;
     value_numbers elements_;
     std::vector<element_facts> facts_;  // by element
     read_list reads_;
 };
 
-result<void> readable_by_sets(const client_history& history, std::size_t index) {
-    const client_operation& operation = history[index];
-    if (is_add(operation)) {
-        if (!operation.argument.nothing()) return {};
-        return unreadable(history, index, "adds nothing");
-    }
-    if (operation.function != "read") {
-        return unreadable(history, index,
-                          "no function `" + operation.function + "`; add, broadcast or read");
-    }
+std::string set_operation_error(const client_operation& operation) {
+    if (is_add(operation))
+        return operation.argument.nothing() ? wrong_argument(operation, "an element") : "";
+    if (operation.function != "read") return unknown_function(operation, "add, broadcast or read");
     if (operation.outcome != response_kind::ok || operation.result.list()) return {};
-    return unreadable(history, index, "a read returns a list of elements");
+    return wrong_result(operation, "a list of elements");
 }
 
 // ---- counters ----
@@ -211,8 +186,7 @@ class sums_over_time {
 
     void add(std::uint64_t time, std::int64_t amount) { entries_.push_back({time, amount, {}}); }
     void finish() {
-        std::sort(entries_.begin(), entries_.end(),
-                  [](const entry& one, const entry& other) { return one.time < other.time; });
+        std::ranges::sort(entries_, {}, &entry::time);
         totals sum;
         for (entry& each : entries_) {
             (each.amount > 0 ? sum.gains : sum.losses) += each.amount;
@@ -221,8 +195,7 @@ class sums_over_time {
     }
     /// Returns the totals up to and including `time`.
     [[nodiscard]] totals until(std::uint64_t time) const {
-        const auto end = std::partition_point(entries_.begin(), entries_.end(),
-                                              [&](const entry& each) { return each.time <= time; });
+        const auto end = std::ranges::upper_bound(entries_, time, {}, &entry::time);
         return end == entries_.begin() ? totals{} : (end - 1)->sum;
     }
 
@@ -235,9 +208,9 @@ class sums_over_time {
     std::vector<entry> entries_;
 };
 
-class one_counter {
+class counter_checker {
    public:
-    one_counter(const client_history& history, freshness level, step_meter& meter)
+    counter_checker(const client_history& history, freshness level, step_meter& meter)
         : history_(history), level_(level), meter_(meter) {}
 
     /// Returns false if the sums overflow.
@@ -246,9 +219,9 @@ class one_counter {
         using limits = std::numeric_limits<std::int64_t>;
         if (amount == limits::min()) return false;
         const std::int64_t size = amount < 0 ? -amount : amount;
-        if (size > limits::max() - size_of_all_) return false;
-        size_of_all_ += size;
-        begun_.add(operation.invoked, amount);
+        if (size > limits::max() - absolute_sum_) return false;
+        absolute_sum_ += size;
+        invoked_.add(operation.invoked, amount);
         last_add_ = std::max(last_add_, operation.invoked);
         if (operation.outcome == response_kind::ok) {
             acknowledged_.add(operation.responded, amount);
@@ -263,20 +236,20 @@ class one_counter {
     void read(std::size_t index) { reads_.push_back(index); }
 
     check_outcome check() {
-        begun_.finish();
+        invoked_.finish();
         acknowledged_.finish();
         for (const std::size_t read : reads_) {
-            if (!meter_.spend()) return gave_up(meter_);
-            check_outcome outcome = check_bounds_of(read);
+            if (!meter_.spend()) return bound_exceeded(meter_);
+            check_outcome outcome = check_range(read);
             if (outcome.verdict != verdict::holds) return outcome;
         }
         return check_final_values();
     }
 
    private:
-    check_outcome check_bounds_of(std::size_t read) {
+    check_outcome check_range(std::size_t read) {
         const client_operation& operation = history_[read];
-        const auto possible = begun_.until(operation.responded);
+        const auto possible = invoked_.until(operation.responded);
         sums_over_time::totals certain;
         if (level_ == freshness::immediate && operation.invoked > 0) {
             certain = acknowledged_.until(operation.invoked - 1);
@@ -285,7 +258,7 @@ class one_counter {
         const std::int64_t most = certain.losses + possible.gains;
         const std::int64_t value = *operation.result.number();
         if (least <= value && value <= most) return holds(meter_);
-        quotation quote(history_);
+        quoter quote(history_);
         return violated("read out of bounds",
                         quote(read) + " returned " + std::to_string(value) +
                             ", but the adds that it must and can have seen allow " +
@@ -304,7 +277,7 @@ class one_counter {
             const std::int64_t value = *history_[read].result.number();
             const bool exact = values.size() <= values_max;
             const bool within = *values.begin() <= value && value <= *values.rbegin();
-            if (exact ? !values.contains(value) : !within) return wrong(read, values);
+            if (exact ? !values.contains(value) : !within) return wrong_final_value(read, values);
         }
         return any_acknowledged_ && !has_final_read ? never_read(meter_) : holds(meter_);
     }
@@ -324,8 +297,8 @@ class one_counter {
         return values;
     }
 
-    check_outcome wrong(std::size_t read, const std::set<std::int64_t>& values) {
-        quotation quote(history_);
+    check_outcome wrong_final_value(std::size_t read, const std::set<std::int64_t>& values) {
+        quoter quote(history_);
         std::string text = quote(read) + " began after all adds, the acknowledged of which are " +
                            std::to_string(sum_) + " together";
         if (values.size() > 1) {
@@ -338,30 +311,25 @@ class one_counter {
     const client_history& history_;
     freshness level_;
     step_meter& meter_;
-    sums_over_time begun_;
+    sums_over_time invoked_;
     sums_over_time acknowledged_;
     std::vector<std::int64_t> unknown_;
     std::vector<std::size_t> reads_;
-    std::int64_t sum_ = 0;          // of acknowledged adds
-    std::int64_t size_of_all_ = 0;  // sum of absolute values
-    std::uint64_t last_add_ = 0;    // latest invocation or acknowledgement
+    std::int64_t sum_ = 0;           // of acknowledged adds
+    std::int64_t absolute_sum_ = 0;  // sum of absolute values
+    std::uint64_t last_add_ = 0;     // latest invocation or acknowledgement
     bool any_acknowledged_ = false;
 };
 
-result<void> readable_by_counters(const client_history& history, std::size_t index,
-                                  bool grows_only) {
-    const client_operation& operation = history[index];
+std::string counter_operation_error(const client_operation& operation, bool grows_only) {
     if (operation.function == "add") {
         const std::int64_t* amount = operation.argument.number();
-        if (amount == nullptr) return unreadable(history, index, "adds no number");
-        if (!grows_only || *amount >= 0) return {};
-        return unreadable(history, index, "adds a negative number to what only grows");
+        if (amount == nullptr) return wrong_argument(operation, "a whole number");
+        return grows_only && *amount < 0 ? wrong_argument(operation, "a non-negative number") : "";
     }
-    if (operation.function != "read") {
-        return unreadable(history, index, "no function `" + operation.function + "`; add or read");
-    }
+    if (operation.function != "read") return unknown_function(operation, "add or read");
     if (operation.outcome != response_kind::ok || operation.result.number()) return {};
-    return unreadable(history, index, "a read returns a whole number");
+    return wrong_result(operation, "a whole number");
 }
 
 }  // namespace
@@ -371,12 +339,12 @@ namespace partita {
 
 result<check_outcome> check_set(const client_history& operations, freshness level,
                                 const check_bounds& bounds) {
+    const auto status = detail::validate(operations, detail::set_operation_error);
+    if (!status) return tl::unexpected(status.error());
     detail::step_meter meter(bounds);
-    std::map<history_value, detail::one_set> sets;
+    std::map<history_value, detail::set_checker> sets;
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
-        const auto status = detail::readable_by_sets(operations, index);
-        if (!status) return tl::unexpected(status.error());
         auto& set = sets.try_emplace(operation.key, operations, level, meter).first->second;
         if (detail::is_add(operation)) {
             set.add(index);
@@ -403,20 +371,20 @@ result<check_outcome> check_unique_ids(const client_history& operations,
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
         if (operation.function != "generate") {
-            return detail::unreadable(operations, index,
-                                      "no function `" + operation.function + "`; generate");
+            return detail::bad_input(operations, index,
+                                     detail::unknown_function(operation, "generate"));
         }
         if (operation.outcome != response_kind::ok) continue;
         if (operation.result.nothing()) {
-            return detail::unreadable(operations, index, "no identifier given");
+            return detail::bad_input(operations, index, "generate returned no identifier");
         }
-        if (!meter.spend()) return detail::gave_up(meter);
+        if (!meter.spend()) return detail::bound_exceeded(meter);
         const std::uint32_t number = identifiers(operation.result);
         if (number == first_use.size()) {
             first_use.push_back(index);
             continue;
         }
-        detail::quotation quote(operations);
+        detail::quoter quote(operations);
         std::string text = quote(index) + " returned an identifier that ";
         text += quote(first_use[number]) + " had returned";
         return detail::violated("duplicate identifier", text, {index, first_use[number]}, meter);
@@ -427,17 +395,16 @@ result<check_outcome> check_unique_ids(const client_history& operations,
 result<check_outcome> check_counter(const client_history& operations, const counter_rules& rules,
                                     const check_bounds& bounds) {
     detail::step_meter meter(bounds);
-    std::map<history_value, detail::one_counter> counters;
+    std::map<history_value, detail::counter_checker> counters;
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
-        const auto status = detail::readable_by_counters(operations, index, rules.grows_only);
-        if (!status) return tl::unexpected(status.error());
+        const std::string reason = detail::counter_operation_error(operation, rules.grows_only);
+        if (!reason.empty()) return detail::bad_input(operations, index, reason);
         if (operation.outcome == response_kind::fail) continue;
         auto& counter =
             counters.try_emplace(operation.key, operations, rules.freshness, meter).first->second;
         if (operation.function == "add" && !counter.add(operation)) {
-            return detail::unreadable(operations, index,
-                                      "the sum of all adds does not fit 64 bits");
+            return detail::bad_input(operations, index, "the sum of all adds does not fit 64 bits");
         }
         if (operation.function == "read" && operation.outcome == response_kind::ok) {
             counter.read(index);

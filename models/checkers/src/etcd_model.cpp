@@ -270,12 +270,11 @@ struct etcd_model {
 
 result<check_outcome> check_etcd(kept_order order, const client_history& history,
                                  const check_bounds& bounds, const search_options& options) {
-    for (std::size_t index = 0; index < history.size(); ++index) {
-        if (!is_etcd_request(history[index]))
-            return unreadable(
-                history, index,
-                wrong_argument(history[index], "a request of etcd's robustness tests"));
-    }
+    const auto status = validate(history, [](const client_operation& it) {
+        return is_etcd_request(it) ? ""
+                                   : wrong_argument(it, "a request of etcd's robustness tests");
+    });
+    if (!status) return tl::unexpected(status.error());
     // The index uses later responses, so an explanation about a prefix needs a search without it.
     constexpr std::uint64_t step_cost = 10;  // relative to other models: a step copies the store
     const auto search = [&](const revision_index* index) {

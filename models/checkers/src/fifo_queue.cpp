@@ -9,9 +9,6 @@
 namespace partita::detail {
 namespace {
 
-/// A position in the history, and the operation that takes effect there.
-using linearization_points = std::vector<std::pair<std::uint64_t, std::size_t>>;
-
 /// The operations on one key.
 class fifo_queue {
    public:
@@ -37,7 +34,6 @@ class fifo_queue {
 
    private:
     static constexpr std::uint64_t never = client_operation::never;
-    static constexpr std::size_t absent = SIZE_MAX;
     struct interval {
         std::size_t operation = absent;
         std::uint64_t begin = never;
@@ -61,7 +57,6 @@ class fifo_queue {
                 operation.outcome == response_kind::ok ? operation.responded : never};
     }
     check_outcome violation(const std::string& text, std::vector<std::size_t> evidence) {
-        std::erase(evidence, absent);
         return violated("no linearization", text, std::move(evidence), meter_);
     }
     std::string stay_text(const element& value) {
@@ -118,7 +113,7 @@ class fifo_queue {
                 cover.push_back(&next[-1]);
                 point = next[-1].present_until();
             }
-            if (meter_.spent()) return gave_up(meter_);
+            if (meter_.spent()) return bound_exceeded(meter_);
             if (point > history_[index].responded) return never_empty(index, cover);
             elements_.push_back({{absent, point, point}, {index, point, point}});
         }
@@ -176,7 +171,7 @@ class fifo_queue {
 
     const client_history& history_;
     step_meter& meter_;
-    quotation quote_;
+    quoter quote_;
     value_numbers values_;
     std::vector<element> elements_;
     std::vector<std::size_t> dequeues_;
@@ -191,7 +186,7 @@ std::optional<check_outcome> check_fifo_queue(const client_history& history,
     std::map<history_value, fifo_queue> queues;
     for (std::size_t index = 0; index < history.size(); ++index) {
         if (history[index].outcome == response_kind::fail) continue;
-        if (!meter.spend()) return gave_up(meter);
+        if (!meter.spend()) return bound_exceeded(meter);
         if (!queues.try_emplace(history[index].key, history, meter).first->second.add(index))
             return std::nullopt;
     }
@@ -199,9 +194,8 @@ std::optional<check_outcome> check_fifo_queue(const client_history& history,
     for (auto& [key, queue] : queues) {
         if (auto violation = queue.check(points)) return violation;
     }
-    std::ranges::stable_sort(points, {}, [](const auto& it) { return it.first; });
     check_outcome outcome = holds(meter);
-    for (const auto& each : points) outcome.witness.push_back(each.second);
+    outcome.witness = witness_of(std::move(points));
     return outcome;
 }
 

@@ -8,77 +8,6 @@ namespace {
 /// Number of cycles from which the shortest is chosen.
 constexpr std::size_t cycles_max = 256;
 
-/// Tarjan's algorithm with an explicit stack: long histories would overflow the call stack.
-class component_finder {
-   public:
-    component_finder(const relation_graph& graph, step_meter& meter)
-        : graph_(graph),
-          meter_(meter),
-          number_(graph.nodes(), none),
-          low_(graph.nodes(), 0),
-          followed_(graph.nodes(), 0) {
-        result_.component.assign(graph.nodes(), none);
-    }
-
-    strong_components run() {
-        for (std::uint32_t node = 0; node < graph_.nodes() && !meter_.spent(); ++node) {
-            if (number_[node] == none) visit(node);
-        }
-        return std::move(result_);
-    }
-
-   private:
-    void visit(std::uint32_t root) {
-        enter(root);
-        while (!calls_.empty()) {
-            const std::uint32_t node = calls_.back();
-            if (!meter_.spend()) return;
-            const auto edges = graph_.edges_from(node);
-            if (followed_[node] == edges.size()) {
-                leave(node);
-            } else {
-                follow(edges[followed_[node]++]);
-            }
-        }
-    }
-    void enter(std::uint32_t node) {
-        number_[node] = low_[node] = next_number_++;
-        calls_.push_back(node);
-        open_.push_back(node);
-    }
-    void follow(const graph_edge& edge) {
-        if (number_[edge.later] == none) {
-            enter(edge.later);
-        } else if (result_.component[edge.later] == none) {
-            low_[edge.earlier] = std::min(low_[edge.earlier], number_[edge.later]);
-        }
-    }
-    void leave(std::uint32_t node) {
-        calls_.pop_back();
-        if (!calls_.empty()) low_[calls_.back()] = std::min(low_[calls_.back()], low_[node]);
-        if (low_[node] == number_[node]) close(node);
-    }
-    void close(std::uint32_t root) {
-        const auto component = static_cast<std::uint32_t>(result_.size.size());
-        result_.size.push_back(0);
-        for (std::uint32_t node = none; node != root; ++result_.size.back()) {
-            node = open_.back();
-            open_.pop_back();
-            result_.component[node] = component;
-        }
-    }
-
-    const relation_graph& graph_;
-    step_meter& meter_;
-    std::vector<std::uint32_t> number_;
-    std::vector<std::uint32_t> low_;
-    std::vector<std::uint32_t> followed_;  // how many edges of each node
-    std::vector<std::uint32_t> calls_;
-    std::vector<std::uint32_t> open_;
-    std::uint32_t next_number_ = 0;
-    strong_components result_;
-};
-
 }  // namespace
 
 relation_graph::relation_graph(std::size_t nodes, const graph_edges& edges)
@@ -89,11 +18,53 @@ relation_graph::relation_graph(std::size_t nodes, const graph_edges& edges)
     for (const graph_edge& edge : edges) edges_[next[edge.earlier]++] = edge;
 }
 
+/// Uses an explicit stack: long histories would overflow the call stack.
 strong_components components_of(const relation_graph& graph, step_meter& meter) {
-    return component_finder(graph, meter).run();
+    strong_components parts{std::vector<std::uint32_t>(graph.nodes(), none), {}};
+    std::vector<std::uint32_t> number(graph.nodes(), none);
+    std::vector<std::uint32_t> low(graph.nodes(), 0);
+    std::vector<std::uint32_t> edges_followed(graph.nodes(), 0);
+    std::vector<std::uint32_t> calls;
+    std::vector<std::uint32_t> open;  // visited nodes without a component
+    std::uint32_t next_number = 0;
+    const auto enter = [&](std::uint32_t node) {
+        number[node] = low[node] = next_number++;
+        calls.push_back(node);
+        open.push_back(node);
+    };
+    const auto leave = [&](std::uint32_t node) {
+        calls.pop_back();
+        if (!calls.empty()) low[calls.back()] = std::min(low[calls.back()], low[node]);
+        if (low[node] != number[node]) return;
+        const auto component = static_cast<std::uint32_t>(parts.size.size());
+        parts.size.push_back(0);
+        while (parts.component[node] == none) {
+            parts.component[open.back()] = component;
+            open.pop_back();
+            ++parts.size.back();
+        }
+    };
+    for (std::uint32_t root = 0; root < graph.nodes() && !meter.spent(); ++root) {
+        if (number[root] == none) enter(root);
+        while (!calls.empty() && meter.spend()) {
+            const std::uint32_t node = calls.back();
+            const auto edges = graph.edges_from(node);
+            if (edges_followed[node] == edges.size()) {
+                leave(node);
+                continue;
+            }
+            const std::uint32_t next = edges[edges_followed[node]++].later;
+            if (number[next] == none) {
+                enter(next);
+            } else if (parts.component[next] == none) {
+                low[node] = std::min(low[node], number[next]);
+            }
+        }
+    }
+    return parts;
 }
 
-std::vector<std::uint32_t> sequence_of(const relation_graph& graph, step_meter& meter) {
+std::vector<std::uint32_t> topological_order(const relation_graph& graph, step_meter& meter) {
     std::vector<std::uint32_t> missing(graph.nodes(), 0);
     for (const graph_edge& edge : graph.edges()) ++missing[edge.later];
     std::vector<std::uint32_t> sequence;

@@ -54,7 +54,7 @@ struct strong_components {
 [[nodiscard]] strong_components components_of(const relation_graph&, step_meter&);
 
 /// Returns a topological order (Kahn 1962), which is incomplete if there is a cycle.
-[[nodiscard]] std::vector<std::uint32_t> sequence_of(const relation_graph&, step_meter&);
+[[nodiscard]] std::vector<std::uint32_t> topological_order(const relation_graph&, step_meter&);
 
 /// Returns an empty path if there is none or `first == last`.
 [[nodiscard]] graph_edges shortest_path(const relation_graph&, std::uint32_t first,

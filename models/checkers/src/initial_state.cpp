@@ -319,7 +319,7 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
         detail::step_meter meter(bounds);
         auto choices = detail::best_initial_values(checker, history, bounds, meter);
         if (!choices) return tl::unexpected(choices.error());
-        if (meter.spent()) return detail::gave_up(meter);
+        if (meter.spent()) return detail::bound_exceeded(meter);
         prologue = std::move(*choices);
     } else if (!initial && ((has_registers && !has_function("append") && !has_function("cas")) ||
                             checker.model == "rw-register")) {

@@ -27,34 +27,31 @@ check_outcome order_explainer::explain() {
     outcome.verdict = verdict::violated;
     if (!is_shortest_) {
         outcome.explanation =
-            "the operations up to " + quote(misfit_) +
+            "the operations up to " + quote(illegal_) +
             " have no order; the search for the first wrong response reached its bound.";
         return outcome;
     }
     const search_claims original = claims_;
-    if (misfit_ == SIZE_MAX) relax_others();  // chooses it
+    if (illegal_ == SIZE_MAX) relax_others();  // chooses it
     claims_ = original;
-    find_unmade();
-    if (unmade_.empty() && claims_.size() <= claims_with_alternatives_max) find_alternatives();
-    if (unmade_.empty()) relax_others();
+    find_unreachable_state();
+    if (unreachable_state_.empty() && claims_.size() <= claims_with_alternatives_max)
+        find_alternatives();
+    if (unreachable_state_.empty()) relax_others();
     claims_ = original;
     add_causes();
     if (failure_ != SIZE_MAX) others_.push_back(failure_);
 
-    outcome.evidence.push_back(misfit_);
+    outcome.evidence.push_back(illegal_);
     outcome.evidence.insert(outcome.evidence.end(), others_.begin(), others_.end());
     outcome.prefix_end = end_;
-    outcome.explanation = quote(misfit_) + contrast() + others_in_words();
+    outcome.explanation = quote(illegal_) + contrast() + evidence_text();
     return outcome;
 }
 
-linear_search order_explainer::search_for(const search_claims& claims) const {
-    return {context_, claims, context_.options.reductions};
-}
-
 search_end order_explainer::decide(const search_claims& claims, std::uint64_t steps_max) {
-    if (steps_ >= steps_max_) return search_end::going;
-    linear_search search = search_for(claims);
+    if (steps_ >= steps_max_) return search_end::running;
+    linear_search search(context_, claims, context_.options.reductions);
     const std::uint64_t budget = steps_max_ - std::min(steps_max_, steps_);
     const search_end end =
         search.run(std::min(steps_max + 4 * claims.size(), budget), context_.bytes_max);
@@ -80,7 +77,7 @@ search_claim order_explainer::unknown(search_claim claim) {
 }
 
 /// Returns the prefix up to and including position `end`.
-search_claims order_explainer::cut(std::uint64_t end) {
+search_claims order_explainer::prefix_until(std::uint64_t end) {
     search_claims prefix;
     for (const search_claim& each : claims_) {
         if (each.invoked > end) continue;
@@ -91,7 +88,7 @@ search_claims order_explainer::cut(std::uint64_t end) {
 }
 
 bool order_explainer::breaks_before(std::uint64_t end) {
-    search_claims prefix = cut(end - 1);
+    search_claims prefix = prefix_until(end - 1);
     if (decide(prefix, 100'000) != search_end::impossible) return false;
     claims_ = std::move(prefix);
     return true;
@@ -104,9 +101,9 @@ std::uint64_t order_explainer::shorten() {
         if (each.failed && each.responded == end_) failure_ = each.index;
     }
     std::erase_if(claims_, [](const search_claim& it) { return it.failed; });
-    const std::uint64_t misfit_end = failure_ == SIZE_MAX ? end_ : cut_to_first_illegal();
+    const std::uint64_t illegal_end = failure_ == SIZE_MAX ? end_ : cut_to_first_illegal();
     for (const search_claim& each : claims_) {
-        if (each.required && each.responded == misfit_end) misfit_ = each.index;
+        if (each.required && each.responded == illegal_end) illegal_ = each.index;
     }
     return end_;
 }
@@ -119,41 +116,40 @@ std::uint64_t order_explainer::cut_to_first_illegal() {
         if ((each.required || each.failed) && each.responded >= reached_)
             ends.push_back(each.responded);
     }
-    std::sort(ends.begin(), ends.end());
-    ends.erase(std::unique(ends.begin(), ends.end()), ends.end());
+    sort_unique(ends);
     auto last = ends.end() - 1;  // known to have no order
     for (auto first = ends.begin(); first < last && is_shortest_; ++first) {
         first = std::partition_point(first, last, [&](const std::uint64_t& end) {
-            const search_end outcome = decide(cut(end), 20'000 + 4 * claims_.size());
+            const search_end outcome = decide(prefix_until(end), 20'000 + 4 * claims_.size());
             if (outcome == search_end::impossible) last = ends.begin() + (&end - ends.data());
             return outcome == search_end::found;
         });
         if (first == last) break;
-        const search_end outcome = decide(cut(*first), steps_max_ / 2);
+        const search_end outcome = decide(prefix_until(*first), steps_max_ / 2);
         if (outcome == search_end::impossible) last = first;
-        is_shortest_ = outcome != search_end::going && outcome != search_end::no_memory;
+        is_shortest_ = outcome != search_end::running && outcome != search_end::no_memory;
     }
-    claims_ = cut(*last);
+    claims_ = prefix_until(*last);
     return *last;
 }
 
-/// Whether the claims show that the misfit has no order, and can meet no other states than the
-/// alternatives.
+/// Whether the claims show that the illegal operation has no order, and can meet no other states
+/// than the alternatives.
 bool order_explainer::is_proved_by(search_claims claims, std::uint64_t steps_max) {
     if (decide(claims, steps_max) != search_end::impossible) return false;
     if (alternative_states_.empty()) return true;
-    search_claim& misfit = *std::ranges::find(claims, misfit_, &search_claim::index);
-    misfit.number = unknown(misfit).number;
-    misfit.never_at = &alternative_states_;
+    search_claim& illegal = *std::ranges::find(claims, illegal_, &search_claim::index);
+    illegal.number = unknown(illegal).number;
+    illegal.never_at = &alternative_states_;
     return decide(claims, steps_max) == search_end::impossible;
 }
 
 /// Adds operations until each alternative can be reached with those that are quoted.
 void order_explainer::add_causes() {
     for (std::size_t next = 0; next < alternative_states_.size();) {
-        const search_claims all = answered_in(alternative_states_[next++], claims_);
+        const search_claims all = pinned_to(alternative_states_[next++], claims_);
         const auto is_quoted = [&](std::size_t index) {
-            return index == misfit_ || std::ranges::binary_search(others_, index);
+            return index == illegal_ || std::ranges::binary_search(others_, index);
         };
         search_claims quoted;
         search_claims optional;
@@ -189,7 +185,7 @@ search_claims order_explainer::relaxed(const std::vector<std::size_t>& indices) 
 void order_explainer::relax_others() {
     others_.clear();
     for (const search_claim& each : claims_) {
-        if (each.required && each.index != misfit_) others_.push_back(each.index);
+        if (each.required && each.index != illegal_) others_.push_back(each.index);
     }
     std::sort(others_.begin(), others_.end());
     // In a long history the latest operations usually suffice.
@@ -215,21 +211,21 @@ void order_explainer::relax_others() {
         }
         if (size == 1) break;
     }
-    if (misfit_ == SIZE_MAX) {  // blame the last operation invoked
-        misfit_ = others_.back();
+    if (illegal_ == SIZE_MAX) {  // blame the last operation invoked
+        illegal_ = others_.back();
         others_.pop_back();
     }
 }
 
-/// Returns the states in which the search can try the misfit, without applying it.
+/// Returns the states in which the search can try the illegal operation, without applying it.
 std::vector<std::uint32_t> order_explainer::states_tried() {
     search_claims claims = claims_;
     for (search_claim& each : claims) {
-        if (each.index != misfit_) continue;
+        if (each.index != illegal_) continue;
         each.number = unknown(each).number;  // its result must not steer the search
         each.blocked = true;
     }
-    linear_search search = search_for(claims);
+    linear_search search(context_, claims, context_.options.reductions);
     search.run(std::min<std::uint64_t>(200'000, steps_max_ / 4), context_.bytes_max);
     steps_ += search.steps();
     std::vector<std::uint32_t> states = search.tried_in();
@@ -237,26 +233,26 @@ std::vector<std::uint32_t> order_explainer::states_tried() {
     return states;
 }
 
-/// Returns the claims with the misfit pinned to `state` and given the model's result there.
-search_claims order_explainer::answered_in(std::uint32_t state, search_claims claims) {
-    search_claim& misfit = *std::ranges::find(claims, misfit_, &search_claim::index);
-    numbered_object& object = *context_.objects[misfit.object];
-    client_operation other = context_.history[misfit_];
-    other.result = object.answer(state, misfit.number).value_or(other.result);
-    misfit.number = object.add(other);
-    misfit.only_at = state;
+/// Returns the claims with the illegal operation pinned to `state` and given the model's result
+/// there.
+search_claims order_explainer::pinned_to(std::uint32_t state, search_claims claims) {
+    search_claim& illegal = *std::ranges::find(claims, illegal_, &search_claim::index);
+    numbered_object& object = *context_.objects[illegal.object];
+    client_operation other = context_.history[illegal_];
+    other.result = object.answer(state, illegal.number).value_or(other.result);
+    illegal.number = object.add(other);
+    illegal.only_at = state;
     return claims;
 }
 
 /// Finds all of them or none: "can only be" must be true.
 void order_explainer::find_alternatives() {
-    const auto misfit = std::find_if(claims_.begin(), claims_.end(),
-                                     [&](const auto& each) { return each.index == misfit_; });
-    const numbered_object& object = *context_.objects[misfit->object];
+    const auto illegal = std::ranges::find(claims_, illegal_, &search_claim::index);
+    const numbered_object& object = *context_.objects[illegal->object];
     for (const std::uint32_t state : states_tried()) {
         if (alternatives_.size() > alternatives_max) break;
-        const auto answer = object.answer(state, misfit->number);
-        if (!answer || decide(answered_in(state, claims_), 100'000) != search_end::found) continue;
+        const auto answer = object.answer(state, illegal->number);
+        if (!answer || decide(pinned_to(state, claims_), 100'000) != search_end::found) continue;
         std::string text = object.describe(state);
         states_described_ = !text.empty();
         if (text.empty()) text = to_text(*answer);
@@ -268,16 +264,16 @@ void order_explainer::find_alternatives() {
     alternative_states_.clear();
 }
 
-/// Sets `unmade_` if the misfit needs a state that no operation can produce.
-void order_explainer::find_unmade() {
-    const linear_search search = search_for(claims_);
+/// Sets `unreachable_state_` if the illegal operation needs a state that no operation can produce.
+void order_explainer::find_unreachable_state() {
+    const linear_search search(context_, claims_, context_.options.reductions);
     const search_problem& problem = search.problem();
     for (const search_operation& each : problem.operations) {
-        if (each.claim.index != misfit_ || each.needs == none) continue;
-        const bool is_reachable = problem.watched[each.needs].makers > 0 ||
+        if (each.claim.index != illegal_ || each.needs == none) continue;
+        const bool is_reachable = problem.watched[each.needs].producers > 0 ||
                                   problem.anywhere[each.object] > 0 ||
                                   each.before == numbered_object::initial;
-        if (!is_reachable) unmade_ = each.states->describe(each.before);
+        if (!is_reachable) unreachable_state_ = each.states->describe(each.before);
     }
 }
 
@@ -298,36 +294,32 @@ std::string order_explainer::quote(std::size_t index) const {
     }
     if (operation.outcome == response_kind::fail) text += ", which failed";
     if (operation.response_line == 0 || operation.response_line == operation.line)
-        return text + " (" + place(context_.history, index) + ")";
+        return text + " (" + location(context_.history, index) + ")";
     return text + " (lines " + std::to_string(operation.line) + " and " +
            std::to_string(operation.response_line) + ")";
 }
 
-/// Contrasts the misfit's result with the possible ones.
+/// Contrasts the illegal operation's result with the possible ones.
 std::string order_explainer::contrast() const {
     const bool real_time = context_.order == kept_order::real_time;
-    const history_value& key = context_.history[misfit_].key;
+    const history_value& key = context_.history[illegal_].key;
     const std::string object = key.nothing() ? context_.family.noun : name_of_key(key);
-    if (!unmade_.empty()) {
+    if (!unreachable_state_.empty()) {
         return ", but nothing " + std::string(real_time ? "up to then " : "") + "could have made " +
-               object + " " + unmade_ + ".";
+               object + " " + unreachable_state_ + ".";
     }
     if (alternatives_.empty()) {
         return real_time ? ", but no order of the operations up to this response lets it answer so."
                          : ", but no order that keeps that of every process lets it answer so.";
     }
+    std::vector<std::string> parts;
+    for (const auto& [answer, text] : alternatives_) parts.push_back(text);
     return (real_time ? ", but at that point " : ", but if every process keeps its own order ") +
-           (states_described_ ? object : "the answer") + " can only be " + alternatives_in_words() +
+           (states_described_ ? object : "the answer") + " can only be " + enumerated(parts, "or") +
            ".";
 }
 
-std::string order_explainer::alternatives_in_words() const {
-    std::vector<std::string> parts;
-    for (const auto& [answer, text] : alternatives_) parts.push_back(text);
-    return enumerated(parts, "or");
-}
-
-std::string order_explainer::others_in_words() const {
+std::string order_explainer::evidence_text() const {
     if (others_.empty()) return {};
     std::vector<std::string> parts;
     for (const std::size_t each :

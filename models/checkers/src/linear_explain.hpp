@@ -11,7 +11,7 @@
 namespace partita::detail {
 
 /// Explains why claims have no legal order. Finds the shortest illegal prefix in real time, the
-/// illegal operation (the misfit), the states it could meet, and the operations the proof needs.
+/// illegal operation, the states it could meet, and the operations the proof needs.
 class order_explainer {
    public:
     /// `reached` is linear_search::reached() of the failed search. Takes about `steps_max` steps.
@@ -27,9 +27,8 @@ class order_explainer {
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
 
    private:
-    [[nodiscard]] linear_search search_for(const search_claims&) const;
     search_end decide(const search_claims&, std::uint64_t steps_max);
-    [[nodiscard]] search_claims cut(std::uint64_t end);
+    [[nodiscard]] search_claims prefix_until(std::uint64_t end);
     std::uint64_t cut_to_first_illegal();
     [[nodiscard]] bool is_proved_by(search_claims, std::uint64_t steps_max);
     void relax_others();
@@ -38,13 +37,12 @@ class order_explainer {
     search_claim unknown(search_claim);
 
     [[nodiscard]] std::vector<std::uint32_t> states_tried();
-    [[nodiscard]] search_claims answered_in(std::uint32_t state, search_claims);
+    [[nodiscard]] search_claims pinned_to(std::uint32_t state, search_claims);
     void find_alternatives();
-    void find_unmade();
+    void find_unreachable_state();
 
     [[nodiscard]] std::string contrast() const;
-    [[nodiscard]] std::string alternatives_in_words() const;
-    [[nodiscard]] std::string others_in_words() const;
+    [[nodiscard]] std::string evidence_text() const;
     [[nodiscard]] std::string quote(std::size_t index) const;
 
     search_context context_;
@@ -55,7 +53,7 @@ class order_explainer {
     std::uint64_t end_ = client_operation::never;
     std::map<std::size_t, std::uint32_t> unknown_numbers_;  // by index in the history
 
-    std::size_t misfit_ = SIZE_MAX;    // its index in the history
+    std::size_t illegal_ = SIZE_MAX;   // its index in the history
     std::vector<std::size_t> others_;  // other indices that the proof needs
     std::set<std::pair<history_value, std::string>> alternatives_;  // results, descriptions
     std::vector<std::uint32_t> alternative_states_;
@@ -63,7 +61,7 @@ class order_explainer {
     std::size_t failure_ = SIZE_MAX;       // the operation whose failure ends the prefix
     bool is_shortest_ = true;              // false: a bound ended the search for the prefix
     bool states_described_ = true;
-    std::string unmade_;  // an unreachable state that the misfit needs
+    std::string unreachable_state_;  // an unreachable state that the illegal operation needs
 };
 
 /// "1", "1 or 2", "1, 2 or 3".

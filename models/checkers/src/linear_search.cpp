@@ -1,6 +1,7 @@
 #include "linear_search.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <tuple>
 
@@ -8,9 +9,9 @@ namespace partita::detail {
 namespace {
 
 /// Prepares claims for a search.
-class problem_maker {
+class problem_builder {
    public:
-    problem_maker(const search_context& context, const search_reductions& reductions)
+    problem_builder(const search_context& context, const search_reductions& reductions)
         : context_(context), reductions_(reductions) {}
 
     search_problem make(const search_claims& claims) {
@@ -45,18 +46,18 @@ class problem_maker {
         const client_operation& operation = context_.history[each.claim.index];
         return std::tie(operation.function, operation.key, operation.argument);
     }
-    [[nodiscard]] auto place_of(const search_operation& each) const {
+    [[nodiscard]] auto scope_of(const search_operation& each) const {
         const std::int64_t process = context_.history[each.claim.index].process;
         return std::tuple(each.claim.lane, each.claim.object,
                           context_.family.looks_at_process ? process : 0);
     }
     [[nodiscard]] bool equal(const search_operation& one, const search_operation& other) const {
-        return place_of(one) == place_of(other) && kind_of(one) == kind_of(other);
+        return scope_of(one) == scope_of(other) && kind_of(one) == kind_of(other);
     }
     [[nodiscard]] bool less(const search_operation& one, const search_operation& other) const {
         if (one.claim.required != other.claim.required) return one.claim.required;
         if (!one.claim.required && reductions_.equal_in_order) {
-            if (place_of(one) != place_of(other)) return place_of(one) < place_of(other);
+            if (scope_of(one) != scope_of(other)) return scope_of(one) < scope_of(other);
             if (kind_of(one) != kind_of(other)) return kind_of(one) < kind_of(other);
         }
         return std::tie(one.claim.invoked, one.claim.index) <
@@ -98,13 +99,13 @@ class problem_maker {
             for (const auto* each : operations[object]) numbers.push_back(each->claim.number);
             const auto observations = problem_.objects[object]->observe(numbers);
             for (std::size_t i = 0; i < observations.size(); ++i)
-                need(*operations[object][i], observations[i]);
+                add_precondition(*operations[object][i], observations[i]);
             for (std::size_t i = 0; i < observations.size(); ++i)
-                lead(*operations[object][i], observations[i]);
+                add_effects(*operations[object][i], observations[i]);
         }
     }
 
-    void need(search_operation& operation, const numbered_object::observed& facts) {
+    void add_precondition(search_operation& operation, const numbered_object::observed& facts) {
         operation.before = facts.before;
         operation.after = facts.after;
         // A blocked operation must be tried in every reachable state.
@@ -120,24 +121,24 @@ class problem_maker {
         ++problem_.watched[operation.needs].needed;
     }
 
-    void lead(search_operation& operation, const numbered_object::observed& facts) {
-        operation.makes_begin = static_cast<std::uint32_t>(problem_.makes.size());
-        operation.makes_end = operation.makes_begin;
+    void add_effects(search_operation& operation, const numbered_object::observed& facts) {
+        operation.produced_begin = static_cast<std::uint32_t>(problem_.produced.size());
+        operation.produced_end = operation.produced_begin;
         if (operation.read_only) return;
         if (facts.after != none) {
-            lead_to(operation, facts.after);
+            add_producer(operation, facts.after);
         } else {
-            for (const std::uint32_t each : facts.perhaps) lead_to(operation, each);
+            for (const std::uint32_t each : facts.perhaps) add_producer(operation, each);
             operation.leads_anywhere = facts.leads_anywhere;
             if (facts.leads_anywhere) ++problem_.anywhere[operation.object];
         }
     }
-    void lead_to(search_operation& operation, std::uint32_t state) {
+    void add_producer(search_operation& operation, std::uint32_t state) {
         const std::uint32_t watch = problem_.watch_of(operation.object, state);
         if (watch == none) return;
-        problem_.makes.push_back(watch);
-        ++problem_.watched[watch].makers;
-        ++operation.makes_end;
+        problem_.produced.push_back(watch);
+        ++problem_.watched[watch].producers;
+        ++operation.produced_end;
     }
 
     const search_context& context_;
@@ -158,9 +159,9 @@ std::uint64_t mark_of(std::size_t object, std::uint32_t state) {
 search_memo::answer search_memo::add(std::uint64_t hash, const std::vector<std::uint32_t>& entry,
                                      std::size_t counts, bool fewer, std::size_t bytes_max,
                                      std::uint64_t& steps) {
-    if (!make_room(entry.size() + 2, bytes_max)) return answer::full;
+    if (!reserve(entry.size() + 2, bytes_max)) return answer::full;
     slot& bucket = slot_of(hash);
-    if (bucket.first != 0 && listed(bucket, entry, counts, fewer, steps)) return answer::known;
+    if (bucket.first != 0 && contains(bucket, entry, counts, fewer, steps)) return answer::visited;
     if (bucket.first == 0) {
         ++used_;
         bucket.hash = hash;
@@ -181,8 +182,8 @@ search_memo::slot& search_memo::slot_of(std::uint64_t hash) {
     return slots_[index];
 }
 
-bool search_memo::listed(const slot& bucket, const std::vector<std::uint32_t>& entry,
-                         std::size_t counts, bool fewer, std::uint64_t& steps) const {
+bool search_memo::contains(const slot& bucket, const std::vector<std::uint32_t>& entry,
+                           std::size_t counts, bool fewer, std::uint64_t& steps) const {
     const std::size_t exact = fewer ? entry.size() - counts : entry.size();
     for (std::uint32_t index = bucket.first; index != 0; index = words_[index - 1]) {
         ++steps;
@@ -191,9 +192,7 @@ bool search_memo::listed(const slot& bucket, const std::vector<std::uint32_t>& e
         const auto rest = entry.begin() + static_cast<std::ptrdiff_t>(exact);
         if (std::equal(entry.begin(), rest, old_entry) &&
             std::equal(rest, entry.end(), old_entry + static_cast<std::ptrdiff_t>(exact),
-                       [](std::uint32_t new_count, std::uint32_t old_count) {
-                           return old_count <= new_count;
-                       })) {
+                       std::greater_equal<>())) {
             return true;
         }
     }
@@ -201,7 +200,7 @@ bool search_memo::listed(const slot& bucket, const std::vector<std::uint32_t>& e
 }
 
 /// Old and new buffers both count against `bytes_max`, because they coexist during the copy.
-bool search_memo::make_room(std::size_t words, std::size_t bytes_max) {
+bool search_memo::reserve(std::size_t words, std::size_t bytes_max) {
     std::size_t extra_bytes = 0;
     const bool more_words = words_.size() + words > words_.capacity();
     const std::size_t capacity = std::max(words_.capacity() * 2, words_.size() + words + 1'024);
@@ -225,7 +224,7 @@ bool search_memo::make_room(std::size_t words, std::size_t bytes_max) {
 
 linear_search::linear_search(const search_context& context, const search_claims& claims,
                              const search_reductions& reductions)
-    : problem_(problem_maker(context, reductions).make(claims)),
+    : problem_(problem_builder(context, reductions).make(claims)),
       reductions_(reductions),
       by_invocation_(problem_.required + problem_.lanes),
       by_response_(problem_.required + problem_.lanes),
@@ -253,10 +252,8 @@ void linear_search::link_lanes() {
     std::vector<std::uint32_t> order(required);
     for (std::uint32_t each = 0; each < required; ++each) order[each] = each;
     link(by_invocation_, order);
-    std::stable_sort(order.begin(), order.end(), [&](std::uint32_t one, std::uint32_t other) {
-        return problem_.operations[one].claim.responded <
-               problem_.operations[other].claim.responded;
-    });
+    std::ranges::stable_sort(order, {},
+                             [&](auto it) { return problem_.operations[it].claim.responded; });
     link(by_response_, order);
 }
 
@@ -270,14 +267,14 @@ std::uint64_t linear_search::bound(std::uint32_t lane) const {
 search_end linear_search::run(std::uint64_t steps, std::size_t bytes_max) {
     const std::uint64_t last = steps_ + std::min(steps, UINT64_MAX - steps_);
     bytes_max_ = bytes_max;
-    if (!begun_) {
-        begun_ = true;
+    if (!started_) {
+        started_ = true;
         reached_ = bound(0);
-        if (begins_doomed()) return search_end::impossible;
-        if (const search_end end = enter(0); end != search_end::going) return end;
+        if (needs_unreachable_state()) return search_end::impossible;
+        if (const search_end end = enter(0); end != search_end::running) return end;
     }
     while (!frames_.empty()) {
-        if (steps_ >= last) return search_end::going;
+        if (steps_ >= last) return search_end::running;
         frame& top = frames_.back();
         if (top.next == top.end) {
             leave();
@@ -285,7 +282,7 @@ search_end linear_search::run(std::uint64_t steps, std::size_t bytes_max) {
         }
         const std::size_t taken_before = order_.size();
         if (!take(candidates_[top.next++])) continue;
-        if (const search_end end = enter(taken_before); end != search_end::going) return end;
+        if (const search_end end = enter(taken_before); end != search_end::running) return end;
     }
     return search_end::impossible;
 }
@@ -293,7 +290,7 @@ search_end linear_search::run(std::uint64_t steps, std::size_t bytes_max) {
 std::vector<std::size_t> linear_search::order() const {
     std::vector<std::size_t> indices;
     indices.reserve(order_.size());
-    for (const taken& each : order_) {
+    for (const undo_record& each : order_) {
         indices.push_back(problem_.operations[each.operation].claim.index);
     }
     return indices;
@@ -305,16 +302,16 @@ search_end linear_search::enter(std::size_t taken_before) {
     for (std::uint32_t lane = 0; lane < problem_.lanes; ++lane) scan(lane);
     if (remaining_ == 0) return search_end::found;
     if (problem_.lanes == 1) reached_ = std::max(reached_, bound(0));
-    const search_memo::answer lookup = remember();
+    const search_memo::answer lookup = memoize();
     if (lookup == search_memo::answer::full) return search_end::no_memory;
-    if (lookup == search_memo::answer::known) {
+    if (lookup == search_memo::answer::visited) {
         candidates_.resize(first);
         undo_to(taken_before);
-        return search_end::going;
+        return search_end::running;
     }
     sort_candidates(first);
     frames_.push_back({taken_before, first, first, candidates_.size()});
-    return search_end::going;
+    return search_end::running;
 }
 
 void linear_search::leave() {
@@ -364,7 +361,7 @@ void linear_search::add_unknown() {
 }
 
 /// The entry omits the leading full words and trailing empty words of the bit set.
-search_memo::answer linear_search::remember() {
+search_memo::answer linear_search::memoize() {
     std::uint32_t first = none;
     for (std::uint32_t lane = 0; lane < problem_.lanes; ++lane) {
         first = std::min(first, by_invocation_[problem_.required + lane].after / 32);
@@ -385,9 +382,7 @@ bool linear_search::take(std::uint32_t operation) {
     const std::uint32_t state = states_[entry.object];
     ++steps_;
     if (entry.claim.blocked) {
-        const bool is_listed =
-            std::find(tried_in_.begin(), tried_in_.end(), state) != tried_in_.end();
-        if (!is_listed) tried_in_.push_back(state);
+        if (std::ranges::count(tried_in_, state) == 0) tried_in_.push_back(state);
         return false;
     }
     if (entry.before != none && entry.before != state) return false;
@@ -401,7 +396,8 @@ bool linear_search::take(std::uint32_t operation) {
     if (next != state && entry.after != none && entry.after != next) return false;
     if (next == state && !entry.claim.required && reductions_.unknown_last) return false;
     apply(operation, next);
-    if (!reductions_.observations || entry.read_only || !strands(entry, state)) return true;
+    if (!reductions_.observations || entry.read_only || !makes_unreachable(entry, state))
+        return true;
     undo_to(order_.size() - 1);
     return false;
 }
@@ -423,7 +419,7 @@ void linear_search::apply(std::uint32_t operation, std::uint32_t next) {
 
 void linear_search::undo_to(std::size_t count_left) {
     for (; order_.size() > count_left; order_.pop_back()) {
-        const taken& last = order_.back();
+        const undo_record& last = order_.back();
         const search_operation& entry = problem_.operations[last.operation];
         std::uint32_t& state = states_[entry.object];
         if (last.state != state) {
@@ -466,34 +462,35 @@ void linear_search::relink(std::uint32_t operation) {
 /// `delta` is 1, or UINT32_MAX for -1.
 void linear_search::count(const search_operation& operation, std::uint32_t delta) {
     if (operation.needs != none) problem_.watched[operation.needs].needed += delta;
-    for (std::uint32_t index = operation.makes_begin; index < operation.makes_end; ++index) {
-        problem_.watched[problem_.makes[index]].makers += delta;
+    for (std::uint32_t index = operation.produced_begin; index < operation.produced_end; ++index) {
+        problem_.watched[problem_.produced[index]].producers += delta;
     }
     if (operation.leads_anywhere) problem_.anywhere[operation.object] += delta;
 }
 
 /// Whether a needed state became unreachable: `old_state`, or one that the operation could have
 /// produced.
-bool linear_search::strands(const search_operation& operation, std::uint32_t old_state) const {
+bool linear_search::makes_unreachable(const search_operation& operation,
+                                      std::uint32_t old_state) const {
     if (const std::uint32_t watch = problem_.watch_of(operation.object, old_state);
-        watch != none && stranded(watch)) {
+        watch != none && is_unreachable(watch)) {
         return true;
     }
-    for (std::uint32_t index = operation.makes_begin; index < operation.makes_end; ++index) {
-        if (stranded(problem_.makes[index])) return true;
+    for (std::uint32_t index = operation.produced_begin; index < operation.produced_end; ++index) {
+        if (is_unreachable(problem_.produced[index])) return true;
     }
     return false;
 }
 
-bool linear_search::stranded(std::uint32_t watch) const {
+bool linear_search::is_unreachable(std::uint32_t watch) const {
     const watched_state& each = problem_.watched[watch];
-    return each.needed > 0 && each.makers == 0 && problem_.anywhere[each.object] == 0 &&
+    return each.needed > 0 && each.producers == 0 && problem_.anywhere[each.object] == 0 &&
            states_[each.object] != each.state;
 }
 
-bool linear_search::begins_doomed() const {
+bool linear_search::needs_unreachable_state() const {
     for (std::uint32_t each = 0; each < problem_.watched.size(); ++each) {
-        if (stranded(each)) return true;
+        if (is_unreachable(each)) return true;
     }
     return false;
 }

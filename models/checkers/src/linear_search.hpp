@@ -50,9 +50,9 @@ struct search_operation {
     bool unseen = false;  ///< skipped: no operation needs its effect
     std::uint32_t before = none;
     std::uint32_t after = none;
-    std::uint32_t needs = none;     ///< the watch of `before`
-    std::uint32_t makes_begin = 0;  ///< in search_problem::makes
-    std::uint32_t makes_end = 0;
+    std::uint32_t needs = none;        ///< the watch of `before`
+    std::uint32_t produced_begin = 0;  ///< in search_problem::makes
+    std::uint32_t produced_end = 0;
     std::uint64_t mark = 0;  ///< for hashes of sets of operations
 };
 
@@ -62,7 +62,7 @@ struct watched_state {
     std::uint32_t object = 0;
     std::uint32_t state = 0;
     std::uint32_t needed = 0;
-    std::uint32_t makers = 0;
+    std::uint32_t producers = 0;
 };
 
 /// Claims prepared for a search.
@@ -76,7 +76,7 @@ struct search_problem {
     std::vector<std::uint32_t> groups;  ///< where each group begins in `operations`; then the end
 
     std::vector<watched_state> watched;
-    std::vector<std::uint32_t> makes;                        ///< indices into `watched`
+    std::vector<std::uint32_t> produced;                     ///< indices into `watched`
     std::vector<std::vector<std::uint32_t>> watch_of_state;  ///< by object and state
     std::vector<std::uint32_t> anywhere;                     ///< leads_anywhere count, by object
 
@@ -90,7 +90,7 @@ struct search_problem {
 /// entry ends with counts of operations of unknown outcome.
 class search_memo {
    public:
-    enum class answer : std::uint8_t { fresh, known, full };
+    enum class answer : std::uint8_t { fresh, visited, full };
 
     /// With `fewer`, a stored entry that differs only by smaller counts also matches, and `hash`
     /// must not depend on the counts. Adds the number of entries compared to `steps`.
@@ -109,16 +109,16 @@ class search_memo {
     };
 
     slot& slot_of(std::uint64_t hash);
-    [[nodiscard]] bool listed(const slot&, const std::vector<std::uint32_t>& entry,
-                              std::size_t counts, bool fewer, std::uint64_t& steps) const;
-    bool make_room(std::size_t words, std::size_t bytes_max);
+    [[nodiscard]] bool contains(const slot&, const std::vector<std::uint32_t>& entry,
+                                std::size_t counts, bool fewer, std::uint64_t& steps) const;
+    bool reserve(std::size_t words, std::size_t bytes_max);
 
     std::vector<slot> slots_;  // open addressing, a power of two, at most half full
     std::size_t used_ = 0;
     std::vector<std::uint32_t> words_;  // next entry, size, the entry's words
 };
 
-enum class search_end : std::uint8_t { going, found, impossible, no_memory };
+enum class search_end : std::uint8_t { running, found, impossible, no_memory };
 
 /// Looks for an order of operations that the model allows, depth first. It can be run in slices.
 class linear_search {
@@ -141,7 +141,7 @@ class linear_search {
 
    private:
     /// Undo record of an applied operation.
-    struct taken {
+    struct undo_record {
         std::uint32_t operation = 0;
         std::uint32_t state = 0;
         std::uint32_t last = 0;
@@ -155,7 +155,7 @@ class linear_search {
     };
 
     void link_lanes();
-    [[nodiscard]] bool begins_doomed() const;
+    [[nodiscard]] bool needs_unreachable_state() const;
     [[nodiscard]] std::uint64_t bound(std::uint32_t lane) const;
 
     search_end enter(std::size_t taken_before);
@@ -163,7 +163,7 @@ class linear_search {
     void scan(std::uint32_t lane);
     void add_unknown();
     void sort_candidates(std::size_t first);
-    search_memo::answer remember();
+    search_memo::answer memoize();
 
     bool take(std::uint32_t operation);
     void apply(std::uint32_t operation, std::uint32_t next);
@@ -171,8 +171,8 @@ class linear_search {
     void unlink(std::uint32_t operation);
     void relink(std::uint32_t operation);
     void count(const search_operation&, std::uint32_t delta);
-    [[nodiscard]] bool strands(const search_operation&, std::uint32_t old_state) const;
-    [[nodiscard]] bool stranded(std::uint32_t watch) const;
+    [[nodiscard]] bool makes_unreachable(const search_operation&, std::uint32_t old_state) const;
+    [[nodiscard]] bool is_unreachable(std::uint32_t watch) const;
 
     search_problem problem_;
     search_reductions reductions_;
@@ -180,7 +180,7 @@ class linear_search {
     std::uint64_t reached_ = 0;
     std::size_t bytes_max_ = 0;
     std::size_t object_bytes_ = 0;
-    bool begun_ = false;
+    bool started_ = false;
     std::vector<std::uint32_t> tried_in_;
 
     // The required operations not yet taken, lane by lane: rings in order of invocation and of
@@ -198,7 +198,7 @@ class linear_search {
     std::vector<std::uint32_t> set_;     // bits of the required operations taken
     std::uint32_t last_ = 0;             // one more than the highest bit ever set in set_
     std::uint64_t hash_ = 0;
-    std::vector<taken> order_;
+    std::vector<undo_record> order_;
     std::vector<frame> frames_;
     std::vector<std::uint32_t> candidates_;  // of all frames
     std::vector<std::uint32_t> entry_;       // scratch buffer for memo lookups

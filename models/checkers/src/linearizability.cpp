@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <tuple>
 
 #include "linear_explain.hpp"
+#include "report.hpp"
 
 namespace partita::detail {
 namespace {
@@ -17,7 +17,7 @@ struct search_part {
     search_claims claims;
     bool prepared = false;
     std::optional<linear_search> search;
-    search_end end = search_end::going;
+    search_end end = search_end::running;
     std::vector<std::size_t> order;
 };
 
@@ -35,32 +35,31 @@ class order_check {
         check_outcome outcome;
         if (illegal != nullptr) {
             outcome = violated(*illegal);
-        } else if (std::all_of(parts_.begin(), parts_.end(), [](const search_part& each) {
-                       return each.end == search_end::found;
-                   })) {
+        } else if (std::ranges::count(parts_, search_end::found, &search_part::end) ==
+                   std::ssize(parts_)) {
             outcome.witness = merged();
         } else {
-            outcome = gave_up();
+            outcome = bound_exceeded();
         }
         outcome.steps = steps_;
         return outcome;
     }
 
    private:
-    [[nodiscard]] bool alone() const {
+    [[nodiscard]] bool is_partitioned() const {
         return context_.order == kept_order::real_time && context_.options.reductions.partitions;
     }
 
     /// One part for each object, or one for all.
     void divide() {
-        if (!alone()) parts_.emplace_back();
+        if (!is_partitioned()) parts_.emplace_back();
         for (std::size_t index = 0; index < context_.history.size(); ++index) {
             const bool failed = context_.history[index].outcome == response_kind::fail;
             if (failed && (context_.order == kept_order::process || !context_.options.explain))
                 continue;
             const search_claim claim = claim_of(index);
             if (context_.order == kept_order::process) end_previous(claim);
-            parts_[alone() ? claim.object : 0].claims.push_back(claim);
+            parts_[is_partitioned() ? claim.object : 0].claims.push_back(claim);
         }
     }
 
@@ -95,7 +94,7 @@ class order_check {
             numbers_(family.partition ? family.partition(operation) : history_value());
         if (number == objects_.size()) {
             objects_.push_back(family.make());
-            if (alone()) parts_.emplace_back();
+            if (is_partitioned()) parts_.emplace_back();
         }
         return number;
     }
@@ -117,16 +116,16 @@ class order_check {
         for (std::uint64_t slice = 1'024; has_work && steps_ < bounds_.steps_max; slice *= 2) {
             has_work = false;
             for (search_part& each : parts_) {
-                if (each.end != search_end::going) continue;
-                search_on(each, slice);
+                if (each.end != search_end::running) continue;
+                resume(each, slice);
                 if (each.end == search_end::impossible) return &each;
-                has_work = has_work || each.end == search_end::going;
+                has_work = has_work || each.end == search_end::running;
             }
         }
         return nullptr;
     }
 
-    void search_on(search_part& part, std::uint64_t slice) {
+    void resume(search_part& part, std::uint64_t slice) {
         if (!part.search) {
             prepare(part);
             if (search_unobserved(part)) return;
@@ -135,7 +134,7 @@ class order_check {
             bytes_ -= part.search->bytes();
         }
         run_search(part, slice);
-        if (part.end == search_end::going) {
+        if (part.end == search_end::running) {
             bytes_ += part.search->bytes();
         } else {
             close(part);
@@ -149,8 +148,8 @@ class order_check {
         reductions.observations = false;
         part.search.emplace(context_, part.claims, reductions);
         run_search(part, 2 * part.claims.size() + 16);
-        if (part.end == search_end::going || part.end == search_end::no_memory) {
-            part.end = search_end::going;
+        if (part.end == search_end::running || part.end == search_end::no_memory) {
+            part.end = search_end::running;
             part.search.reset();
             return false;
         }
@@ -170,7 +169,8 @@ class order_check {
     void close(search_part& part) {
         if (part.end == search_end::found) part.order = part.search->order();
         part.search.reset();
-        if (part.end == search_end::found && alone()) objects_[part.claims.front().object].reset();
+        if (part.end == search_end::found && is_partitioned())
+            objects_[part.claims.front().object].reset();
     }
 
     check_outcome violated(const search_part& part) {
@@ -213,27 +213,20 @@ class order_check {
     /// itself and its predecessors in the part, which is never after its response.
     [[nodiscard]] std::vector<std::size_t> merged() const {
         if (parts_.size() == 1) return parts_.front().order;
-        std::vector<std::tuple<std::uint64_t, std::size_t, std::size_t>> points;
-        for (std::size_t part = 0; part < parts_.size(); ++part) {
+        linearization_points points;
+        for (const search_part& part : parts_) {
             std::uint64_t point = 0;
-            for (const std::size_t index : parts_[part].order) {
+            for (const std::size_t index : part.order) {
                 point = std::max(point, context_.history[index].invoked);
-                points.emplace_back(point, part, index);
+                points.emplace_back(point, index);
             }
         }
-        std::stable_sort(points.begin(), points.end(), [](const auto& one, const auto& other) {
-            return std::get<0>(one) < std::get<0>(other);
-        });
-        std::vector<std::size_t> order;
-        order.reserve(points.size());
-        for (const auto& each : points) order.push_back(std::get<2>(each));
-        return order;
+        return witness_of(std::move(points));
     }
 
-    check_outcome gave_up() {
-        const bool no_memory = std::any_of(parts_.begin(), parts_.end(), [](const auto& each) {
-            return each.end == search_end::no_memory;
-        });
+    check_outcome bound_exceeded() {
+        const bool no_memory =
+            std::ranges::count(parts_, search_end::no_memory, &search_part::end) != 0;
         check_outcome outcome;
         outcome.verdict = verdict::inconclusive;
         outcome.kind = no_memory ? "memory bound" : "step bound";

@@ -18,7 +18,7 @@ class multi_register_model {
 
     explicit multi_register_model(const client_history&) { values_(history_value{}); }
 
-    static std::string wrong(const client_operation& transaction) {
+    static std::string error_of(const client_operation& transaction) {
         const history_values* const micros = micro_operations_of(transaction);
         const bool is_valid =
             micros != nullptr && std::ranges::all_of(*micros, [](const auto& it) {

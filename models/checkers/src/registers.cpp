@@ -15,9 +15,8 @@ class register_reader {
     }
 
     result<register_view> run() {
-        for (std::size_t index = 0; index < history_.size(); ++index) {
-            if (auto status = take(index); !status) return tl::unexpected(status.error());
-        }
+        const auto status = validate(history_, [this](const auto& it) { return add_access(it); });
+        if (!status) return tl::unexpected(status.error());
         find_sources();
         if (view_.impossible_read) return std::move(view_);
         view_.writers.resize(keys_.size());
@@ -27,6 +26,11 @@ class register_reader {
         for (std::size_t index = 0; index < history_.size(); ++index) {
             if (happened(index)) add(index);
         }
+        // A read may precede its source in the history, so all events must exist first.
+        for (register_event& each : view_.events) {
+            const std::size_t source = accesses_[each.operation].source;
+            if (source != absent) each.source = event_of_[source];
+        }
         return std::move(view_);
     }
 
@@ -34,39 +38,29 @@ class register_reader {
     struct access {
         std::uint32_t key = 0;
         bool write = false;
-        std::size_t source = SIZE_MAX;  ///< of a read: the write operation
-        bool read = false;              ///< of a write: some read returned it
+        std::size_t source = absent;  ///< of a read: the write operation
+        bool read = false;            ///< of a write: some read returned it
     };
 
-    result<void> take(std::size_t index) {
-        const client_operation& operation = history_[index];
+    /// Returns an error message, or an empty string.
+    std::string add_access(const client_operation& operation) {
+        const std::size_t index = accesses_.size();
         const std::string& function = operation.function;
         const bool write = function == "write" || function == "put";
         meter_.spend();
-        if (!write && function != "read" && function != "get") {
-            return unreadable(history_, index, "no function `" + function + "`; read or write");
-        }
+        if (!write && function != "read" && function != "get")
+            return unknown_function(operation, "read or write");
         accesses_.push_back({keys_(operation.key), write});
-        if (write) return take_write(index);
-        if (is_plain_read(operation)) return {};
-        return unreadable(history_, index, "a read takes no argument");
-    }
-
-    result<void> take_write(std::size_t index) {
-        const client_operation& operation = history_[index];
-        if (operation.argument.nothing()) {
-            return unreadable(history_, index, "a write of nothing, which is the initial value");
-        }
+        if (!write) return is_plain_read(operation) ? "" : "a read takes no argument";
+        if (operation.argument.nothing()) return "cannot write null, which is the initial value";
         const bool failed = operation.outcome == response_kind::fail;
         const auto [first, fresh] =
             (failed ? failed_ : written_)
                 .try_emplace({accesses_[index].key, operation.argument}, index);
         if (fresh || failed) return {};
-        return unreadable(
-            history_, index,
-            "writes " + to_text(operation.argument) + " again, after " +
-                place(history_, first->second) +
-                "; each value may be written once, so that reads identify its writer");
+        return "writes " + to_text(operation.argument) + " again, after " +
+               location(history_, first->second) +
+               "; each value may be written once, so that reads identify its writer";
     }
 
     void find_sources() {
@@ -85,7 +79,7 @@ class register_reader {
     }
 
     check_outcome impossible(std::size_t read) {
-        quotation quote(history_);
+        quoter quote(history_);
         const auto failed = failed_.find({accesses_[read].key, history_[read].result});
         if (failed == failed_.end()) {
             return violated("read of a value never written",
@@ -120,21 +114,6 @@ class register_reader {
         event_of_[index] = number;
         view_.events.push_back(event);
         if (event.write) add_write(event, number);
-        link(number);
-    }
-
-    /// Links reads to their sources. A read may precede its source in the history, so the later of
-    /// the two events makes the link.
-    void link(std::uint32_t number) {
-        register_event& event = view_.events[number];
-        const std::size_t source = accesses_[event.operation].source;
-        if (!event.write && source != SIZE_MAX) {
-            event.source = event_of_[source];
-            if (event.source == none) waiting_[source].push_back(number);
-        }
-        const auto waiting = waiting_.find(event.operation);
-        if (waiting == waiting_.end()) return;
-        for (const std::uint32_t read : waiting->second) view_.events[read].source = number;
     }
 
     void add_write(const register_event& event, std::uint32_t number) {
@@ -165,11 +144,10 @@ class register_reader {
     std::map<std::int64_t, std::size_t> last_of_;   // operations, by process
     std::map<std::int64_t, std::uint32_t> latest_;  // events so far, by process
     std::map<std::int64_t, std::uint32_t> chains_;  // by process
-    std::map<std::size_t, std::vector<std::uint32_t>> waiting_;
     std::map<std::pair<std::uint32_t, std::uint32_t>, std::size_t> writer_places_;
 };
 
-std::string reason_of(const register_view& view, const graph_edge& edge, quotation& quote) {
+std::string reason_of(const register_view& view, const graph_edge& edge, quoter& quote) {
     const auto client = [&](std::uint32_t event) {
         return client_of((*view.history)[view.events[event].operation]);
     };
@@ -181,10 +159,10 @@ std::string reason_of(const register_view& view, const graph_edge& edge, quotati
            client(edge.reason) + " knew of both";
 }
 
-std::string explained_cycle(const register_view& view, const graph_edges& cycle, quotation& quote) {
-    std::string text = explained_path(view, {cycle.begin(), cycle.end() - 1}, quote);
+std::string cycle_text(const register_view& view, const graph_edges& cycle, quoter& quote) {
+    std::string text = path_text(view, {cycle.begin(), cycle.end() - 1}, quote);
     text += text.empty() ? "" : ". However, ";
-    return text + explained_path(view, {cycle.back()}, quote) + ": a contradiction";
+    return text + path_text(view, {cycle.back()}, quote) + ": a contradiction";
 }
 
 std::vector<std::size_t> cycle_evidence(const register_view& view, const graph_edges& cycle) {
@@ -219,7 +197,7 @@ graph_edges causal_edges(const register_view& view) {
     return edges;
 }
 
-std::string explained_path(const register_view& view, const graph_edges& path, quotation& quote) {
+std::string path_text(const register_view& view, const graph_edges& path, quoter& quote) {
     std::string text;
     for (const graph_edge& edge : path) {
         text += text.empty() ? "" : ". ";
@@ -231,13 +209,13 @@ std::string explained_path(const register_view& view, const graph_edges& path, q
 }
 
 check_outcome check_acyclic(const register_view& view, const graph_edges& edges,
-                            const cycle_words& words, step_meter& meter) {
+                            const cycle_report& words, step_meter& meter) {
     const relation_graph graph(view.events.size(), edges);
     const graph_edges cycle = short_cycle(graph, words.preferred, meter);
-    if (meter.spent()) return gave_up(meter);
+    if (meter.spent()) return bound_exceeded(meter);
     if (cycle.empty()) return holds(meter);
-    quotation quote(*view.history);
-    return violated(words.kind, words.preface + explained_cycle(view, cycle, quote),
+    quoter quote(*view.history);
+    return violated(words.kind, words.preface + cycle_text(view, cycle, quote),
                     cycle_evidence(view, cycle), meter);
 }
 
@@ -246,10 +224,10 @@ check_outcome initial_read(const register_view& view, std::uint32_t read, std::u
     const relation_graph graph(view.events.size(), edges);
     const std::size_t read_index = view.events[read].operation;
     const std::size_t write_index = view.events[write].operation;
-    quotation quote(*view.history);
+    quoter quote(*view.history);
     std::string text = quote(read_index) + " returned the initial value, although it knew of ";
     text += quote(write_index) + ". ";
-    text += explained_path(view, shortest_path(graph, write, read, meter), quote);
+    text += path_text(view, shortest_path(graph, write, read, meter), quote);
     return violated("read of the initial value after a write", text, {read_index, write_index},
                     meter);
 }

@@ -59,10 +59,10 @@ constexpr edge_kinds overwritten = 4;
 constexpr std::uint64_t clock_steps(std::size_t entries) { return 1 + entries / 16; }
 
 /// `A comes before B, because ...`, for each edge of a path, `. ` between.
-[[nodiscard]] std::string explained_path(const register_view&, const graph_edges&, quotation&);
+[[nodiscard]] std::string path_text(const register_view&, const graph_edges&, quoter&);
 
 /// How to report a cycle.
-struct cycle_words {
+struct cycle_report {
     const char* kind;
     std::string preface;                 ///< of the explanation
     edge_kinds preferred = overwritten;  ///< report a cycle with such an edge if possible
@@ -70,7 +70,7 @@ struct cycle_words {
 /// Returns `violated` if the edges have a cycle. The explanation lists its edges; the last one
 /// contradicts the others. The evidence begins with the latest read that is a reason, if any.
 [[nodiscard]] check_outcome check_acyclic(const register_view&, const graph_edges&,
-                                          const cycle_words&, step_meter&);
+                                          const cycle_report&, step_meter&);
 
 /// Returns `violated` for a read of the initial value although `write` was visible to it.
 [[nodiscard]] check_outcome initial_read(const register_view&, std::uint32_t read,

@@ -11,7 +11,7 @@ namespace {
 
 check_outcome check_write_order(const register_view& view, const graph_edges& edges,
                                 step_meter& meter) {
-    if (!meter.reserve(edges.size() * sizeof(graph_edge))) return gave_up(meter);
+    if (!meter.reserve(edges.size() * sizeof(graph_edge))) return bound_exceeded(meter);
     return check_acyclic(view, edges, {"no order of writes", "", overwritten | reads_from}, meter);
 }
 
@@ -26,7 +26,7 @@ class own_writes_check {
             for (const std::uint32_t number : chain) {
                 const register_event& event = view_.events[number];
                 own_writes& own = by_key[event.key];
-                if (!meter_.spend()) return gave_up(meter_);
+                if (!meter_.spend()) return bound_exceeded(meter_);
                 if (event.write) {
                     own.writes.push_back(number);
                 } else if (event.source != none) {
@@ -78,7 +78,7 @@ class own_writes_check {
 
 /// The guarantees to check in addition to monotonic reads. `read_your_writes` requires
 /// `monotonic_writes`.
-struct session_demands {
+struct session_rules {
     bool read_your_writes = false;
     bool monotonic_writes = false;
     bool writes_follow_reads = false;
@@ -89,25 +89,25 @@ struct session_demands {
 /// visible without its predecessors is represented by the reads that returned it.
 class session_order {
    public:
-    session_order(const register_view& view, const session_demands& demands, step_meter& meter)
-        : view_(view), demands_(demands), meter_(meter), width_(2 * view.chains.size()) {}
+    session_order(const register_view& view, const session_rules& rules, step_meter& meter)
+        : view_(view), rules_(rules), meter_(meter), width_(2 * view.chains.size()) {}
 
     check_outcome check() {
         if (!meter_.reserve(std::uint64_t{sizeof(std::uint32_t)} * view_.events.size() * width_)) {
-            return gave_up(meter_);
+            return bound_exceeded(meter_);
         }
-        number_parts();
-        join();
+        number_events();
+        add_visibility_edges();
         const check_outcome outcome = check_write_order(view_, edges_, meter_);
         if (outcome.verdict != verdict::holds) return outcome;
-        know();
+        compute_clocks();
         for (std::uint32_t event = 0; event < view_.events.size(); ++event) {
             if (view_.events[event].write) continue;
             order_writes(event);
             if (initial_after_write_ != none) {
                 return initial_read(view_, event, initial_after_write_, edges_, meter_);
             }
-            if (meter_.spent()) return gave_up(meter_);
+            if (meter_.spent()) return bound_exceeded(meter_);
         }
         return check_write_order(view_, edges_, meter_);
     }
@@ -117,7 +117,7 @@ class session_order {
     using numbered = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
 
     /// Finds each event's preceding read and write, and numbers reads and writes per chain.
-    void number_parts() {
+    void number_events() {
         const std::size_t events = view_.events.size();
         last_read_.assign(events, none);
         last_write_.assign(events, none);
@@ -138,7 +138,7 @@ class session_order {
     }
 
     /// Adds the edges that propagate visibility.
-    void join() {
+    void add_visibility_edges() {
         const auto join_if = [&](bool applies, std::uint32_t earlier, std::uint32_t later,
                                  edge_kinds kind) {
             if (applies && earlier != none) edges_.push_back({earlier, later, kind});
@@ -146,32 +146,32 @@ class session_order {
         for (std::uint32_t index = 0; index < view_.events.size(); ++index) {
             const register_event& event = view_.events[index];
             join_if(true, event.source, index, reads_from);
-            join_if(!event.write || demands_.writes_follow_reads, last_read_[index], index,
+            join_if(!event.write || rules_.writes_follow_reads, last_read_[index], index,
                     same_process);
-            join_if(event.write ? demands_.monotonic_writes : demands_.read_your_writes,
+            join_if(event.write ? rules_.monotonic_writes : rules_.read_your_writes,
                     last_write_[index], index, same_process);
         }
     }
 
-    void know() {
+    void compute_clocks() {
         const relation_graph graph(view_.events.size(), edges_);
         clocks_.assign(view_.events.size() * width_, 0);
-        for (const std::uint32_t index : sequence_of(graph, meter_)) {
-            if (!meter_.spend(clock_steps(width_) - 1)) return;  // sequence_of spent one
+        for (const std::uint32_t index : topological_order(graph, meter_)) {
+            if (!meter_.spend(clock_steps(width_) - 1)) return;  // topological_order spent one
             const register_event& event = view_.events[index];
-            if (!event.write || demands_.monotonic_writes) {
+            if (!event.write || rules_.monotonic_writes) {
                 const std::size_t part = event.write ? view_.chains.size() : 0;
-                known(index)[part + event.chain] = number_[index] + 1;
+                clock_of(index)[part + event.chain] = number_[index] + 1;
             }
             for (const graph_edge& edge : graph.edges_from(index)) {
-                std::uint32_t* later = known(edge.later);
+                std::uint32_t* later = clock_of(edge.later);
                 for (std::size_t part = 0; part < width_; ++part) {
-                    later[part] = std::max(later[part], known(index)[part]);
+                    later[part] = std::max(later[part], clock_of(index)[part]);
                 }
             }
         }
     }
-    std::uint32_t* known(std::uint32_t event) {
+    std::uint32_t* clock_of(std::uint32_t event) {
         return clocks_.data() + std::size_t{event} * width_;
     }
 
@@ -180,16 +180,15 @@ class session_order {
         const register_event& event = view_.events[read];
         for (const auto& [chain, reads] : reads_[event.key]) {
             const bool own = chain == event.chain;
-            const std::uint32_t count = own ? number_[read] : known(read)[chain];
+            const std::uint32_t count = own ? number_[read] : clock_of(read)[chain];
             const auto end = std::lower_bound(reads.begin(), reads.end(), std::pair{count, 0U});
             meter_.spend();
             if (end != reads.begin()) put_before(view_.events[(end - 1)->second].source, read);
         }
         for (const register_view::writer& writer : view_.writers[event.key]) {
-            const std::uint32_t count = known(read)[view_.chains.size() + writer.chain];
-            const auto end =
-                std::partition_point(writer.writes.begin(), writer.writes.end(),
-                                     [&](std::uint32_t write) { return number_[write] < count; });
+            const std::uint32_t count = clock_of(read)[view_.chains.size() + writer.chain];
+            const auto end = std::ranges::partition_point(
+                writer.writes, [&](std::uint32_t write) { return number_[write] < count; });
             meter_.spend();
             if (end != writer.writes.begin()) put_before(*(end - 1), read);
         }
@@ -205,7 +204,7 @@ class session_order {
     }
 
     const register_view& view_;
-    session_demands demands_;
+    session_rules rules_;
     step_meter& meter_;
     std::size_t width_;
     std::vector<std::uint32_t> last_read_;
@@ -235,11 +234,11 @@ std::vector<session_guarantee> parts_of(session_guarantee guarantee) {
 check_outcome check_part(const register_view& view, session_guarantee part, step_meter& meter) {
     if (part == session_guarantee::read_your_writes) return own_writes_check(view, meter).run();
     const bool all = part == session_guarantee::all;
-    const session_demands demands{
+    const session_rules rules{
         .read_your_writes = all,
         .monotonic_writes = all || part == session_guarantee::monotonic_writes,
         .writes_follow_reads = all || part == session_guarantee::writes_follow_reads};
-    return session_order(view, demands, meter).check();
+    return session_order(view, rules, meter).check();
 }
 
 }  // namespace

@@ -22,32 +22,32 @@ history_value values_of(const value_list& list, const value_numbers& numbers) {
 /// A queue (`enqueue v`, `dequeue`) or a stack (`push v`, `pop`). Removing from an empty one
 /// returns null.
 template <bool is_stack>
-class line_model {
+class sequence_model {
    public:
     using state = value_list;  // the oldest first
     struct operation {
         bool puts = false;
-        bool known = false;
+        bool has_result = false;
         std::uint32_t value = 0;  // 0: nothing
     };
     static constexpr const char* noun = is_stack ? "the stack" : "the queue";
     static constexpr const char* put = is_stack ? "push" : "enqueue";
     static constexpr const char* take = is_stack ? "pop" : "dequeue";
 
-    explicit line_model(const client_history& = {}) { numbers_(history_value{}); }
+    explicit sequence_model(const client_history& = {}) { numbers_(history_value{}); }
 
-    static std::string wrong(const client_operation& each) {
-        if (each.function == take) return wrong_read(each);
+    static std::string error_of(const client_operation& each) {
+        if (each.function == take) return read_error(each);
         if (each.function != put) return unknown_function(each, std::string(put) + " or " + take);
         return each.argument.nothing() ? wrong_argument(each, "a value") : "";
     }
 
     operation prepare(const client_operation& each) {
         operation result;
-        result.known = each.outcome == response_kind::ok;
+        result.has_result = each.outcome == response_kind::ok;
         result.puts = each.function == put;
         if (result.puts) result.value = numbers_(each.argument);
-        if (!result.puts && result.known) result.value = numbers_(each.result);
+        if (!result.puts && result.has_result) result.value = numbers_(each.result);
         return result;
     }
     static history_value partition(const client_operation& each) { return each.key; }
@@ -61,14 +61,14 @@ class line_model {
             successor.push_back(next.value);
             return successor;
         }
-        if (next.known && next.value != first(current)) return std::nullopt;
+        if (next.has_result && next.value != first(current)) return std::nullopt;
         if (current.empty()) return current;
         return is_stack ? state(current.begin(), current.end() - 1)
                         : state(current.begin() + 1, current.end());
     }
     /// A removal that returned null changed nothing.
     [[nodiscard]] bool read_only(const operation& each) const {
-        return !each.puts && each.known && each.value == 0;
+        return !each.puts && each.has_result && each.value == 0;
     }
     [[nodiscard]] std::optional<history_value> answer(const state& current,
                                                       const operation& next) const {
@@ -96,7 +96,7 @@ class set_model {
     enum class functions : std::uint8_t { add, remove, contains, read };
     struct operation {
         functions function = functions::read;
-        bool known = false;
+        bool has_result = false;
         std::optional<bool> answer;  // add: it is new; remove: it was there
         std::uint32_t element = 0;
         state all;
@@ -109,36 +109,35 @@ class set_model {
         }
     }
 
-    static std::string wrong(const client_operation& each) {
+    static std::string error_of(const client_operation& each) {
         const bool ok = each.outcome == response_kind::ok;
         if (each.function == "read") {
             if (ok && each.result.list() == nullptr) return wrong_result(each, "a list");
-            return wrong_read(each);
+            return read_error(each);
         }
         const bool contains = each.function == "contains";
         if (!contains && each.function != "add" && each.function != "remove") {
             return unknown_function(each, "add, remove, contains or read");
         }
         if (contains && ok && each.result.nothing()) return wrong_result(each, "true or false");
-        return wrong_flag(each);
+        return flag_error(each);
     }
 
     operation prepare(const client_operation& each) {
         operation result;
-        result.known = each.outcome == response_kind::ok;
+        result.has_result = each.outcome == response_kind::ok;
         if (each.function == "read") {
-            if (!result.known) return result;
+            if (!result.has_result) return result;
             for (const history_value& element : *each.result.list())
                 result.all.push_back(numbers_(element));
-            std::sort(result.all.begin(), result.all.end());
-            result.all.erase(std::unique(result.all.begin(), result.all.end()), result.all.end());
+            sort_unique(result.all);
             return result;
         }
         result.function = each.function == "add"      ? functions::add
                           : each.function == "remove" ? functions::remove
                                                       : functions::contains;
         result.element = numbers_(each.argument);
-        if (result.known && !each.result.nothing()) result.answer = !says_no(each.result);
+        if (result.has_result && !each.result.nothing()) result.answer = !is_false(each.result);
         return result;
     }
     [[nodiscard]] history_value partition(const client_operation& each) const {
@@ -149,7 +148,7 @@ class set_model {
     [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::read) {
-            return next.known && next.all != current ? std::nullopt : std::optional(current);
+            return next.has_result && next.all != current ? std::nullopt : std::optional(current);
         }
         const auto position = std::lower_bound(current.begin(), current.end(), next.element);
         const auto index = position - current.begin();
@@ -178,10 +177,7 @@ class set_model {
 
    private:
     [[nodiscard]] history_value elements_of(const state& current) const {
-        history_value list = values_of(current, numbers_);
-        auto& values = std::get<history_values>(list.is);
-        std::sort(values.begin(), values.end());
-        return list;
+        return sorted_value(std::get<history_values>(values_of(current, numbers_).is));
     }
 
     value_numbers numbers_;
@@ -196,20 +192,20 @@ class counter_model {
     using state = std::int64_t;
     struct operation {
         bool add = false;
-        bool known = false;
+        bool has_result = false;
         std::int64_t number = 0;
     };
     static constexpr const char* noun = "the counter";
 
     explicit counter_model(const client_history&) {}
 
-    static std::string wrong(const client_operation& each) {
+    static std::string error_of(const client_operation& each) {
         if (each.function == "add") {
             return each.argument.number() == nullptr ? wrong_argument(each, "a number") : "";
         }
         if (each.function != "read") return unknown_function(each, "add or read");
         const bool is_valid = each.outcome != response_kind::ok || each.result.number() != nullptr;
-        return is_valid ? wrong_read(each) : wrong_result(each, "a number");
+        return is_valid ? read_error(each) : wrong_result(each, "a number");
     }
 
     operation prepare(const client_operation& each) const {
@@ -226,7 +222,7 @@ class counter_model {
             return static_cast<state>(static_cast<std::uint64_t>(current) +
                                       static_cast<std::uint64_t>(next.number));
         }
-        return next.known && next.number != current ? std::nullopt : std::optional(current);
+        return next.has_result && next.number != current ? std::nullopt : std::optional(current);
     }
     [[nodiscard]] bool read_only(const operation& each) const { return !each.add; }
     [[nodiscard]] std::optional<history_value> answer(const state& current,
@@ -255,7 +251,7 @@ class lock_model {
         friend bool operator==(const state&, const state&) = default;
     };
     struct operation {
-        bool known = false;
+        bool has_result = false;
         bool refused = false;
         std::uint32_t holder_before = 0;
         std::uint32_t holder_after = 0;
@@ -266,7 +262,7 @@ class lock_model {
 
     explicit lock_model(const client_history&) { holders_(history_value{}); }
 
-    static std::string wrong(const client_operation& each) {
+    static std::string error_of(const client_operation& each) {
         if (each.function != "acquire" && each.function != "release") {
             return unknown_function(each, "acquire or release");
         }
@@ -278,8 +274,8 @@ class lock_model {
 
     operation prepare(const client_operation& each) {
         operation result;
-        result.known = each.outcome == response_kind::ok;
-        result.refused = result.known && says_no(each.result);
+        result.has_result = each.outcome == response_kind::ok;
+        result.refused = result.has_result && is_false(each.result);
         const std::string name =
             each.client.empty() ? "process " + std::to_string(each.process) : client_of(each);
         (each.function == "acquire" ? result.holder_after : result.holder_before) =
@@ -292,7 +288,7 @@ class lock_model {
     [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         const bool succeeds = current.holder == next.holder_before;
-        if ((next.known && next.refused == succeeds) ||
+        if ((next.has_result && next.refused == succeeds) ||
             (next.fence && *next.fence <= current.fence))
             return std::nullopt;
         return succeeds ? state{next.holder_after, next.fence.value_or(current.fence)} : current;
@@ -304,7 +300,7 @@ class lock_model {
         for (std::size_t i = 0; i < operations.size() && kind != lock_kind::fenced; ++i) {
             if (operations[i].refused) continue;
             facts[i].after = state{operations[i].holder_after};
-            if (operations[i].known) facts[i].before = state{operations[i].holder_before};
+            if (operations[i].has_result) facts[i].before = state{operations[i].holder_before};
         }
         return facts;
     }
@@ -327,7 +323,7 @@ class lock_model {
    private:
     static bool needs_fence(const client_operation& each) {
         return kind == lock_kind::fenced && each.function == "acquire" &&
-               each.outcome == response_kind::ok && !says_no(each.result);
+               each.outcome == response_kind::ok && !is_false(each.result);
     }
     static const std::int64_t* fence_of(const client_operation& each) {
         const history_value& value = each.result.nothing() ? each.argument : each.result;
@@ -337,45 +333,37 @@ class lock_model {
     value_numbers holders_;
 };
 
-template <typename Model, auto wrong = Model::wrong>
+template <typename Model, auto error_of = Model::error_of>
 result<check_outcome> check_model(kept_order order, const client_history& history,
                                   const check_bounds& bounds, const search_options& options) {
-    for (std::size_t index = 0; index < history.size(); ++index) {
-        const std::string reason = wrong(history[index]);
-        if (!reason.empty()) return unreadable(history, index, reason);
-    }
+    if (auto status = validate(history, error_of); !status) return tl::unexpected(status.error());
     // The search is exponential for queues, but it can say what the queue could have held.
     constexpr std::size_t searched_operations_max = 24;
-    if (std::is_same_v<Model, line_model<false>> && order == kept_order::real_time &&
+    if (std::is_same_v<Model, sequence_model<false>> && order == kept_order::real_time &&
         history.size() > searched_operations_max) {
         if (auto outcome = check_fifo_queue(history, bounds)) return *std::move(outcome);
     }
     return check_order(family_of(Model(history)), order, history, bounds, options);
 }
 
-template <bool swaps>
-std::string wrong_for_register(const client_operation& each) {
-    return register_model::wrong(each, swaps);
-}
-
 constexpr std::array<stock_model, 12> models{{
     {"register", "read -> value or nothing, write value; by key",
-     check_model<register_model, wrong_for_register<false>>},
+     check_model<register_model, register_model::error_of<false>>},
     {"cas-register",
      "read -> value or nothing, write value, cas [from, to] -> true, false or nothing (true); by "
      "key",
-     check_model<register_model, wrong_for_register<true>>},
+     check_model<register_model, register_model::error_of<true>>},
     {"kv",
      "get or read -> value or nothing, put or write value, append text (to nothing: the text); by "
      "key",
      check_model<kv_model>},
     {"queue", "enqueue value, dequeue -> the oldest or nothing; by key",
-     check_model<line_model<false>>},
-    {"stack", "push value, pop -> the newest or nothing; by key", check_model<line_model<true>>},
+     check_model<sequence_model<false>>},
+    {"stack", "push value, pop -> the newest or nothing; by key",
+     check_model<sequence_model<true>>},
     {"set",
      "add value and remove value -> true, false (no change) or nothing (not reported), contains "
-     "value "
-     "-> true or false, read -> list; by key",
+     "value -> true or false, read -> list; by key",
      check_model<set_model>},
     {"counter", "add number, read -> number; by key", check_model<counter_model>},
     {"lock",

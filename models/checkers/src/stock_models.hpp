@@ -29,32 +29,20 @@ struct stock_model {
                                                const check_bounds&, const search_options&);
 
 // Two models are in this header because the benchmarks use them with another search. A model's
-// `wrong` returns an error message for a malformed operation, or an empty string. It checks the
+// `error_of` returns an error message for a malformed operation, or an empty string. It checks the
 // result only if the outcome is ok.
 
-inline std::string unknown_function(const client_operation& each, const std::string& expected) {
-    if (each.function == "etcd") return "a request of etcd needs the model etcd";
-    if (each.function == "drain") return "drain needs the model unordered-queue or total-queue";
-    return "unknown function " + each.function + "; expected " + expected;
-}
-inline std::string wrong_argument(const client_operation& each, const std::string& expected) {
-    return each.function + " of " + shortened(to_text(each.argument)) + "; expected " + expected;
-}
-inline std::string wrong_result(const client_operation& each, const std::string& expected) {
-    return each.function + " answered " + shortened(to_text(each.result)) + "; expected " +
-           expected;
-}
 /// A read has no argument.
-inline std::string wrong_read(const client_operation& each) {
+inline std::string read_error(const client_operation& each) {
     return is_plain_read(each) ? "" : wrong_argument(each, "no argument");
 }
 /// The result must be a boolean, or null for true.
-inline std::string wrong_flag(const client_operation& each) {
+inline std::string flag_error(const client_operation& each) {
     const bool is_valid = each.outcome != response_kind::ok || each.result.nothing() ||
                           std::holds_alternative<bool>(each.result.is);
     return is_valid ? "" : wrong_result(each, "true, false or nothing");
 }
-inline bool says_no(const history_value& flag) { return flag == history_value{false}; }
+inline bool is_false(const history_value& flag) { return flag == history_value{false}; }
 
 /// Registers by key: `read`, `write v` and, with `swaps`, `cas [from, to]`. An unwritten key holds
 /// null.
@@ -64,7 +52,7 @@ class register_model {
     enum class functions : std::uint8_t { read, write, swap };
     struct operation {
         functions function = functions::read;
-        bool known = false;          // the outcome is ok
+        bool has_result = false;     // the outcome is ok
         bool refused = false;        // a swap
         std::uint32_t expected = 0;  // by a swap
         std::uint32_t value = 0;     // read or written
@@ -73,22 +61,23 @@ class register_model {
 
     explicit register_model(const client_history& = {}) { numbers_(history_value{}); }
 
-    static std::string wrong(const client_operation& each, bool swaps) {
-        if (each.function == "read") return wrong_read(each);
+    template <bool swaps>
+    static std::string error_of(const client_operation& each) {
+        if (each.function == "read") return read_error(each);
         if (each.function == "write") return {};
         if (!swaps) return unknown_function(each, "read or write");
         if (each.function != "cas") return unknown_function(each, "read, write or cas");
         if (each.argument.list() == nullptr || each.argument.list()->size() != 2) {
             return wrong_argument(each, "[from, to]");
         }
-        return wrong_flag(each);
+        return flag_error(each);
     }
 
     operation prepare(const client_operation& each) {
         operation result;
-        result.known = each.outcome == response_kind::ok;
+        result.has_result = each.outcome == response_kind::ok;
         if (each.function == "read") {
-            if (result.known) result.value = numbers_(each.result);
+            if (result.has_result) result.value = numbers_(each.result);
         } else if (each.function == "write") {
             result.function = functions::write;
             result.value = numbers_(each.argument);
@@ -96,7 +85,7 @@ class register_model {
             result.function = functions::swap;
             result.expected = numbers_((*each.argument.list())[0]);
             result.value = numbers_((*each.argument.list())[1]);
-            result.refused = result.known && says_no(each.result);
+            result.refused = result.has_result && is_false(each.result);
         }
         return result;
     }
@@ -106,10 +95,10 @@ class register_model {
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::write) return next.value;
         if (next.function == functions::read) {
-            return next.known && next.value != current ? std::nullopt : std::optional(current);
+            return next.has_result && next.value != current ? std::nullopt : std::optional(current);
         }
         const bool fits = next.expected == current;
-        if (next.known && next.refused == fits) return std::nullopt;
+        if (next.has_result && next.refused == fits) return std::nullopt;
         return fits ? next.value : current;
     }
     [[nodiscard]] bool read_only(const operation& each) const {
@@ -121,13 +110,14 @@ class register_model {
         for (std::size_t i = 0; i < operations.size(); ++i) {
             const operation& each = operations[i];
             if (each.function == functions::read) {
-                if (each.known) facts[i].before = each.value;
+                if (each.has_result) facts[i].before = each.value;
             } else if (!each.refused) {
                 facts[i].after = each.value;
-                if (each.function == functions::swap && each.known) facts[i].before = each.expected;
+                if (each.function == functions::swap && each.has_result)
+                    facts[i].before = each.expected;
             }
         }
-        note_unseen(operations, facts);
+        mark_unseen(operations, facts);
         return facts;
     }
     [[nodiscard]] std::optional<history_value> answer(const state& current,
@@ -143,16 +133,17 @@ class register_model {
    private:
     /// Marks writes of unknown outcome whose value was neither read nor expected by a swap. Marks
     /// none if a swap was refused, because any of them may be the cause.
-    static void note_unseen(const std::vector<operation>& operations,
+    static void mark_unseen(const std::vector<operation>& operations,
                             std::vector<observation<state>>& facts) {
         std::set<std::uint32_t> used_values;
         for (const operation& each : operations) {
             if (each.refused) return;
-            if (each.function == functions::read && each.known) used_values.insert(each.value);
+            if (each.function == functions::read && each.has_result) used_values.insert(each.value);
             if (each.function == functions::swap) used_values.insert(each.expected);
         }
         for (std::size_t i = 0; i < operations.size(); ++i) {
-            facts[i].unseen = !operations[i].known && operations[i].function == functions::write &&
+            facts[i].unseen = !operations[i].has_result &&
+                              operations[i].function == functions::write &&
                               !used_values.contains(operations[i].value);
         }
     }
@@ -168,32 +159,32 @@ class kv_model {
     enum class functions : std::uint8_t { get, put, append };
     struct operation {
         functions function = functions::get;
-        bool known = false;
+        bool has_result = false;
         std::string value;  // as a state; of an append: the text
     };
     static constexpr const char* noun = "the value";
 
     explicit kv_model(const client_history& = {}) {}
 
-    static std::string wrong(const client_operation& each) {
-        if (each.function == "get" || each.function == "read") return wrong_read(each);
+    static std::string error_of(const client_operation& each) {
+        if (each.function == "get" || each.function == "read") return read_error(each);
         if (each.function == "put" || each.function == "write") return {};
         if (each.function != "append") {
             return unknown_function(each, "get, put, append, read or write");
         }
-        return each.argument.text() == nullptr ? wrong_argument(each, "a text") : "";
+        return each.argument.text() == nullptr ? wrong_argument(each, "a string") : "";
     }
 
     operation prepare(const client_operation& each) {
         operation result;
-        result.known = each.outcome == response_kind::ok;
+        result.has_result = each.outcome == response_kind::ok;
         if (each.function == "append") {
             result.function = functions::append;
             result.value = *each.argument.text();
         } else if (each.function == "put" || each.function == "write") {
             result.function = functions::put;
             result.value = encoded(each.argument);
-        } else if (result.known) {
+        } else if (result.has_result) {
             result.value = encoded(each.result);
         }
         return result;
@@ -204,7 +195,7 @@ class kv_model {
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::put) return next.value;
         if (next.function == functions::get) {
-            return next.known && next.value != current ? std::nullopt : std::optional(current);
+            return next.has_result && next.value != current ? std::nullopt : std::optional(current);
         }
         if (current.empty()) return text_state(next.value);
         return is_text(current) ? std::optional(current + next.value) : std::nullopt;
@@ -251,13 +242,9 @@ class append_observer {
    public:
     explicit append_observer(const std::vector<kv_model::operation>& operations)
         : operations_(operations), facts_(operations.size()) {
-        const auto deduplicate = [](auto& list) {
-            std::sort(list.begin(), list.end());
-            list.erase(std::unique(list.begin(), list.end()), list.end());
-        };
         for (std::size_t i = 0; i < operations.size(); ++i) add(i);
-        deduplicate(lengths_);
-        deduplicate(reads_);
+        sort_unique(lengths_);
+        sort_unique(reads_);
     }
 
     [[nodiscard]] std::vector<observation<kv_model::state>> observe() {
@@ -265,7 +252,7 @@ class append_observer {
         for (const std::string_view read : reads_) {
             const auto end =
                 std::mismatch(read.begin(), read.end(), previous.begin(), previous.end());
-            divide(read, static_cast<std::size_t>(end.first - read.begin()));
+            split(read, static_cast<std::size_t>(end.first - read.begin()));
             if (boundaries_.back().ways > 1) ambiguous_ = true;
             if (boundaries_.back().ways == 1) walk_back(read);
             previous = read;
@@ -299,7 +286,7 @@ class append_observer {
         const kv_model::operation& each = operations_[index];
         const bool text = kv_model::is_text(each.value);
         if (each.function == kv_model::functions::get) {
-            if (!each.known) return;
+            if (!each.has_result) return;
             facts_[index].before = each.value;
             if (text) reads_.push_back(std::string_view(each.value).substr(1));
             return;
@@ -315,7 +302,7 @@ class append_observer {
     }
 
     /// Computes the boundaries of `read`, which shares `prefix` bytes with the previous string.
-    void divide(std::string_view read, std::size_t prefix) {
+    void split(std::string_view read, std::size_t prefix) {
         boundaries_.resize(boundaries_.empty() ? 0 : prefix + 1);
         boundaries_.resize(read.size() + 1);
         boundaries_[0].ways = 1;
@@ -344,11 +331,11 @@ class append_observer {
         for (std::size_t end = read.size(); end > 0 && !boundaries_[end].walked;
              end -= boundaries_[end].length) {
             boundaries_[end].walked = true;
-            tell(read, end);
+            record_piece(read, end);
         }
     }
 
-    void tell(std::string_view read, std::size_t end) {
+    void record_piece(std::string_view read, std::size_t end) {
         const piece& last = *boundaries_[end].last;
         const std::size_t begin = end - boundaries_[end].length;
         const kv_model::state after = kv_model::text_state(read.substr(0, end));

@@ -31,7 +31,7 @@ check_outcome find_long_fork(const client_history& history, std::vector<group_re
             return !std::ranges::binary_search(other.written, key);
         }));
     };
-    quotation quote(history);
+    quoter quote(history);
     return violated("long fork",
                     quote(fork[1].operation) + " observed the write of key " +
                         only_in(fork[1], fork[0]) + " but not that of " +
@@ -63,10 +63,10 @@ class unordered_queue {
     }
 
     check_outcome check(step_meter& meter) {
-        quotation quote(history_);
+        quoter quote(history_);
         std::vector<std::size_t> missing;
         for (auto& [value, element] : elements_) {
-            if (!meter.spend()) return gave_up(meter);
+            if (!meter.spend()) return bound_exceeded(meter);
             const auto& [enqueues, dequeues] = element;
             std::ranges::sort(element.dequeues, {},
                               [&](std::size_t it) { return history_[it].responded; });
@@ -123,18 +123,19 @@ class unordered_queue {
 result<check_outcome> check_bank(const client_history& history, overdrafts rule,
                                  const check_bounds& bounds) {
     detail::step_meter meter(bounds);
-    detail::quotation quote(history);
+    detail::quoter quote(history);
     std::map<history_value, std::pair<std::int64_t, std::size_t>> first_reads;  // by key
     for (std::size_t index = 0; index < history.size(); ++index) {
         const client_operation& read = history[index];
         if (read.function == "transfer") continue;
         if (read.function != "read")
-            return detail::unreadable(history, index,
-                                      "no function `" + read.function + "`; transfer or read");
+            return detail::bad_input(history, index,
+                                     detail::unknown_function(read, "transfer or read"));
         if (read.outcome != response_kind::ok) continue;
         if (!read.result.list())
-            return detail::unreadable(history, index, "a read returns a map or a list of balances");
-        if (!meter.spend()) return detail::gave_up(meter);
+            return detail::bad_input(history, index,
+                                     "a read must return a map or a list of balances");
+        if (!meter.spend()) return detail::bound_exceeded(meter);
         std::int64_t total = 0;
         std::int64_t least = 0;
         for (const history_value& each : *read.result.list()) {
@@ -145,9 +146,9 @@ result<check_outcome> check_bank(const client_history& history, overdrafts rule,
                                         quote(index) + " returned an account without a balance",
                                         {index}, meter);
             if (!balance.number() || __builtin_add_overflow(total, *balance.number(), &total))
-                return detail::unreadable(
+                return detail::bad_input(
                     history, index,
-                    "expected whole balances with a total of 64 bits, found " +
+                    "expected whole balances whose total fits 64 bits, found " +
                         detail::shortened(to_text(balance)));
             least = std::min(least, *balance.number());
         }
@@ -178,8 +179,8 @@ result<check_outcome> check_long_fork(const client_history& history, const check
         if (history[index].outcome != response_kind::ok) continue;
         const history_values* const micros = detail::micro_operations_of(history[index]);
         if (!micros)
-            return detail::unreadable(history, index, "expected a list of micro-operations");
-        if (!meter.spend()) return detail::gave_up(meter);
+            return detail::bad_input(history, index, "expected a list of micro-operations");
+        if (!meter.spend()) return detail::bound_exceeded(meter);
         history_values keys;
         detail::group_read read{index, {}};
         for (const history_value& each : *micros) {
@@ -187,22 +188,20 @@ result<check_outcome> check_long_fork(const client_history& history, const check
             if (!micro ||
                 (!micro->value->nothing() &&
                  values.try_emplace(*micro->key, *micro->value).first->second != *micro->value))
-                return detail::unreadable(
+                return detail::bad_input(
                     history, index,
                     "expected reads and writes with one value per key; try the model rw-register");
             if (micro->reads()) keys.push_back(*micro->key);
             if (micro->reads() && !micro->value->nothing()) read.written.push_back(*micro->key);
         }
-        for (history_values* list : {&keys, &read.written}) {
-            std::sort(list->begin(), list->end());
-            list->erase(std::unique(list->begin(), list->end()), list->end());
-        }
+        detail::sort_unique(keys);
+        detail::sort_unique(read.written);
         if (keys.size() < 2) continue;
         auto& group = *groups.try_emplace(keys).first;
         group.second.push_back(std::move(read));
         for (const history_value& key : keys) {
             if (group_of.try_emplace(key, &group.first).first->second != &group.first)
-                return detail::unreadable(
+                return detail::bad_input(
                     history, index,
                     "key " + to_text(key) +
                         " is read in two different groups; try the model rw-register");
@@ -223,11 +222,11 @@ result<check_outcome> check_unordered_queue(const client_history& history, const
         const client_operation& operation = history[index];
         const std::string& function = operation.function;
         if (function != "enqueue" && function != "dequeue" && function != "drain")
-            return detail::unreadable(history, index,
-                                      "no function `" + function + "`; enqueue, dequeue or drain");
+            return detail::bad_input(
+                history, index, detail::unknown_function(operation, "enqueue, dequeue or drain"));
         if (function == "drain" && operation.outcome == response_kind::ok &&
             !operation.result.list())
-            return detail::unreadable(history, index, "a drain returns a list of elements");
+            return detail::bad_input(history, index, "a drain must return a list of elements");
         if (operation.outcome != response_kind::fail)
             queues.try_emplace(operation.key, history, rules).first->second.add(index);
     }

@@ -32,7 +32,7 @@ class edn_reader {
             read_record(record);
             sink(record);
         }
-        if (in_list) throw history_refusal{first_line, "a list of events that nothing closes"};
+        if (in_list) throw history_error{first_line, "unterminated list of events"};
     }
 
     bool at_end() {
@@ -42,7 +42,7 @@ class edn_reader {
 
     history_value read_value() {
         skip_tags();
-        if (at_end()) throw history_refusal{form_line_, "a form that nothing closes"};
+        if (at_end()) throw history_error{form_line_, "unterminated form"};
         check_size();
         switch (peek()) {
             case '"':
@@ -69,9 +69,7 @@ class edn_reader {
     [[nodiscard]] bool continues_with(std::string_view prefix) const {
         return text_.substr(offset_).starts_with(prefix);
     }
-    [[noreturn]] void refuse(std::string reason) {
-        throw history_refusal{line(), std::move(reason)};
-    }
+    [[noreturn]] void refuse(std::string reason) { throw history_error{line(), std::move(reason)}; }
     void check_size() {
         if (offset_ - form_begin_ > bounds_.event_bytes_max)
             refuse("an event of more than " + std::to_string(bounds_.event_bytes_max) + " bytes");
@@ -117,7 +115,7 @@ class edn_reader {
     }
     void enter(std::size_t bytes) {
         if (++depth_ > bounds_.depth_max)
-            refuse("values in values, deeper than " + std::to_string(bounds_.depth_max));
+            refuse("values nested deeper than " + std::to_string(bounds_.depth_max));
         offset_ += bytes;
     }
 
@@ -125,8 +123,7 @@ class edn_reader {
         const std::size_t first_line = line();
         std::string text;
         for (++offset_; peek() != '"'; ++offset_) {
-            if (offset_ >= text_.size())
-                throw history_refusal{first_line, "a text that no \" ends"};
+            if (offset_ >= text_.size()) throw history_error{first_line, "unterminated string"};
             check_size();
             if (peek() == '\\') {
                 read_escape(text);
@@ -135,7 +132,7 @@ class edn_reader {
             }
         }
         ++offset_;
-        if (!is_utf8(text)) throw history_refusal{first_line, "a text that is not UTF-8"};
+        if (!is_utf8(text)) throw history_error{first_line, "invalid UTF-8 in a string"};
         return {std::move(text)};
     }
 
@@ -153,7 +150,7 @@ class edn_reader {
         }
         const std::size_t index = escapes.find(peek());
         if (index == std::string_view::npos)
-            refuse("\\ in a text: expected one of n, t, r, b, f, u, \" and \\ after it");
+            refuse("\\ in a string: expected one of n, t, r, b, f, u, \" and \\ after it");
         text += meanings[index];
     }
 
@@ -181,7 +178,7 @@ class edn_reader {
         std::string_view word = take_word();
         check_size();
         if (std::ranges::any_of(word, is_control) || !is_utf8(word))
-            refuse("bytes that are no word of UTF-8");
+            refuse("control character or invalid UTF-8 in a word");
         if (word == "nil") return {};
         if (word == "true" || word == "false") return {word == "true"};
         if (word.front() == ':') return {std::string(word.substr(1))};
@@ -279,7 +276,7 @@ void read_log_records(std::string_view text, const history_bounds& bounds,
         const auto event = log_event(line);
         if (!event && line.find(":invoke") != line.npos && line.find("nemesis") == line.npos &&
             line.find(":type") == line.npos)
-            throw history_refusal{record.line, "expected an event such as: 3 :invoke :write 4"};
+            throw history_error{record.line, "expected an event such as: 3 :invoke :write 4"};
         edn_reader reader(event.value_or(""), bounds, record.line);
         record.entries.clear();
         for (const char* name : {"process", "type", "f", "value"}) {
@@ -288,7 +285,7 @@ void read_log_records(std::string_view text, const history_bounds& bounds,
         // Only failures have a fifth column, the error.
         if (record.entries.size() == 4 && record.entries[1].second == history_value{"invoke"} &&
             !reader.at_end())
-            throw history_refusal{record.line, "expected process, type, function and one value"};
+            throw history_error{record.line, "expected process, type, function and one value"};
         sink(record);
     }
 }

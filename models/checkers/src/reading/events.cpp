@@ -29,7 +29,7 @@ history_value* entry(history_record& record, plain_names names) {
     for (const std::string_view name : names) {
         for (auto& [key, value] : record.entries) {
             if (key != name) continue;
-            if (match != nullptr) throw history_refusal{record.line, key + ": twice"};
+            if (match != nullptr) throw history_error{record.line, key + ": given twice"};
             match = &value;
         }
         if (match != nullptr) break;
@@ -44,11 +44,18 @@ history_value take_entry(history_record& record, plain_names names) {
 
 [[noreturn]] void refuse_entry(std::size_t line, const std::string& expectation,
                                const history_value& value) {
-    throw history_refusal{line, expectation + ", found " + to_text(value)};
+    throw history_error{line, expectation + ", found " + to_text(value)};
 }
 
 std::string word_of(const history_value& value) {
     return value.text() == nullptr ? "" : plain_name(*value.text());
+}
+
+/// Unlike member(), also finds a member that is null.
+bool has_member(const history_value& map, plain_names names) {
+    return is_map(map) && std::ranges::any_of(*map.list(), [&](const history_value& it) {
+               return is_among(word_of(it.list()->front()), names);
+           });
 }
 
 std::optional<event_type> type_named(const std::string& word) {
@@ -62,7 +69,7 @@ std::optional<event_type> type_named(const std::string& word) {
 /// Other functions keep their spelling, for the models of users.
 std::string function_named(const history_value& name, std::size_t line) {
     if (name.nothing()) return {};
-    if (name.text() == nullptr) refuse_entry(line, "f: expected a text", name);
+    if (name.text() == nullptr) refuse_entry(line, "f: expected a string", name);
     const std::string word = word_of(name);
     return is_model_function(word) ? word : *name.text();
 }
@@ -130,17 +137,15 @@ void unpack_output(const history_value& output, history_event& event) {
     if (event.function == "cas") {
         if (success.nothing()) refuse_entry(event.line, "output: expected a member \"ok\"", output);
         event.result = success;
-    } else if (!is_query(event.function) || presence == no) {
-        event.result = history_value{};
-        // With `exists`, the struct uses `ok` for cas only.
-        if (success == no && presence.nothing()) event.type = event_type::info;
-    } else {
-        const bool has_value = std::ranges::any_of(*output.list(), [](const history_value& it) {
-            return is_among(word_of(it.list()->front()), {"value", "val"});
-        });
-        if (has_value) event.result = member(output, {"value", "val"});
-        if (success == no && presence.nothing()) event.type = event_type::info;
+        return;
     }
+    if (!is_query(event.function) || presence == no) {
+        event.result = history_value{};
+    } else if (has_member(output, {"value", "val"})) {
+        event.result = member(output, {"value", "val"});
+    }
+    // With `exists`, the struct uses `ok` for cas only.
+    if (success == no && presence.nothing()) event.type = event_type::info;
 }
 
 /// The outcome of a record that is a whole operation.
@@ -208,8 +213,8 @@ void event_reader::add(history_record& record) {
     }
     if (is_whole) return add_operation(record, std::move(event));
     if (!type)
-        throw history_refusal{event.line,
-                              "expected a type (invoke, ok, fail, info), or start and end"};
+        throw history_error{event.line,
+                            "expected a type (invoke, ok, fail, info), or start and end"};
     event.value = take_entry(record, {"value"});
     if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
     history_value time = take_entry(record, {"time", "timestamp", "timens"});
@@ -256,7 +261,7 @@ void event_reader::count_value(const history_record& record, const history_event
 
 std::vector<std::string> event_reader::finish() const {
     for (const value_entries* each : {&ends_, &arguments_, &results_}) {
-        if (!each->exist && each->error) throw history_refusal{*each->error};
+        if (!each->exist && each->error) throw history_error{*each->error};
     }
     std::vector<std::string> notes;
     if (assumed_unknown_ != 0) {
@@ -279,10 +284,7 @@ void event_reader::add_operation(history_record& record, history_event invocatio
     const bool has_output = entry(record, {"output", "result"}) != nullptr;
     invocation.value = take_entry(record, {"input", "value"});
     history_value output = take_entry(record, {"output", "result"});
-    const bool is_etcd = is_map(invocation.value) &&
-                         std::ranges::any_of(*invocation.value.list(), [](const history_value& it) {
-                             return word_of(it.list()->front()) == "leasegrant";
-                         });
+    const bool is_etcd = has_member(invocation.value, {"leasegrant"});
     const bool has_structs =
         has_input && !is_etcd && is_map(invocation.value) &&
         (invocation.function.empty() || !member(invocation.value, {"key", "value"}).nothing());
@@ -311,7 +313,7 @@ void event_reader::add_operation(history_record& record, history_event invocatio
     response.time = timestamp(take_entry(record, end_names), record.line);
     if (response.time < invocation.time) {  // also if there is none
         if (response.time > 0)
-            throw history_refusal{record.line, "the end is earlier than the start"};
+            throw history_error{record.line, "the end is earlier than the start"};
         if (response.type == event_type::ok) response.type = event_type::info;
         response.time = invocation.time;
     }

@@ -26,7 +26,7 @@ struct history_event {
     bool is_whole = false;  ///< invocation and response come from one record
 };
 
-/// Turns each record into no, one or two events. Throws history_refusal.
+/// Turns each record into no, one or two events. Throws history_error.
 class event_reader {
    public:
     explicit event_reader(const history_options& options) : options_(options) {}
@@ -41,7 +41,7 @@ class event_reader {
    private:
     struct value_entries {
         bool exist = false;
-        std::optional<history_refusal> error;  ///< if none exists
+        std::optional<history_error> error;  ///< if none exists
     };
 
     std::optional<long double> event_time(history_value time, std::size_t line);

@@ -70,14 +70,14 @@ void remove_fault_processes(event_list& events, history_file& file) {
 
 /// The first event whose field is less than that of an event above it, as an error.
 template <typename Field>
-std::optional<history_refusal> find_descent(const event_list& events, Field field) {
+std::optional<history_error> find_descent(const event_list& events, Field field) {
     const history_event* previous = nullptr;
     for (const history_event* each : events) {
         if (!(each->*field)) continue;
         if (previous != nullptr && each->*field < previous->*field) {
-            return history_refusal{each->line, "line " + std::to_string(each->line) +
-                                                   " is earlier than line " +
-                                                   std::to_string(previous->line)};
+            return history_error{each->line, "line " + std::to_string(each->line) +
+                                                 " is earlier than line " +
+                                                 std::to_string(previous->line)};
         }
         previous = each;
     }
@@ -97,7 +97,7 @@ std::string_view sort_events(event_list& events) {
             events = std::move(sorted);
             order = "index";
         } else if (without_time != nullptr) {
-            throw history_refusal{
+            throw history_error{
                 descent->line,
                 descent->reason +
                     ": expected a time or a unique index in every event (or use --line-order)"};
@@ -108,9 +108,9 @@ std::string_view sort_events(event_list& events) {
         if (!descent ||
             std::ranges::all_of(events, [](const auto* it) { return it->index.has_value(); }))
             return order;
-        throw history_refusal{descent->line,
-                              descent->reason + ", and line " + std::to_string(without_time->line) +
-                                  " has no time to sort it by (or use --line-order)"};
+        throw history_error{descent->line, descent->reason + ", and line " +
+                                               std::to_string(without_time->line) +
+                                               " has no time to sort it by (or use --line-order)"};
     }
     if (!descent && std::ranges::none_of(events, &history_event::is_whole)) return order;
     std::ranges::stable_sort(events, {}, &history_event::time);
@@ -138,8 +138,8 @@ class history_builder {
         std::size_t invocations = 0;
         for (const history_event* each : events_) {
             if (each->process.nothing() != events_.front()->process.nothing())
-                throw history_refusal{(each->process.nothing() ? each : events_.front())->line,
-                                      "expected a process"};
+                throw history_error{(each->process.nothing() ? each : events_.front())->line,
+                                    "expected a process"};
             client& owner = clients_[each->process];
             if (each->type != event_type::invoke) continue;
             ++invocations;
@@ -219,9 +219,9 @@ class history_builder {
         client& owner = clients_.at(event.process);
         const bool is_busy = owner.open != no_operation;
         if (is_busy && !event.is_whole) {
-            throw history_refusal{
+            throw history_error{
                 event.line,
-                process_text(event) + " waits for the response to its invocation of line " +
+                process_text(event) + " still has an open invocation from line " +
                     std::to_string(operations_[owner.open].line) +
                     (event.process.nothing() ? ": operations that overlap need a process" : "")};
         }
@@ -229,7 +229,7 @@ class history_builder {
         const bool is_transaction =
             list != nullptr && (list->empty() || list->front().list() != nullptr);
         if (event.function.empty() && !is_transaction)
-            throw history_refusal{event.line, "expected a function f"};
+            throw history_error{event.line, "expected a function f"};
         const bool is_alone = event.is_whole && (is_busy || event.process.nothing());
         if (event.is_whole) open_records_[event.record] = operations_.size();
         if (!is_alone) owner.open = operations_.size();
@@ -250,10 +250,9 @@ class history_builder {
         client& owner = clients_.at(event.process);
         if (!event.is_whole && owner.open == no_operation) {
             if (owner.first_invocation < event.record) {
-                throw history_refusal{event.line,
-                                      "a response of " + process_text(event) +
-                                          ", which has no open invocation" +
-                                          (file_.order == "time" ? " at that time" : "")};
+                throw history_error{event.line, "a response of " + process_text(event) +
+                                                    ", which has no open invocation" +
+                                                    (file_.order == "time" ? " at that time" : "")};
             }
             history_event invocation = event;
             if (is_query(event.function) && !event.result) invocation.value = {};
@@ -267,9 +266,9 @@ class history_builder {
         positions_.push_back(position);
         client_operation& operation = operations_[index];
         const auto mismatch = [&](const std::string& response, const std::string& invocation) {
-            return history_refusal{event.line, "a response " + response + ", but " +
-                                                   process_text(event) + " invoked " + invocation +
-                                                   " on line " + std::to_string(operation.line)};
+            return history_error{event.line, "a response " + response + ", but " +
+                                                 process_text(event) + " invoked " + invocation +
+                                                 " on line " + std::to_string(operation.line)};
         };
         if (!event.function.empty() && operation.function != event.function)
             throw mismatch("to " + json_quoted(event.function), json_quoted(operation.function));
@@ -325,8 +324,7 @@ class history_builder {
 
 history_file read_file(std::string_view text, const history_options& options) {
     if (text.size() > options.bounds.bytes_max)
-        throw history_refusal{1,
-                              "more than " + std::to_string(options.bounds.bytes_max) + " bytes"};
+        throw history_error{1, "more than " + std::to_string(options.bounds.bytes_max) + " bytes"};
     auto* read_records = read_json_records;
     if (options.form == history_form::edn) read_records = read_edn_records;
     if (options.form == history_form::log) read_records = read_log_records;
@@ -358,7 +356,7 @@ result<history_file> read_history(std::string_view text, std::string_view source
     constexpr std::size_t reason_bytes_max = 400;  // it may quote a long value
     try {
         return detail::read_file(text, options);
-    } catch (const detail::history_refusal& refusal) {
+    } catch (const detail::history_error& refusal) {
         return fail(error_code::bad_input,
                     std::string(source) + ":" + std::to_string(refusal.line) + ": " +
                         refusal.reason.substr(0, reason_bytes_max) +

@@ -68,8 +68,7 @@ class json_records {
             advance(is_comment ? rest_.find('\n') : read_record());
             sink(record_);
         }
-        if (array_line != 0)
-            throw history_refusal{array_line, "a list of events that nothing closes"};
+        if (array_line != 0) throw history_error{array_line, "unterminated list of events"};
     }
 
    private:
@@ -97,17 +96,16 @@ class json_records {
     }
 
     [[noreturn]] void refuse(std::string reason) const {
-        throw history_refusal{line_, std::move(reason)};
+        throw history_error{line_, std::move(reason)};
     }
     [[noreturn]] void refuse(const json_fault& fault) {
         if (fault.what == json_fault::kind::depth)
-            refuse("values in values, deeper than " + std::to_string(bounds_.depth_max));
+            refuse("values nested deeper than " + std::to_string(bounds_.depth_max));
         advance(std::max<std::size_t>(fault.position, 1) - 1);
-        if (fault.what == json_fault::kind::number_out_of_range)
-            refuse("a number that is out of range");
+        if (fault.what == json_fault::kind::number_out_of_range) refuse("number out of range");
         const std::string_view before = text_.substr(0, text_.size() - rest_.size());
-        std::string reason = "not JSON, from byte " +
-                             std::to_string(before.size() - before.rfind('\n')) + " of the line on";
+        std::string reason =
+            "not JSON at column " + std::to_string(before.size() - before.rfind('\n'));
         if (line_ != record_.line)
             reason += ", in the event of line " + std::to_string(record_.line);
         refuse(reason);

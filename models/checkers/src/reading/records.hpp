@@ -13,7 +13,7 @@
 namespace partita::detail {
 
 /// Ends the reading of a file; read_history returns it as an error.
-struct history_refusal {
+struct history_error {
     std::size_t line = 0;
     std::string reason;
 };

@@ -34,18 +34,16 @@ class dependency_finder {
         meter_.spend();
         if (earlier != later) edges_.push_back({earlier, later, kind, reason});
     }
-    [[nodiscard]] std::uint32_t writer(std::uint32_t append) const {
-        return view_.appends[append].transaction;
-    }
     [[nodiscard]] bool committed(std::uint32_t append) const {
-        return view_.committed[writer(append)];
+        return view_.committed[view_.writer(append)];
     }
 
     void order_writes(std::uint32_t key) {
         std::uint32_t previous = none;
         for (const std::uint32_t append : view_.orders[key]) {
             if (!committed(append)) continue;
-            if (previous != none) add(writer(previous), writer(append), write_write, append);
+            if (previous != none)
+                add(view_.writer(previous), view_.writer(append), write_write, append);
             previous = append;
         }
     }
@@ -56,12 +54,14 @@ class dependency_finder {
             const std::size_t length = read.list->size();
             if (view_.unusable[read.key]) continue;
             if (length > 0 && committed(order[length - 1])) {
-                add(writer(order[length - 1]), read.transaction, write_read, order[length - 1]);
+                add(view_.writer(order[length - 1]), read.transaction, write_read,
+                    order[length - 1]);
             }
             const auto missed =
                 std::find_if(order.begin() + static_cast<std::ptrdiff_t>(length), order.end(),
                              [&](std::uint32_t append) { return committed(append); });
-            if (missed != order.end()) add(read.transaction, writer(*missed), read_write, *missed);
+            if (missed != order.end())
+                add(read.transaction, view_.writer(*missed), read_write, *missed);
         }
     }
 
@@ -74,10 +74,11 @@ class dependency_finder {
             std::size_t pairs = 0;
             for (const key_version& version : std::span(view_.versions[key]).subspan(1)) {
                 const std::uint32_t append = version.append;
-                if (last != order.rend()) add(writer(*last), writer(append), write_write, append);
+                if (last != order.rend())
+                    add(view_.writer(*last), view_.writer(append), write_write, append);
                 for (const std::uint32_t reader : view_.versions[key].front().readers) {
                     if ((kinds & read_write) == 0 || pairs++ >= pairs_max) break;
-                    add(reader, writer(append), read_write, append);
+                    add(reader, view_.writer(append), read_write, append);
                 }
             }
         }
@@ -105,13 +106,8 @@ class dependency_finder {
             by_start.push_back(each);
             if (view_.outcome(each) == response_kind::ok) by_end.push_back(each);
         }
-        std::stable_sort(by_start.begin(), by_start.end(),
-                         [&](std::uint32_t one, std::uint32_t other) {
-                             return history[one].invoked < history[other].invoked;
-                         });
-        std::stable_sort(by_end.begin(), by_end.end(), [&](std::uint32_t one, std::uint32_t other) {
-            return history[one].responded < history[other].responded;
-        });
+        std::ranges::stable_sort(by_start, {}, [&](auto it) { return history[it].invoked; });
+        std::ranges::stable_sort(by_end, {}, [&](auto it) { return history[it].responded; });
         std::vector<std::uint32_t> latest;
         auto next = by_end.begin();
         for (const std::uint32_t transaction : by_start) {

@@ -12,7 +12,7 @@ class register_read_checker {
     register_read_checker(transaction_view& view, step_meter& meter) : view_(view), meter_(meter) {}
 
     void run() {
-        for (std::uint32_t each = 0; each < view_.committed.size(); ++each) play(each);
+        for (std::uint32_t each = 0; each < view_.committed.size(); ++each) check_transaction(each);
         std::vector<std::uint32_t> version_of(view_.appends.size(), none);
         for (std::uint32_t number = 0; number < view_.appends.size(); ++number) {
             const transaction_append& write = view_.appends[number];
@@ -25,10 +25,11 @@ class register_read_checker {
             if (source != none) version = version_of[source];
             if (version != none)
                 view_.versions[read->key][version].readers.push_back(read->transaction);
-            if (source != none) add_edge(writer(source), read->transaction, write_read, source);
+            if (source != none)
+                add_edge(view_.writer(source), read->transaction, write_read, source);
             const auto next = successors_.find({read->key, *read->value});
             if (next != successors_.end())
-                add_edge(read->transaction, writer(next->second), read_write, next->second);
+                add_edge(read->transaction, view_.writer(next->second), read_write, next->second);
         }
     }
 
@@ -39,9 +40,6 @@ class register_read_checker {
         const transaction_read* external_read = nullptr;
     };
 
-    [[nodiscard]] std::uint32_t writer(std::uint32_t write) const {
-        return view_.appends[write].transaction;
-    }
     [[nodiscard]] std::string value_text(const transaction_read& read) const {
         return shortened(to_text(*read.value)) + " in " + to_text(view_.keys[read.key]);
     }
@@ -51,7 +49,7 @@ class register_read_checker {
             view_.read_edges.push_back({earlier, later, kind, write});
     }
 
-    void play(std::uint32_t transaction) {
+    void check_transaction(std::uint32_t transaction) {
         std::map<std::uint32_t, key_use> keys;
         std::uint32_t next = view_.first_append[transaction];
         const auto write_until = [&](std::uint32_t micro) {
@@ -76,7 +74,7 @@ class register_read_checker {
                 use.external_read = &read;
                 continue;
             }
-            view_.report("internal", {transaction}, [&](quotation& quote) {
+            view_.report("internal", {transaction}, [&](quoter& quote) {
                 return quote(transaction) + " observed " + value_text(read) +
                        ", but had read or written " + shortened(to_text(*expected)) + " there";
             });
@@ -89,7 +87,7 @@ class register_read_checker {
         if (read.value->nothing()) return none;
         const auto source = view_.append_of.find({read.key, *read.value});
         if (source == view_.append_of.end()) {
-            view_.report("value never written", {read.transaction}, [&](quotation& quote) {
+            view_.report("value never written", {read.transaction}, [&](quoter& quote) {
                 return quote(read.transaction) + " observed " + value_text(read) +
                        ", which no transaction wrote";
             });
@@ -97,7 +95,7 @@ class register_read_checker {
         }
         const transaction_append& write = view_.appends[source->second];
         const auto report = [&](const char* kind, const char* ending) {
-            view_.report(kind, {read.transaction, write.transaction}, [&](quotation& quote) {
+            view_.report(kind, {read.transaction, write.transaction}, [&](quoter& quote) {
                 const std::string reader = quote(read.transaction);
                 return reader + " observed the write of " + view_.text_of(write) + " by " +
                        quote(write.transaction) + ending;
@@ -117,12 +115,12 @@ class register_read_checker {
     /// A transaction that reads a value and then writes the key creates a later version.
     void add_update(const transaction_read& read, std::uint32_t write) {
         const std::uint32_t first =
-            writer(successors_.try_emplace({read.key, *read.value}, write).first->second);
+            view_.writer(successors_.try_emplace({read.key, *read.value}, write).first->second);
         const auto source = view_.append_of.find({read.key, *read.value});
         if (source != view_.append_of.end() && view_.appends[source->second].last)
-            add_edge(writer(source->second), read.transaction, write_write, write);
+            add_edge(view_.writer(source->second), read.transaction, write_write, write);
         if (first == read.transaction) return;
-        view_.report("lost update", {read.transaction, first}, [&](quotation& quote) {
+        view_.report("lost update", {read.transaction, first}, [&](quoter& quote) {
             return quote(read.transaction) + " and " + quote(first) + " both observed " +
                    value_text(read) + " and then overwrote it";
         });

@@ -11,7 +11,8 @@ namespace {
 
 const history_values empty_list;
 
-/// Extracts the appends and reads of each transaction.
+/// Extracts the appends and reads of each transaction. The add_ functions return an error message,
+/// or an empty string.
 class transaction_reader {
    public:
     transaction_reader(const client_history& history, stored_type type, step_meter& meter)
@@ -22,11 +23,9 @@ class transaction_reader {
 
     result<transaction_view> run() {
         begin_transaction();
-        for (std::size_t index = 0; index < history_.size(); ++index) {
-            if (auto status = take(index); !status) return tl::unexpected(status.error());
-            view_.committed.push_back(history_[index].outcome == response_kind::ok);
-            begin_transaction();
-        }
+        const auto status =
+            validate(history_, [this](const auto& it) { return add_transaction(it); });
+        if (!status) return tl::unexpected(status.error());
         return std::move(view_);
     }
 
@@ -36,92 +35,81 @@ class transaction_reader {
         view_.first_read.push_back(static_cast<std::uint32_t>(view_.reads.size()));
     }
 
-    result<void> take(std::size_t index) {
-        const client_operation& operation = history_[index];
+    std::string add_transaction(const client_operation& operation) {
+        const auto index = static_cast<std::uint32_t>(view_.committed.size());
         const history_values* responses = micro_operations_of(operation);
         if (!responses && operation.function != "txn") {
-            return unreadable(history_, index, "no function `" + operation.function + "`; txn");
+            return unknown_function(operation, "txn");
         }
         const history_values* requests =
             operation.argument.nothing() ? responses : operation.argument.list();
-        if (!requests) return unreadable(history_, index, "a txn takes a list of micro-operations");
+        if (!requests) return "a txn takes a list of micro-operations";
         if (!responses || responses->size() != requests->size()) {
-            return unreadable(history_, index,
-                              "the result is not the list of its micro-operations");
+            return "the result is not the list of its micro-operations";
         }
         for (std::uint32_t micro = 0; micro < requests->size(); ++micro) {
-            auto status = take_micro(index, micro, (*requests)[micro], (*responses)[micro]);
-            if (!status) return status;
+            auto reason = add_micro(index, micro, (*requests)[micro], (*responses)[micro]);
+            if (!reason.empty()) return reason;
         }
         mark_last_appends(index);
+        view_.committed.push_back(operation.outcome == response_kind::ok);
+        begin_transaction();
         return {};
     }
 
-    result<void> take_micro(std::size_t index, std::uint32_t micro, const history_value& request,
-                            const history_value& response) {
+    std::string add_micro(std::uint32_t index, std::uint32_t micro, const history_value& request,
+                          const history_value& response) {
         using enum micro_operation::functions;
         const bool has_lists = view_.type == stored_type::lists;
         const auto question = parse_micro_operation(request);
         const auto answer = parse_micro_operation(response);
         meter_.spend();
         if (!question || !answer) {
-            return unreadable(history_, index,
-                              "`" + shortened(to_text(answer ? request : response)) +
-                                  "` is neither " +
-                                  (has_lists ? R"(["append", key, element] nor ["r", key, list])"
-                                             : R"(["w", key, value] nor ["r", key, value])"));
+            return "`" + shortened(to_text(answer ? request : response)) + "` is neither " +
+                   (has_lists ? R"(["append", key, element] nor ["r", key, list])"
+                              : R"(["w", key, value] nor ["r", key, value])");
         }
         if (question->function == (has_lists ? write : append)) {
-            return unreadable(history_, index,
-                              "`" + shortened(to_text(request)) + "` needs the model " +
-                                  (has_lists ? "rw-register" : "list-append"));
+            return "`" + shortened(to_text(request)) + "` needs the model " +
+                   (has_lists ? "rw-register" : "list-append");
         }
         if (question->function == write && question->value->nothing())
-            return unreadable(history_, index, "a write of the initial value");
+            return "cannot write the initial value";
         if (question->function != answer->function || *question->key != *answer->key ||
             (!question->reads() && *question->value != *answer->value)) {
-            return unreadable(history_, index,
-                              "the result `" + to_text(response) +
-                                  "` answers another question than `" + to_text(request) + "`");
+            return "the result `" + to_text(response) + "` does not match the request `" +
+                   to_text(request) + "`";
         }
-        return question->reads() ? take_read(index, micro, *answer)
-                                 : take_append(index, micro, *question);
+        return question->reads() ? add_read(index, micro, *answer)
+                                 : add_append(index, micro, *question);
     }
 
-    result<void> take_append(std::size_t index, std::uint32_t micro,
-                             const micro_operation& append) {
+    std::string add_append(std::uint32_t index, std::uint32_t micro,
+                           const micro_operation& append) {
         const std::uint32_t key = view_.keys(*append.key);
         const auto number = static_cast<std::uint32_t>(view_.appends.size());
         const auto [first, fresh] = view_.append_of.try_emplace({key, *append.value}, number);
-        if (!fresh && view_.type == stored_type::registers) {
-            return unreadable(history_, index,
-                              "writes " + view_.text_of(view_.appends[first->second]) +
-                                  " again, after " +
-                                  place(history_, view_.appends[first->second].transaction) +
-                                  "; values that repeat need the model multi-register");
-        }
         if (!fresh) {
-            return unreadable(
-                history_, index,
-                "appends " + to_text(*append.value) + " to " + to_text(*append.key) +
-                    " again, after " + place(history_, view_.appends[first->second].transaction) +
-                    "; each element may be appended once, so that reads identify its writer");
+            const transaction_append& earlier = view_.appends[first->second];
+            const std::string text =
+                view_.text_of(earlier) + " again, after " + location(history_, earlier.transaction);
+            if (view_.type == stored_type::registers)
+                return "writes " + text + "; values that repeat need the model multi-register";
+            return "appends " + text +
+                   "; each element may be appended once, so that reads identify its writer";
         }
-        view_.appends.push_back({.transaction = static_cast<std::uint32_t>(index),
-                                 .key = key,
-                                 .micro = micro,
-                                 .value = append.value});
+        view_.appends.push_back(
+            {.transaction = index, .key = key, .micro = micro, .value = append.value});
         return {};
     }
 
-    result<void> take_read(std::size_t index, std::uint32_t micro, const micro_operation& read) {
+    std::string add_read(std::uint32_t index, std::uint32_t micro, const micro_operation& read) {
         if (history_[index].outcome != response_kind::ok) return {};
         const history_values* list = read.value->nothing() ? &empty_list : read.value->list();
         if (!list && view_.type == stored_type::lists) {
-            return unreadable(history_, index,
-                              "a read returns a list or null, not `" + to_text(*read.value) + "`");
+            return "a read must return a list or null, not `" + to_text(*read.value) + "`";
         }
-        view_.reads.push_back({.transaction = static_cast<std::uint32_t>(index),
+        view_.reads.push_back({.transaction = index,
                                .key = view_.keys(*read.key),
                                .micro = micro,
                                .list = list,
@@ -153,7 +141,7 @@ class read_checker {
         find_orders();
         for (std::uint32_t key = 0; key < view_.orders.size(); ++key) find_failed(key);
         for (std::uint32_t each = 0; each < view_.committed.size(); ++each) {
-            check_inside(each);
+            check_internal(each);
             check_own_appends(each);
             if (meter_.spent()) return;
         }
@@ -193,8 +181,8 @@ class read_checker {
                 continue;
             const transaction_read& read = *longest_[append.key];
             view_.report(
-                "incompatible orders", {read.transaction, transaction}, [&](quotation& quote) {
-                    return observed(read, append, quote) +
+                "incompatible orders", {read.transaction, transaction}, [&](quoter& quote) {
+                    return observation_text(read, append, quote) +
                            ", but not after its earlier append of " + to_text(*previous->value);
                 });
         }
@@ -222,7 +210,7 @@ class read_checker {
     void order_appends(const transaction_read& read) {
         std::vector<std::uint32_t>& order = view_.orders[read.key];
         meter_.spend(read.list->size());
-        const bool usable = known_elements(read);
+        const bool usable = check_elements(read);
         view_.unusable[read.key] = !usable;
         for (const history_value& element : *read.list) {
             const auto match = view_.append_of.find({read.key, element});
@@ -238,12 +226,12 @@ class read_checker {
     }
 
     /// Whether every element was appended and appears once. Reports an anomaly if not.
-    bool known_elements(const transaction_read& read) {
+    bool check_elements(const transaction_read& read) {
         std::vector<std::uint32_t> appends;
         for (const history_value& element : *read.list) {
             const auto append = view_.append_of.find({read.key, element});
             if (append == view_.append_of.end()) {
-                view_.report("element never appended", {read.transaction}, [&](quotation& quote) {
+                view_.report("element never appended", {read.transaction}, [&](quoter& quote) {
                     return quote(read.transaction) + " observed " + to_text(element) + " in " +
                            key_text(read) + ", which nobody appended";
                 });
@@ -254,7 +242,7 @@ class read_checker {
         std::sort(appends.begin(), appends.end());
         const auto duplicate = std::adjacent_find(appends.begin(), appends.end());
         if (duplicate == appends.end()) return true;
-        view_.report("duplicate elements", {read.transaction}, [&](quotation& quote) {
+        view_.report("duplicate elements", {read.transaction}, [&](quoter& quote) {
             return quote(read.transaction) + " observed " +
                    to_text(*view_.appends[*duplicate].value) + " more than once in " +
                    key_text(read);
@@ -268,9 +256,9 @@ class read_checker {
         if (std::equal(read.list->begin(), read.list->end(), longest.list->begin())) return;
         read.compatible = false;
         view_.unusable[read.key] = true;
-        if (!known_elements(read)) return;
+        if (!check_elements(read)) return;
         view_.report("incompatible orders", {read.transaction, longest.transaction},
-                     [&](quotation& quote) {
+                     [&](quoter& quote) {
                          return quote(read.transaction) + " and " + quote(longest.transaction) +
                                 " observed lists of " + key_text(read) +
                                 " of which neither is the beginning of the other";
@@ -287,7 +275,7 @@ class read_checker {
             if (failed || first_failed_[key] == none) continue;
             const transaction_append& dirty = view_.appends[order[first_failed_[key]]];
             view_.report(
-                "dirty update", {append.transaction, dirty.transaction}, [&](quotation& quote) {
+                "dirty update", {append.transaction, dirty.transaction}, [&](quoter& quote) {
                     return quote(append.transaction) + " appended " + view_.text_of(append) +
                            " after " + to_text(*dirty.value) + ", which " +
                            quote(dirty.transaction) + " appended and took back";
@@ -300,8 +288,8 @@ class read_checker {
         const std::uint32_t failed = first_failed_[read.key];
         if (failed == none || failed >= read.list->size()) return;
         const transaction_append& append = view_.appends[view_.orders[read.key][failed]];
-        view_.report("G1a", {read.transaction, append.transaction}, [&](quotation& quote) {
-            return observed(read, append, quote) + ", which failed: an aborted read";
+        view_.report("G1a", {read.transaction, append.transaction}, [&](quoter& quote) {
+            return observation_text(read, append, quote) + ", which failed: an aborted read";
         });
     }
 
@@ -310,19 +298,20 @@ class read_checker {
         const transaction_append& append =
             view_.appends[view_.orders[read.key][read.list->size() - 1]];
         if (append.last || append.transaction == read.transaction) return;
-        view_.report("G1b", {read.transaction, append.transaction}, [&](quotation& quote) {
-            return observed(read, append, quote) +
+        view_.report("G1b", {read.transaction, append.transaction}, [&](quoter& quote) {
+            return observation_text(read, append, quote) +
                    " but not what that appended next: an intermediate read";
         });
     }
-    [[nodiscard]] std::string observed(const transaction_read& read,
-                                       const transaction_append& append, quotation& quote) const {
+    [[nodiscard]] std::string observation_text(const transaction_read& read,
+                                               const transaction_append& append,
+                                               quoter& quote) const {
         return quote(read.transaction) + " observed the append of " + view_.text_of(append) +
                " by " + quote(append.transaction);
     }
 
     /// Checks that each read of a transaction reflects its earlier reads and appends.
-    void check_inside(std::uint32_t transaction) {
+    void check_internal(std::uint32_t transaction) {
         std::map<std::uint32_t, const history_values*> lists;  // as last read, by key
         std::map<std::uint32_t, history_values> own;           // appended since then, by key
         std::uint32_t next = view_.first_append[transaction];
@@ -349,7 +338,7 @@ class read_checker {
         const bool begins = !list || (elements.size() == list->size() + own.size() &&
                                       std::equal(list->begin(), list->end(), elements.begin()));
         if (ends && begins) return;
-        view_.report("internal", {read.transaction}, [&](quotation& quote) {
+        view_.report("internal", {read.transaction}, [&](quoter& quote) {
             return quote(read.transaction) + " observed " + list_text(read) +
                    ", which is not what it had read and appended there itself";
         });
@@ -360,7 +349,7 @@ class read_checker {
             const transaction_append& append = view_.appends[next];
             if (append.key != read.key || append.position >= read.list->size()) continue;
             if (!read.compatible) continue;
-            view_.report("future read", {read.transaction}, [&](quotation& quote) {
+            view_.report("future read", {read.transaction}, [&](quoter& quote) {
                 return quote(read.transaction) + " observed its own append of " +
                        view_.text_of(append) + " before it did it";
             });
@@ -375,7 +364,7 @@ class read_checker {
             const std::uint32_t first =
                 updates.try_emplace({read.key, read.list->size()}, read.transaction).first->second;
             if (first == read.transaction) continue;
-            view_.report("lost update", {read.transaction, first}, [&](quotation& quote) {
+            view_.report("lost update", {read.transaction, first}, [&](quoter& quote) {
                 return quote(read.transaction) + " and " + quote(first) + " both observed " +
                        list_text(read) +
                        " and then appended to it: one update was lost on the other";

@@ -96,11 +96,14 @@ struct transaction_view {
     [[nodiscard]] response_kind outcome(std::uint32_t transaction) const {
         return (*history)[transaction].outcome;
     }
+    [[nodiscard]] std::uint32_t writer(std::uint32_t append) const {
+        return appends[append].transaction;
+    }
     /// Keeps the first anomaly of each kind.
     template <typename Words>
     void report(const char* kind, const std::vector<std::size_t>& evidence, Words explain) {
         if (std::ranges::any_of(anomalies, [&](const auto& it) { return it.kind == kind; })) return;
-        quotation quote(*history);
+        quoter quote(*history);
         anomalies.push_back({kind, explain(quote), evidence});
     }
     /// `1 to "x"`

@@ -178,13 +178,13 @@ class cycle_finder {
 
 /// `T1 is ... T1 < T2, because ... However, T2 < T1, because ...: a contradiction`: names the
 /// transactions of a cycle in the order in which they come.
-class cycle_teller {
+class cycle_formatter {
    public:
-    explicit cycle_teller(const transaction_view& view) : view_(view) {}
+    explicit cycle_formatter(const transaction_view& view) : view_(view) {}
 
     std::string operator()(const graph_edges& cycle) {
         std::string text;
-        quotation quote(*view_.history);
+        quoter quote(*view_.history);
         for (const graph_edge& edge : cycle) {
             if (!names_.try_emplace(edge.earlier, names_.size() + 1).second) continue;
             text += name(edge.earlier) + " is " + quote(edge.earlier) + ". ";
@@ -192,7 +192,8 @@ class cycle_teller {
         for (const graph_edge& edge : cycle) {
             const bool last = &edge == &cycle.back();
             text += last ? "However, " : "";
-            text += name(edge.earlier) + " < " + name(edge.later) + ", because " + because(edge);
+            text +=
+                name(edge.earlier) + " < " + name(edge.later) + ", because " + reason_text(edge);
             text += last ? ": a contradiction" : ". ";
         }
         return text;
@@ -202,7 +203,7 @@ class cycle_teller {
     [[nodiscard]] std::string name(std::uint32_t transaction) const {
         return "T" + std::to_string(names_.at(transaction));
     }
-    [[nodiscard]] std::string because(const graph_edge& edge) const {
+    [[nodiscard]] std::string reason_text(const graph_edge& edge) const {
         const std::string earlier = name(edge.earlier);
         const std::string later = name(edge.later);
         if (edge.kind == process_order) {
@@ -248,24 +249,22 @@ struct level_rules {
     int rank;  ///< 0 read uncommitted, 1 read committed, 2 snapshot isolation, 3 serializable
     sessions order;
 };
-constexpr std::array levels{
-    level_rules{isolation_level::read_uncommitted, "read-uncommitted", 0, sessions::none},
-    level_rules{isolation_level::read_committed, "read-committed", 1, sessions::none},
-    level_rules{isolation_level::snapshot_isolation, "snapshot-isolation", 2, sessions::none},
-    level_rules{isolation_level::serializable, "serializable", 3, sessions::none},
-    level_rules{isolation_level::strong_session_snapshot_isolation,
-                "strong-session-snapshot-isolation", 2, sessions::process},
-    level_rules{isolation_level::strong_session_serializable, "strong-session-serializable", 3,
-                sessions::process},
-    level_rules{isolation_level::strong_snapshot_isolation, "strong-snapshot-isolation", 2,
-                sessions::real_time},
-    level_rules{isolation_level::strict_serializable, "strict-serializable", 3,
-                sessions::real_time},
-};
+constexpr std::array<level_rules, 8> levels{{
+    {isolation_level::read_uncommitted, "read-uncommitted", 0, sessions::none},
+    {isolation_level::read_committed, "read-committed", 1, sessions::none},
+    {isolation_level::snapshot_isolation, "snapshot-isolation", 2, sessions::none},
+    {isolation_level::serializable, "serializable", 3, sessions::none},
+    {isolation_level::strong_session_snapshot_isolation, "strong-session-snapshot-isolation", 2,
+     sessions::process},
+    {isolation_level::strong_session_serializable, "strong-session-serializable", 3,
+     sessions::process},
+    {isolation_level::strong_snapshot_isolation, "strong-snapshot-isolation", 2,
+     sessions::real_time},
+    {isolation_level::strict_serializable, "strict-serializable", 3, sessions::real_time},
+}};
 
 const level_rules& rules_of(isolation_level level) {
-    return *std::find_if(levels.begin(), levels.end(),
-                         [&](const level_rules& each) { return each.level == level; });
+    return *std::ranges::find(levels, level, &level_rules::level);
 }
 
 /// The lowest rank that forbids an anomaly other than a cycle. Listed worst first.
@@ -337,7 +336,7 @@ transaction_anomaly anomaly_of(const transaction_view& view, const version_confl
     evidence.insert(evidence.end(), conflict.transactions.begin(), conflict.transactions.end());
     return {name_of_cycle(conflict.cycle),
             "Every order of the writes has a cycle. In one of them: " +
-                cycle_teller(view)(conflict.cycle),
+                cycle_formatter(view)(conflict.cycle),
             without_repeats(evidence)};
 }
 
@@ -355,7 +354,7 @@ void find_cycles(const transaction_view& view, const graph_edges& edges, const l
             std::vector<std::size_t> evidence;
             for (const graph_edge& edge : cycle) evidence.push_back(edge.earlier);
             anomalies.push_back(
-                {pattern.kind, cycle_teller(view)(cycle), without_repeats(evidence)});
+                {pattern.kind, cycle_formatter(view)(cycle), without_repeats(evidence)});
             if (pattern.start == read_write) break;  // weaker classes add no information
         }
         // A cycle found without session edges need not be reported again with them.
@@ -409,7 +408,7 @@ result<check_outcome> check_transactions(const client_history& operations, store
     const auto anomalies = anomalies_of(operations, type, level, meter);
     if (!anomalies) return tl::unexpected(anomalies.error());
     if (anomalies->found.empty()) {
-        return anomalies->complete ? holds(meter) : gave_up(meter);
+        return anomalies->complete ? holds(meter) : bound_exceeded(meter);
     }
     const transaction_anomaly& worst = anomalies->found.front();
     std::string text = worst.explanation;
