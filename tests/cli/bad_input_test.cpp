@@ -128,7 +128,7 @@ const std::vector<bad_schedule>& bad_schedules() {
         {"two crashes at one site",
          "app sqlite\ncrash n1 at sync db #1\ncrash n1 at sync db #1 for 1ms\n",
          {"bad.schedule: ", "'crash n1 at sync db #1 for 1ms'",
-          "another one crashes the node there already"}},
+          "the node already crashes at this site"}},
         {"message type",
          "app lampson-2pc\nomit n1 -> n2 comit #1\n",
          {"unknown message type 'comit'", "abort, abort_ack, commit"}},

@@ -158,6 +158,10 @@ TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
     EXPECT_FALSE(check_schedule(of, schedule_of("app relay\nstrike n2 at receive n1 -> n2 put #1 "
                                                 "with mute left"))
                      .has_value());
+    const auto built_in = check_schedule(
+        of, schedule_of("app relay\nstrike n2 at receive n1 -> n2 put #1 with heal"));
+    ASSERT_FALSE(built_in.has_value());
+    EXPECT_EQ(built_in.error().code, error_code::unknown_name);
 }
 
 }  // namespace

@@ -53,7 +53,7 @@ TEST(deployment, refuses_what_only_simulated_nodes_have) {
 
 TEST(deployment, what_is_no_list_of_nodes_is_told) {
     for (const char* wrong : {"", "a,", ",a", "a,a", "a b,c", "a,b/c"})
-        EXPECT_NE(error_of(wrong).find("expected a number, or different names"), std::string::npos)
+        EXPECT_NE(error_of(wrong).find("expected a number, or distinct names"), std::string::npos)
             << wrong;
     EXPECT_NE(error_of("a").find("expected a number from 2 to 3"), std::string::npos);
     EXPECT_NE(error_of("a,b,c,d").find("expected a number from 2 to 3"), std::string::npos);

@@ -16,7 +16,7 @@ class plan_filter {
                 const workload_bounds& bounds)
         : application_(application),
           plan_(plan),
-          clients_most_(bounds.clients),
+          clients_max_(bounds.clients),
           commands_left_(bounds.commands),
           state_(application.initial_state) {}
 
@@ -34,10 +34,10 @@ class plan_filter {
    private:
     struct open_fault {
         read_fault fault;
-        std::vector<node_id> struck;
+        std::vector<node_id> victims;
     };
 
-    [[nodiscard]] bool take(fault_kind kind) {
+    [[nodiscard]] bool use_budget(fault_kind kind) {
         std::uint32_t& count = used_[static_cast<std::size_t>(kind)];
         if (count >= plan_.most_of(kind)) return false;
         ++count;
@@ -45,10 +45,11 @@ class plan_filter {
     }
     [[nodiscard]] bool tolerates(const std::vector<node_id>& victims) const {
         std::set<node_id> faulty(faulty_.begin(), faulty_.end());
-        for (const open_fault& each : open_) faulty.insert(each.struck.begin(), each.struck.end());
+        for (const open_fault& each : open_)
+            faulty.insert(each.victims.begin(), each.victims.end());
         faulty.insert(victims.begin(), victims.end());
-        const bool covered = std::all_of(victims.begin(), victims.end(),
-                                         [&](node_id id) { return plan_.covers(id); });
+        const bool covered =
+            std::ranges::all_of(victims, [&](node_id id) { return plan_.covers(id); });
         return covered && faulty.size() <= plan_.tolerance;
     }
 
@@ -67,7 +68,7 @@ class plan_filter {
         }
         if (action->kind == fault_kind::crash && !crash_sites_.insert(each.site.text()).second)
             return false;
-        if (!tolerates(victims) || !take(action->kind)) return false;
+        if (!tolerates(victims) || !use_budget(action->kind)) return false;
         faulty_.insert(faulty_.end(), victims.begin(), victims.end());
         return true;
     }
@@ -81,7 +82,7 @@ class plan_filter {
         if (commands_left_ == 0 || definition == nullptr) return false;
         if (definition->precondition && !definition->precondition(state_, request)) return false;
         if (definition->next_state) definition->next_state(state_, request, response::ok());
-        if (clients_ != 0 && clients_ + 1 > clients_most_) {
+        if (clients_ != 0 && clients_ + 1 > clients_max_) {
             prefix.emplace_back(await_step{});
             clients_ = 0;
         }
@@ -101,27 +102,26 @@ class plan_filter {
             return open_.size() != old_size;
         }
         if (fault->ends) {
-            const auto match = std::find_if(open_.begin(), open_.end(), [&](const auto& each) {
-                return end(each.fault.words) == words;
-            });
+            const auto match = std::ranges::find_if(
+                open_, [&](const auto& each) { return end(each.fault.words) == words; });
             if (match == open_.end()) return false;
             open_.erase(match);
             return true;
         }
         const auto same = [&](const open_fault& each) { return each.fault.words == words; };
-        if (std::any_of(open_.begin(), open_.end(), same)) return false;
+        if (std::ranges::any_of(open_, same)) return false;
         if (fault->arguments.node != node_id{} && !plan_.covers(fault->arguments.node))
             return false;
         std::vector<node_id> victims;
         if (row_of(kind).makes_faulty) victims = fault->faulty();
-        if (!tolerates(victims) || !take(kind)) return false;
+        if (!tolerates(victims) || !use_budget(kind)) return false;
         open_.push_back({std::move(*fault), std::move(victims)});
         return true;
     }
 
     const application& application_;
     const fault_plan& plan_;
-    std::size_t clients_most_;
+    std::size_t clients_max_;
     std::size_t commands_left_;
     std::any state_;
     std::size_t clients_ = 0;  // background commands that may still be running
@@ -133,8 +133,8 @@ class plan_filter {
 
 }  // namespace
 
-schedule allowed_of(const application& application, const fault_plan& plan,
-                    const workload_bounds& bounds, schedule input) {
+schedule restrict_to_plan(const application& application, const fault_plan& plan,
+                          const workload_bounds& bounds, schedule input) {
     return plan_filter(application, plan, bounds).filter(std::move(input));
 }
 

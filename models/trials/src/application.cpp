@@ -40,9 +40,7 @@ result<void> check_parameter(const application& application, const parameter& de
     } else if (definition.name == "window" || definition.name == "queue") {
         const auto count = parse_byte_count(definition.name, value);
         if (!count) return tl::unexpected(count.error());
-    } else if (!definition.choices.empty() &&
-               std::find(definition.choices.begin(), definition.choices.end(), value) ==
-                   definition.choices.end()) {
+    } else if (!definition.choices.empty() && std::ranges::count(definition.choices, value) == 0) {
         const bool has_settings = definition.name == "overlay" && value.find(':') != value.npos;
         if (!has_settings) return invalid("one of " + joined(definition.choices));
         if (const auto choice = parse_overlay(value, application.overlays); !choice)
@@ -79,17 +77,6 @@ word_count read_usage(std::string_view noun, const std::string& usage, std::stri
     return arity;
 }
 
-}  // namespace
-
-const std::string& settings::value(std::string_view name) const {
-    const auto match = values_.find(name);
-    if (match == values_.end())
-        throw std::out_of_range("parameter " + std::string(name) + " is not declared");
-    return match->second;
-}
-
-namespace {
-
 /// Splits the parameter `nodes` at commas. Empty if it is a number.
 std::vector<std::string> node_names_in(std::string_view text) {
     if (parse_number(text)) return {};
@@ -102,7 +89,20 @@ std::vector<std::string> node_names_in(std::string_view text) {
     return names;
 }
 
+bool may_follow_overlay(const application& application) {
+    return std::ranges::any_of(application.parameters, [](const parameter& each) {
+        return each.name == "members" && std::ranges::count(each.choices, "overlay") != 0;
+    });
+}
+
 }  // namespace
+
+const std::string& settings::value(std::string_view name) const {
+    const auto match = values_.find(name);
+    if (match == values_.end())
+        throw std::out_of_range("parameter " + std::string(name) + " is not declared");
+    return match->second;
+}
 
 std::uint64_t settings::number(std::string_view name) const {
     if (name == "nodes") {
@@ -122,15 +122,12 @@ application& application::operator=(application&&) noexcept = default;
 application::~application() = default;
 
 const command_definition* application::find_command(std::string_view key) const {
-    const auto match =
-        std::find_if(commands.begin(), commands.end(),
-                     [&](const command_definition& each) { return each.name == key; });
+    const auto match = std::ranges::find(commands, key, &command_definition::name);
     return match == commands.end() ? nullptr : &*match;
 }
 
 const custom_fault* application::find_custom_fault(std::string_view key) const {
-    const auto match = std::find_if(custom_faults.begin(), custom_faults.end(),
-                                    [&](const custom_fault& each) { return each.name == key; });
+    const auto match = std::ranges::find(custom_faults, key, &custom_fault::name);
     return match == custom_faults.end() ? nullptr : &*match;
 }
 
@@ -300,7 +297,7 @@ application_builder& application_builder::custom_fault(const partita::custom_fau
     const auto builtin = parse_fault(fault_step{fault.name, {}});
     const bool is_builtin = builtin || builtin.error().code != error_code::unknown_name;
     if (is_builtin || application_.find_custom_fault(fault.name) != nullptr)
-        refuse("there is one of that name already");
+        refuse("a fault with this name already exists");
     fault.words_least = arity.least;
     fault.words_most = arity.most;
     fault.on_node = arity.first == "NODE";
@@ -376,9 +373,7 @@ result<settings> settings_of(const application& application,
         names.push_back(each.name);
     }
     for (const auto& [name, value] : reference.parameters) {
-        const auto match =
-            std::find_if(definitions.begin(), definitions.end(),
-                         [&key = name](const parameter& each) { return each.name == key; });
+        const auto match = std::ranges::find(definitions, name, &parameter::name);
         if (match == definitions.end()) {
             return fail_unknown(
                 "application " + application.name + " has no parameter '" + name + "'", names);
@@ -390,18 +385,6 @@ result<settings> settings_of(const application& application,
     return settings(std::move(values));
 }
 
-namespace {
-
-bool may_follow_overlay(const application& application) {
-    return std::any_of(
-        application.parameters.begin(), application.parameters.end(), [](const parameter& each) {
-            return each.name == "members" && std::find(each.choices.begin(), each.choices.end(),
-                                                       "overlay") != each.choices.end();
-        });
-}
-
-}  // namespace
-
 result<settings> deployed_settings_of(const application& application,
                                       const std::map<std::string, std::string>& parameters) {
     const std::vector<parameter> common = common_parameters(application);
@@ -410,7 +393,7 @@ result<settings> deployed_settings_of(const application& application,
         return fail(error_code::bad_input,
                     each.name + (each.name == "overlay"
                                      ? ": on real nodes, use --overlay " + parameters.at(each.name)
-                                     : ": only a simulated world has it"));
+                                     : ": this parameter applies only to simulations"));
     }
     application_reference reference{application.name, parameters};
     const auto nodes_entry = parameters.find("nodes");
@@ -425,11 +408,10 @@ result<settings> deployed_settings_of(const application& application,
             return is_digit(byte) || (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
                    byte == '-' || byte == '.' || byte == '_';
         };
-        if (each.empty() || !std::all_of(each.begin(), each.end(), fits) ||
-            !unique_names.insert(each).second)
+        if (each.empty() || !std::ranges::all_of(each, fits) || !unique_names.insert(each).second)
             return fail(error_code::bad_input,
                         "nodes=" + nodes_entry->second +
-                            ": expected a number, or different names with commas between them");
+                            ": expected a number, or distinct names separated by commas");
     }
     reference.parameters["nodes"] = std::to_string(names.size());
     const auto config = settings_of(application, reference);

@@ -14,24 +14,24 @@ namespace {
 
 using argument_words = std::vector<std::string>;
 
-argument_generator drawing(rc::Gen<argument_words> generator) {
+argument_generator random_arguments(rc::Gen<argument_words> generator) {
     return argument_generator(
         std::make_shared<detail::argument_source>(detail::argument_source{std::move(generator)}));
 }
 
-argument_generator always(const argument_words& words) {
+argument_generator constant_arguments(const argument_words& words) {
     return argument_generator(std::make_shared<detail::argument_source>(
         detail::argument_source{rc::gen::just(words), words}));
 }
 
-argument_words joined(argument_words first, const argument_words& second) {
+argument_words concatenated(argument_words first, const argument_words& second) {
     first.insert(first.end(), second.begin(), second.end());
     return first;
 }
 
 }  // namespace
 
-argument_generator no_arguments() { return always({}); }
+argument_generator no_arguments() { return constant_arguments({}); }
 
 argument_generator one_integer(int low, int high) {
     const auto scaled = rc::gen::inRange<std::int64_t>(low, std::int64_t{high} + 1);
@@ -40,39 +40,43 @@ argument_generator one_integer(int low, int high) {
                                               {8, rc::gen::resize(rc::kNominalSize, scaled)},
                                               {2, rc::gen::just<std::int64_t>(low)},
                                               {2, rc::gen::just<std::int64_t>(high)}});
-    return drawing(rc::gen::map(
+    return random_arguments(rc::gen::map(
         values, [](std::int64_t value) { return argument_words{std::to_string(value)}; }));
 }
 
 argument_generator one_of(std::vector<std::string> choices) {
-    if (choices.size() == 1) return always(choices);
-    return drawing(rc::gen::map(rc::gen::elementOf(std::move(choices)),
-                                [](std::string word) { return argument_words{std::move(word)}; }));
+    if (choices.size() == 1) return constant_arguments(choices);
+    return random_arguments(
+        rc::gen::map(rc::gen::elementOf(std::move(choices)),
+                     [](std::string word) { return argument_words{std::move(word)}; }));
 }
 
 argument_generator each_of(const argument_generator& first, const argument_generator& second) {
     const detail::argument_source& one = first.source();
     const detail::argument_source& other = second.source();
-    if (one.fixed && other.fixed) return always(joined(*one.fixed, *other.fixed));
+    if (one.fixed && other.fixed) return constant_arguments(concatenated(*one.fixed, *other.fixed));
     if (one.fixed) {
-        return drawing(rc::gen::map(
-            other.words,
-            [prefix = *one.fixed](const argument_words& words) { return joined(prefix, words); }));
+        return random_arguments(
+            rc::gen::map(other.words, [prefix = *one.fixed](const argument_words& words) {
+                return concatenated(prefix, words);
+            }));
     }
     if (other.fixed) {
-        return drawing(rc::gen::map(one.words, [suffix = *other.fixed](argument_words words) {
-            return joined(std::move(words), suffix);
-        }));
+        return random_arguments(
+            rc::gen::map(one.words, [suffix = *other.fixed](argument_words words) {
+                return concatenated(std::move(words), suffix);
+            }));
     }
-    return drawing(rc::gen::map(rc::gen::tuple(one.words, other.words),
-                                [](const std::tuple<argument_words, argument_words>& words) {
-                                    return joined(std::get<0>(words), std::get<1>(words));
-                                }));
+    return random_arguments(
+        rc::gen::map(rc::gen::tuple(one.words, other.words),
+                     [](const std::tuple<argument_words, argument_words>& words) {
+                         return concatenated(std::get<0>(words), std::get<1>(words));
+                     }));
 }
 
 argument_generator made_from(const argument_generator& generator,
                              std::function<argument_words(argument_words)> make) {
-    return drawing(rc::gen::map(generator.source().words, std::move(make)));
+    return random_arguments(rc::gen::map(generator.source().words, std::move(make)));
 }
 
 }  // namespace partita

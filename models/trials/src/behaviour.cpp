@@ -48,7 +48,7 @@ bool is_step(event_kind kind) {
 
 }  // namespace
 
-void behaviour_meter::count(const trace_event& event, events_of_node& state) {
+void behaviour_meter::count(const trace_event& event, node_events& state) {
     tally_.kinds |= bit_of(event.kind);
     if (event.kind == event_kind::invoke) tally_.clients = std::max(tally_.clients, ++clients_);
     if (event.kind == event_kind::respond) --clients_;
@@ -72,16 +72,16 @@ event_id behaviour_meter::record(const trace_event& event) {
     const std::uint64_t label = mix_bits(type + static_cast<std::uint64_t>(event.kind));
     const std::uint64_t cause = event.cause.value;
     causes_.push_back(cause < causes_.size() ? causes_[cause] : 0);
-    events_of_node& state = nodes_.insert(event.node.bits()).value;
+    node_events& state = nodes_.insert(event.node.bits()).value;
     count(event, state);
     if (const auto effect = effect_of(event.kind)) {
         // An operation lost in a crash does not count as a disk fault (world_disk.cpp).
         const bool is_of_crash = event.kind == event_kind::disk_fault && event.text == "not done";
         if (!is_of_crash) ++tally_.effects[*effect];
-        reached(event, label, state);
+        record_shape(event, label, state);
     } else if (event.kind == event_kind::deliver || event.kind == event_kind::fire ||
                event.kind == event_kind::invoke || event.kind == event_kind::respond) {
-        reached(event, label, state);
+        record_shape(event, label, state);
         causes_.back() = label;
     }
     if (next_ != nullptr) next_->record(event);
@@ -101,8 +101,8 @@ void behaviour_meter::report(trial_tally& tally) {
     }
 }
 
-void behaviour_meter::reached(const trace_event& event, std::uint64_t label,
-                              events_of_node& state) {
+void behaviour_meter::record_shape(const trace_event& event, std::uint64_t label,
+                                   node_events& state) {
     const std::uint64_t cause = causes_.back();
     const std::uint64_t shape =
         mix_bits(label ^ mix_bits(state.label ^ mix_bits(cause ^ event.node.bits())));

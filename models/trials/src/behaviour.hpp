@@ -11,7 +11,7 @@
 namespace partita::detail {
 
 /// The most recent events of one node.
-struct events_of_node {
+struct node_events {
     std::uint64_t label = 0;              ///< of the last event that reached the node
     event_kind last = event_kind::spawn;  ///< last event that separates crash points
     event_kind before_last = event_kind::spawn;
@@ -32,15 +32,15 @@ class behaviour_meter final : public observer {
     void report(trial_tally& tally);
 
    private:
-    void count(const trace_event&, events_of_node&);
-    void reached(const trace_event&, std::uint64_t label, events_of_node&);
+    void count(const trace_event&, node_events&);
+    void record_shape(const trace_event&, std::uint64_t label, node_events&);
 
     observer* next_;
     trial_tally tally_;
     std::uint32_t clients_ = 0;             // commands in progress
     digest_table<std::uint32_t> counts_;    // of shapes
     std::vector<std::uint64_t> shapes_;     // each once
-    digest_table<events_of_node> nodes_;    // by the bits of the node
+    digest_table<node_events> nodes_;       // by the bits of the node
     std::vector<std::uint64_t> causes_{0};  // by event_id, from 1: what its node was handling
 };
 

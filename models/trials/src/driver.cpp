@@ -20,9 +20,9 @@ struct trial_decided {};
 }  // namespace
 
 /// A script's view of its driver.
-class driver::scripted final : public live_trial {
+class driver::script_adapter final : public live_trial {
    public:
-    explicit scripted(driver& owner) : driver_(owner) {}
+    explicit script_adapter(driver& owner) : driver_(owner) {}
 
     response take(std::string_view line) override {
         proceed(!driver_.ended() && driver_.finish_background(false));
@@ -32,7 +32,7 @@ class driver::scripted final : public live_trial {
         proceed(driver_.take(next));
         ++driver_.step_;
         if (request == nullptr || request->command.background) return response::ok();
-        return answer_of(driver_.step_ - 1);
+        return response_of(driver_.step_ - 1);
     }
     void settle() override {
         proceed(driver_.finish_background(true));
@@ -41,7 +41,7 @@ class driver::scripted final : public live_trial {
     }
     [[nodiscard]] bool is_disturbed() const override { return driver_.disturbed_; }
     [[nodiscard]] const partita::history& history() const override {
-        return driver_.so_far.history;
+        return driver_.output.history;
     }
     [[nodiscard]] const partita::trace& trace() override { return driver_.venue_.trace(); }
 
@@ -65,8 +65,8 @@ class driver::scripted final : public live_trial {
         if (!next) throw std::invalid_argument(next.error().message);
         return std::move(*next);
     }
-    [[nodiscard]] response answer_of(std::size_t step) const {
-        const partita::history& operations = driver_.so_far.history;
+    [[nodiscard]] response response_of(std::size_t step) const {
+        const partita::history& operations = driver_.output.history;
         return std::find_if(operations.rbegin(), operations.rend(),
                             [&](const operation& each) { return each.step == step; })
             ->response;
@@ -75,31 +75,25 @@ class driver::scripted final : public live_trial {
     driver& driver_;
 };
 
-void driver::play_script() {
-    scripted live(*this);
-    schedule_.application->script(live);
-}
-
 driver::driver(const prepared_schedule& schedule, venue& target, bool disturbed)
     : schedule_(schedule),
       venue_(target),
       state_(schedule.application->initial_state),
-      disturbed_(disturbed || std::any_of(schedule.steps.begin(), schedule.steps.end(),
-                                          [](const prepared_step& each) {
-                                              return std::holds_alternative<read_fault>(each);
-                                          })) {}
+      disturbed_(disturbed || std::ranges::any_of(schedule.steps, [](const prepared_step& each) {
+                     return std::holds_alternative<read_fault>(each);
+                 })) {}
 
 /// Only the first verdict is kept.
-void driver::conclude(partita::verdict verdict, partita::violation failure) {
-    if (so_far.violation) return;
-    so_far.verdict = verdict;
-    so_far.violation = std::move(failure);
+void driver::set_verdict(partita::verdict verdict, partita::violation failure) {
+    if (output.violation) return;
+    output.verdict = verdict;
+    output.violation = std::move(failure);
 }
 
 bool driver::ended() {
     auto end = venue_.end();
     if (!end) return false;
-    conclude(end->verdict, std::move(end->violation));
+    set_verdict(end->verdict, std::move(end->violation));
     return true;
 }
 
@@ -108,21 +102,22 @@ void driver::guard(const std::function<void()>& body) {
         body();
     } catch (const trial_decided&) {
     } catch (const assertion_failed& failure) {
-        conclude(verdict::violated, {"assertions", failure.kind, failure.what()});
+        set_verdict(verdict::violated, {"assertions", failure.kind, failure.what()});
     } catch (const bound_reached& bound) {
-        conclude(verdict::inconclusive,
-                 {"bounds", std::string(bound.which), std::string(bound.which)});
+        set_verdict(verdict::inconclusive,
+                    {"bounds", std::string(bound.which), std::string(bound.which)});
     } catch (const std::exception& error) {
-        conclude(verdict::violated, {"no failures", "exception", error.what()});
+        set_verdict(verdict::violated, {"no failures", "exception", error.what()});
     } catch (...) {
-        conclude(verdict::violated, {"no failures", "exception", "not a std::exception"});
+        set_verdict(verdict::violated, {"no failures", "exception", "not a std::exception"});
     }
 }
 
-void driver::play() {
+void driver::run() {
     guard([this] {
-        if (!play_steps()) return;
-        if (schedule_.application->script) play_script();
+        if (!run_steps()) return;
+        script_adapter live(*this);
+        if (schedule_.application->script) schedule_.application->script(live);
         if (!finish_background(true)) return;
         venue_.settle();
         if (!ended()) (void)check(schedule_.application->properties, false);
@@ -130,11 +125,11 @@ void driver::play() {
     guard([this] { count_occurrences(); });
 }
 
-bool driver::play_steps() {
+bool driver::run_steps() {
     for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
         if (ended() || !finish_background(false)) return false;
-        if (marks_steps) so_far.step_starts.push_back(venue_.trace().size());
-        so_far.steps_taken = step_ + 1;
+        if (marks_steps) output.step_starts.push_back(venue_.trace().size());
+        output.steps_taken = step_ + 1;
         if (!take(schedule_.steps[step_])) return false;
     }
     return true;
@@ -148,30 +143,29 @@ bool driver::take(const prepared_step& each) {
     if (const auto* fault = std::get_if<read_fault>(&each)) {
         const auto status = venue_.inject(*fault);
         if (!status)
-            conclude(verdict::inconclusive, {"schedule", "bad schedule", status.error().message});
+            set_verdict(verdict::inconclusive,
+                        {"schedule", "bad schedule", status.error().message});
         return status.has_value();
     }
     if (std::holds_alternative<await_step>(each)) return finish_background(true);
     if (const auto* assertion = std::get_if<prepared_check>(&each)) {
         if (check({assertion->property, 1}, true)) return true;
-        so_far.failed_check = step_;
+        output.failed_check = step_;
         return false;
     }
-    return take_command(std::get<prepared_command>(each));
+    return run_command(std::get<prepared_command>(each));
 }
 
-bool driver::take_command(const prepared_command& command) {
+bool driver::run_command(const prepared_command& command) {
     command_text = command.text;
     const open_command entry{
         &command, venue_.begin(*command.definition, command.command, command.node), step_};
-    if (!command.command.background) return finish(entry);
-    background_.push_back(entry);
-    return true;
-}
-
-bool driver::finish(const open_command& open) {
-    auto record = venue_.finish(open.begun);
-    return !ended() && judge(open, std::move(record));
+    if (command.command.background) {
+        background_.push_back(entry);
+        return true;
+    }
+    auto record = venue_.finish(entry.handle);
+    return !ended() && apply_response(entry, std::move(record));
 }
 
 /// Finishes the commands that have responded, or all of them, and applies them to the model in
@@ -180,59 +174,53 @@ bool driver::finish_background(bool all) {
     std::vector<std::pair<open_command, std::optional<operation>>> completions;
     std::vector<open_command> rest;
     for (const open_command& each : background_) {
-        if (all || venue_.is_finished(each.begun)) {
-            completions.emplace_back(each, venue_.finish(each.begun));
+        if (all || venue_.is_finished(each.handle)) {
+            completions.emplace_back(each, venue_.finish(each.handle));
             if (ended()) return false;
         } else {
             rest.push_back(each);
         }
     }
     background_ = std::move(rest);
-    std::stable_sort(completions.begin(), completions.end(),
-                     [](const auto& one, const auto& other) {
-                         const auto position = [](const auto& each) {
-                             return each.second ? each.second->responded_position : 0;
-                         };
-                         return position(one) < position(other);
-                     });
-    return std::all_of(completions.begin(), completions.end(),
-                       [this](auto& each) { return judge(each.first, std::move(each.second)); });
+    std::ranges::stable_sort(completions, {}, [](const auto& it) {
+        return it.second ? it.second->responded_position : 0;
+    });
+    return std::ranges::all_of(completions, [this](auto& each) {
+        return apply_response(each.first, std::move(each.second));
+    });
 }
 
-void driver::conclude_unanswered(const command& request) {
+void driver::report_no_response(const command& request) {
     const bool deadlock = venue_.quiescent();
     const std::string text = "'" + to_text(request) + "' has no response";
     if (deadlock) {
-        conclude(verdict::violated,
-                 {"no deadlock", "deadlock", text + " and nothing is left to happen"});
+        set_verdict(verdict::violated,
+                    {"no deadlock", "deadlock", text + " and nothing is left to happen"});
     } else {
-        conclude(verdict::inconclusive,
-                 {"bounds", "command bound", text + " within its bound of virtual time"});
+        set_verdict(verdict::inconclusive,
+                    {"bounds", "command bound", text + " within its bound of virtual time"});
     }
 }
 
-bool driver::judge(const open_command& open, std::optional<operation> record) {
-    const command& request = open.what->command;
+bool driver::apply_response(const open_command& open, std::optional<operation> record) {
+    const command& request = open.prepared->command;
     if (!record) {
-        conclude_unanswered(request);
+        report_no_response(request);
         return false;
     }
-    const command_definition& definition = *open.what->definition;
+    const command_definition& definition = *open.prepared->definition;
     record->command = request;
     record->step = open.step;
     record->shown = definition.show ? definition.show(state_, request, record->response)
                                     : shown(record->response);
-    const auto slot =
-        std::upper_bound(so_far.history.begin(), so_far.history.end(), record->invoked_position,
-                         [](std::uint64_t position, const operation& each) {
-                             return position < each.invoked_position;
-                         });
-    const response& answer = so_far.history.insert(slot, std::move(*record))->response;
+    const auto slot = std::ranges::upper_bound(output.history, record->invoked_position, {},
+                                               &operation::invoked_position);
+    const response& answer = output.history.insert(slot, std::move(*record))->response;
     if (definition.postcondition) {
         if (auto failure = definition.postcondition(state_, request, answer)) {
-            conclude(verdict::violated,
-                     {"postcondition of " + definition.name, std::move(failure->kind),
-                      std::move(failure->explanation)});
+            set_verdict(verdict::violated,
+                        {"postcondition of " + definition.name, std::move(failure->kind),
+                         std::move(failure->explanation)});
             return false;
         }
     }
@@ -240,7 +228,7 @@ bool driver::judge(const open_command& open, std::optional<operation> record) {
     return true;
 }
 
-evidence driver::seen() {
+evidence driver::collect_evidence() {
     const bool quiescent = venue_.quiescent();
     const trace& events = venue_.trace();
     crashed_.clear();
@@ -251,21 +239,21 @@ evidence driver::seen() {
         down_.push_back(each.node);
         if (std::ranges::find(crashed_, each.node) == crashed_.end()) crashed_.push_back(each.node);
     }
-    return {schedule_.settings, so_far.history, events,   schedule_.nodes,
+    return {schedule_.settings, output.history, events,   schedule_.nodes,
             crashed_,           down_,          quiescent};
 }
 
 /// Checks all properties, or only those enabled by default. At the first violation, sets the
 /// verdict and returns false.
 bool driver::check(std::span<const property> properties, bool all) {
-    const evidence facts = seen();
+    const evidence facts = collect_evidence();
     for (const property& each : properties) {
         if (!all && each.usual && !each.usual(schedule_.settings)) continue;
         count_progress();
         const auto failure = each.check(facts);
         if (!failure) continue;
-        if (!so_far.violation) so_far.decided = failure->decided;
-        conclude(verdict::violated, {each.name, failure->kind, failure->explanation});
+        if (!output.violation) output.decided = failure->decided;
+        set_verdict(verdict::violated, {each.name, failure->kind, failure->explanation});
         return false;
     }
     return true;
@@ -274,27 +262,27 @@ bool driver::check(std::span<const property> properties, bool all) {
 void driver::count_occurrences() {
     const auto& goals = schedule_.application->occurrences;
     if (!goals.empty()) {
-        const evidence facts = seen();
+        const evidence facts = collect_evidence();
         for (std::size_t index = 0; index < goals.size(); ++index) {
-            if (goals[index].check && goals[index].check(facts)) so_far.occurred |= 1ULL << index;
+            if (goals[index].check && goals[index].check(facts)) output.occurred |= 1ULL << index;
         }
     }
     for (const auto& each : venue_.trace().notes<reached>()) {
-        const auto match = std::find_if(goals.begin(), goals.end(), [&](const occurrence& goal) {
+        const auto match = std::ranges::find_if(goals, [&](const occurrence& goal) {
             return !goal.check && goal.name == each.value.mark;
         });
         if (match == goals.end()) {
-            conclude(verdict::violated,
-                     {"no failures", "undeclared mark",
-                      each.node.name() + " reached '" + each.value.mark +
-                          "', which the application does not declare as reachable"});
+            set_verdict(verdict::violated,
+                        {"no failures", "undeclared mark",
+                         each.node.name() + " reached '" + each.value.mark +
+                             "', which the application does not declare as reachable"});
         } else {
-            so_far.occurred |= 1ULL << (match - goals.begin());
+            output.occurred |= 1ULL << (match - goals.begin());
         }
     }
 }
 
-outcome refused(const schedule& schedule, const error& reason) {
+outcome invalid_outcome(const schedule& schedule, const error& reason) {
     outcome report;
     report.verdict = verdict::inconclusive;
     report.violation = violation{"schedule", "bad schedule", reason.message};
@@ -313,10 +301,10 @@ trial_end end_by(event_kind kind, node_id id, std::string_view text) {
 
 outcome drive(const application& application, const schedule& schedule, venue& target) {
     const auto prepared = detail::prepare(application, schedule);
-    if (!prepared) return detail::refused(schedule, prepared.error());
+    if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
     detail::driver driver(*prepared, target, !prepared->decisions.empty());
-    driver.play();
-    outcome report = std::move(driver.so_far);
+    driver.run();
+    outcome report = std::move(driver.output);
     report.trace = target.trace();
     report.trace_hash = report.trace.hash();
     report.counters.events = report.trace.size();

@@ -15,7 +15,7 @@
 namespace partita::detail {
 
 /// Returns the outcome for an invalid schedule.
-[[nodiscard]] outcome refused(const schedule&, const error&);
+[[nodiscard]] outcome invalid_outcome(const schedule&, const error&);
 
 /// Executes the steps of one trial at its venue, updates the model and decides the verdict.
 class driver {
@@ -28,33 +28,31 @@ class driver {
     void guard(const std::function<void()>& body);
     /// Executes the steps, lets the venue settle, and checks the properties unless there is already
     /// a verdict.
-    void play();
+    void run();
 
-    /// The driver sets verdict, course and occurrences in `so_far`; the caller sets the rest.
     std::string_view command_text;  ///< of the command that begins
-    outcome so_far;
+    /// The driver sets verdict, course and occurrences; the caller sets the rest.
+    outcome output;
     bool marks_steps = false;  ///< in trial_course::step_starts
 
    private:
-    class scripted;
+    class script_adapter;
     /// A command in progress.
     struct open_command {
-        const prepared_command* what = nullptr;
-        std::size_t begun = 0;
+        const prepared_command* prepared = nullptr;
+        std::size_t handle = 0;
         std::size_t step = 0;
     };
     [[nodiscard]] bool take(const prepared_step&);
-    [[nodiscard]] bool take_command(const prepared_command&);
-    [[nodiscard]] bool finish(const open_command&);
+    [[nodiscard]] bool run_command(const prepared_command&);
     [[nodiscard]] bool finish_background(bool all);
-    [[nodiscard]] bool judge(const open_command&, std::optional<operation>);
-    void conclude_unanswered(const command&);
+    [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
+    void report_no_response(const command&);
     [[nodiscard]] bool check(std::span<const property>, bool all);
-    [[nodiscard]] bool play_steps();
-    void play_script();
+    [[nodiscard]] bool run_steps();
     void count_occurrences();
-    [[nodiscard]] evidence seen();
-    void conclude(partita::verdict, partita::violation);
+    [[nodiscard]] evidence collect_evidence();
+    void set_verdict(partita::verdict, partita::violation);
     [[nodiscard]] bool ended();
 
     const prepared_schedule& schedule_;

@@ -46,28 +46,21 @@ class random_search {
     }
 
     /// Returns partial results if the runner is interrupted.
-    explore_outcome run_until_interrupted() {
-        try {
-            return run();
-        } catch (const interrupted&) {
-            outcome_.interrupted = true;
-            return std::move(outcome_);
-        }
-    }
-
-   private:
     explore_outcome run() {
         // The undisturbed schedule runs first: it discovers the sites, and may itself fail.
         std::vector<schedule> batch{undisturbed_};
-        while (!try_all(batch) && outcome_.trials < options_.trials_max) {
-            batch.clear();
-            const std::uint64_t budget = options_.trials_max - outcome_.trials;
-            while (batch.size() < std::min(budget, batch_trials))
-                batch.push_back(generator_.draw());
+        try {
+            while (!try_all(batch) && outcome_.trials < options_.trials_max) {
+                batch.resize(std::min(options_.trials_max - outcome_.trials, batch_trials));
+                for (schedule& each : batch) each = generator_.draw();
+            }
+        } catch (const interrupted&) {
+            outcome_.interrupted = true;
         }
         return std::move(outcome_);
     }
 
+   private:
     /// Returns true if a trial failed. The first failure ends the search.
     bool try_all(const std::vector<schedule>& batch) {
         const std::uint64_t old_trials = outcome_.trials;
@@ -76,16 +69,16 @@ class random_search {
         trials_.run(requests, [&](std::size_t index, const trial_report& report) {
             if (outcome_.found) return;
             // A bound reached because of a long generated wait is not the application's fault.
-            const bool is_void = report.verdict == verdict::inconclusive && !options_.base &&
-                                 detail::longest_wait(batch[index]) >= detail::long_wait;
+            const bool is_discarded = report.verdict == verdict::inconclusive && !options_.base &&
+                                      detail::longest_wait(batch[index]) >= detail::long_wait;
             count(report);
             if (generator_.learn(batch[index], report)) outcome_.last_fresh = outcome_.trials;
             outcome_.behaviours = generator_.behaviours();
             outcome_.overlap_violation = generator_.overlap_violation();
             if (progress_) progress_({outcome_.trials, options_.trials_max, 0, 0});
-            outcome_.abandoned += is_void ? 1 : 0;
-            if (is_void || generator_.is_void(report)) return;
-            count_most(report.tally);
+            outcome_.abandoned += is_discarded ? 1 : 0;
+            if (is_discarded || generator_.is_discarded(report)) return;
+            update_maxima(report.tally);
             if (report.verdict == verdict::inconclusive) {
                 ++outcome_.inconclusive;
                 if (!outcome_.first_inconclusive)
@@ -115,7 +108,7 @@ class random_search {
         }
     }
 
-    void count_most(const trial_tally& tally) {
+    void update_maxima(const trial_tally& tally) {
         trial_tally& maxima = outcome_.most;
         maxima.time = std::max(maxima.time, tally.time);
         maxima.clients = std::max(maxima.clients, tally.clients);
@@ -133,6 +126,8 @@ class random_search {
     explore_outcome outcome_;
 };
 
+// ---- candidates for a shrink ----
+
 /// Returns the labels of lost (`drop`) or delayed (`delay`) messages, in trace order.
 std::vector<std::string> messages_of(event_kind kind, const trace& events) {
     std::vector<std::string> labels;
@@ -142,27 +137,6 @@ std::vector<std::string> messages_of(event_kind kind, const trace& events) {
     }
     return labels;
 }
-
-}  // namespace
-
-explore_outcome explore(const application& application, const application_reference& reference,
-                        const fault_plan& plan, const explore_options& options, runner& trials,
-                        const progress_function& progress) {
-    const auto config = settings_of(application, reference);
-    if (!config) throw std::invalid_argument(config.error().message);
-    if (plan.allows(fault_kind::overlay_change) && config->is("overlay", "none"))
-        throw std::invalid_argument("the plan changes overlays, and the nodes have none");
-    return random_search(application, reference, plan, options, trials, progress)
-        .run_until_interrupted();
-}
-
-explore_outcome explore(const application& application, const application_reference& reference,
-                        const fault_plan& plan, const explore_options& options) {
-    local_runner trials(application);
-    return explore(application, reference, plan, options, trials);
-}
-
-namespace {
 
 /// Returns the first candidate that fails with the expected violation.
 std::optional<schedule> first_failing(const std::vector<schedule>& candidates,
@@ -177,7 +151,136 @@ std::optional<schedule> first_failing(const std::vector<schedule>& candidates,
     return match;
 }
 
+/// Whether it has only faults of the kinds that a plan allows.
+bool fits_plan(const fault_plan& plan, const schedule& input) {
+    for (const step& each : input.steps) {
+        const auto* const fault = std::get_if<fault_step>(&each);
+        if (fault == nullptr) continue;
+        if (const auto spec = parse_fault(*fault); spec && !plan.allows(spec->kind)) return false;
+    }
+    return std::ranges::all_of(input.deviations, [&](const deviation& each) {
+        const auto action = parse_action(each);
+        return action && plan.allows(action->kind);
+    });
+}
+
+/// Adds variants without one command and with lower ordinals in the deviations, because the
+/// ordinals also counted that command's messages and writes.
+void add_without_commands(const schedule& failing, std::vector<schedule>& output) {
+    constexpr std::uint64_t ordinals_max = 16;
+    constexpr std::size_t variants_max = 64;
+    std::vector<schedule> variants{failing};
+    for (std::size_t target = 0; target < failing.deviations.size(); ++target) {
+        const std::string& label = failing.deviations[target].site.text();
+        const std::size_t sign = label.rfind('#');
+        const auto ordinal = parse_number<std::uint64_t>(label.substr(sign + 1), 2, ordinals_max);
+        if (!ordinal || variants.size() * *ordinal > variants_max) continue;
+        for (std::size_t index = variants.size(); index-- > 0;) {
+            for (std::uint64_t each = 1; each < *ordinal; ++each) {
+                variants.push_back(variants[index]);
+                variants.back().deviations[target].site =
+                    site_label(label.substr(0, sign + 1) + std::to_string(each));
+            }
+        }
+    }
+    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
+        if (!std::holds_alternative<command>(failing.steps[index])) continue;
+        for (auto each = variants.begin() + 1; each != variants.end(); ++each) {
+            std::vector<step>& steps = output.emplace_back(*each).steps;
+            steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(index));
+        }
+    }
+}
+
+/// Adds variants that replace the last steps with a wait: they may only have let time pass.
+void add_final_waits(const schedule& failing, std::vector<schedule>& output) {
+    using namespace std::chrono_literals;
+    for (std::size_t length = failing.steps.size(); length-- > 0;) {
+        const auto rest = std::span(failing.steps).subspan(length);
+        if (std::holds_alternative<wait_step>(rest.front()) && rest.size() == 1) continue;
+        for (const duration delay : {1s, 5s}) {
+            std::vector<step>& steps = output.emplace_back(failing).steps;
+            steps.resize(length);
+            steps.emplace_back(wait_step{delay});
+        }
+    }
+}
+
+constexpr std::size_t events_tried_max = 200;  // events tried per replaced time
+
+/// Adds variants that restart or pause at an event instead of between steps. This can make steps
+/// that only let time pass unnecessary.
+void add_faults_at_events(const schedule& failing, const label_list& sites,
+                          std::vector<schedule>& output) {
+    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
+        const auto* const fault = std::get_if<fault_step>(&failing.steps[index]);
+        if (fault == nullptr || (fault->name != "crash" && fault->name != "pause")) continue;
+        const bool pauses = fault->name == "pause";
+        schedule candidate = failing;
+        const auto first = candidate.steps.begin() + static_cast<std::ptrdiff_t>(index);
+        const auto last = std::find(first, candidate.steps.end(), step{end(*fault)});
+        const duration time = detail::longest_wait({{}, {first, last}, {}});
+        if (pauses ? time == duration{0} : last == candidate.steps.end()) continue;
+        if (last != candidate.steps.end()) candidate.steps.erase(last);
+        candidate.steps.erase(first);
+        const std::string prefix = fault->arguments.front() + (pauses ? " at " : " ");
+        const site_place place = pauses ? site_place::node : site_place::moment;
+        std::size_t budget = events_tried_max;
+        for (const std::string_view label : sites) {
+            if (!label.starts_with(prefix) || !is_site_of(place, label)) continue;
+            if (budget-- == 0) break;
+            output.emplace_back(candidate).deviations.push_back(
+                pauses ? deviation{"pause", site_label(label), {"for", to_text(time)}}
+                       : deviation{"restart", site_label(label), {}});
+        }
+    }
+}
+
+/// Adds variants in which a message waits for an event instead of a duration.
+void add_waits_for_events(const schedule& failing, const label_list& sites,
+                          std::vector<schedule>& output) {
+    for (std::size_t index = 0; index < failing.deviations.size(); ++index) {
+        const deviation& late = failing.deviations[index];
+        const bool overtaken = late.action == "reorder";
+        if ((!overtaken && late.action != "delay") || late.arguments.front() != "by") continue;
+        const auto wait_for = [&](std::string_view event) {
+            std::vector<std::string> arguments = words_in(event);
+            arguments.insert(arguments.begin(), "until");
+            output.push_back(failing);
+            output.back().deviations[index] = {overtaken ? "reorder" : "hold", late.site,
+                                               std::move(arguments)};
+        };
+        std::size_t budget = events_tried_max;
+        for (const std::string_view event : detail::events_after(late.site.text(), sites)) {
+            if (budget-- == 0) break;
+            // A message cannot wait for a later one in its own lane.
+            const auto lane = [](std::string_view label) {
+                return label.substr(0, label.rfind(' ', label.rfind(' ') - 1));
+            };
+            if (overtaken || lane(event) != lane(late.site.text())) wait_for(event);
+        }
+        wait_for("quiet");
+    }
+}
+
 }  // namespace
+
+explore_outcome explore(const application& application, const application_reference& reference,
+                        const fault_plan& plan, const explore_options& options, runner& trials,
+                        const progress_function& progress) {
+    const auto config = settings_of(application, reference);
+    if (!config) throw std::invalid_argument(config.error().message);
+    if (plan.allows(fault_kind::overlay_change) && config->is("overlay", "none"))
+        throw std::invalid_argument(
+            "the fault plan changes overlays, but the nodes have no overlay");
+    return random_search(application, reference, plan, options, trials, progress).run();
+}
+
+explore_outcome explore(const application& application, const application_reference& reference,
+                        const fault_plan& plan, const explore_options& options) {
+    local_runner trials(application);
+    return explore(application, reference, plan, options, trials);
+}
 
 schedule steadied(const schedule& failing, runner& trials, const fault_plan* plan) {
     const auto& parameters = failing.application.parameters;
@@ -208,24 +311,6 @@ schedule steadied(const schedule& failing, runner& trials, const fault_plan* pla
     }
     return first_failing(late, *report.violation, trials).value_or(failing);
 }
-
-namespace {
-
-/// Whether it has only faults of the kinds that a plan allows.
-bool keeps_to(const fault_plan& plan, const schedule& input) {
-    const auto steps = std::all_of(input.steps.begin(), input.steps.end(), [&](const step& each) {
-        const auto* const fault = std::get_if<fault_step>(&each);
-        const auto spec = fault == nullptr ? result<read_fault>{} : parse_fault(*fault);
-        return fault == nullptr || !spec || plan.allows(spec->kind);
-    });
-    return steps && std::all_of(input.deviations.begin(), input.deviations.end(),
-                                [&](const deviation& each) {
-                                    const auto action = parse_action(each);
-                                    return action && plan.allows(action->kind);
-                                });
-}
-
-}  // namespace
 
 std::vector<schedule> less_in_other_worlds(const schedule& failing) {
     constexpr std::size_t steps_min = 5;
@@ -258,109 +343,6 @@ std::vector<schedule> less_in_other_worlds(const schedule& failing) {
     return candidates;
 }
 
-namespace {
-
-/// Adds variants without one command and with lower ordinals in the deviations, because the
-/// ordinals also counted that command's messages and writes.
-void add_without_commands(const schedule& failing, std::vector<schedule>& output) {
-    constexpr std::uint64_t ordinals_max = 16;
-    constexpr std::size_t variants_max = 64;
-    std::vector<schedule> variants{failing};
-    for (std::size_t target = 0; target < failing.deviations.size(); ++target) {
-        const std::string& label = failing.deviations[target].site.text();
-        const std::size_t sign = label.rfind('#');
-        const auto ordinal = parse_number<std::uint64_t>(label.substr(sign + 1), 2, ordinals_max);
-        if (!ordinal || variants.size() * *ordinal > variants_max) continue;
-        for (std::size_t index = variants.size(); index-- > 0;) {
-            for (std::uint64_t each = 1; each < *ordinal; ++each) {
-                variants.push_back(variants[index]);
-                variants.back().deviations[target].site =
-                    site_label(label.substr(0, sign + 1) + std::to_string(each));
-            }
-        }
-    }
-    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
-        if (!std::holds_alternative<command>(failing.steps[index])) continue;
-        for (auto each = variants.begin() + 1; each != variants.end(); ++each) {
-            std::vector<step>& steps = output.emplace_back(*each).steps;
-            steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(index));
-        }
-    }
-}
-
-/// Adds variants that replace the last steps with a wait: they may only have let time pass.
-void add_patient_ends(const schedule& failing, std::vector<schedule>& output) {
-    using namespace std::chrono_literals;
-    for (std::size_t length = failing.steps.size(); length-- > 0;) {
-        const auto rest = std::span(failing.steps).subspan(length);
-        if (std::holds_alternative<wait_step>(rest.front()) && rest.size() == 1) continue;
-        for (const duration delay : {1s, 5s}) {
-            std::vector<step>& steps = output.emplace_back(failing).steps;
-            steps.resize(length);
-            steps.emplace_back(wait_step{delay});
-        }
-    }
-}
-
-constexpr std::size_t events_most = 200;  // events tried per replaced time
-
-/// Adds variants that restart or pause at an event instead of between steps. This can make steps
-/// that only let time pass unnecessary.
-void add_faults_at_events(const schedule& failing, const label_list& sites,
-                          std::vector<schedule>& output) {
-    for (std::size_t index = 0; index < failing.steps.size(); ++index) {
-        const auto* const fault = std::get_if<fault_step>(&failing.steps[index]);
-        if (fault == nullptr || (fault->name != "crash" && fault->name != "pause")) continue;
-        const bool pauses = fault->name == "pause";
-        schedule candidate = failing;
-        const auto first = candidate.steps.begin() + static_cast<std::ptrdiff_t>(index);
-        const auto last = std::find(first, candidate.steps.end(), step{end(*fault)});
-        const duration time = detail::longest_wait({{}, {first, last}, {}});
-        if (pauses ? time == duration{0} : last == candidate.steps.end()) continue;
-        if (last != candidate.steps.end()) candidate.steps.erase(last);
-        candidate.steps.erase(first);
-        const std::string prefix = fault->arguments.front() + (pauses ? " at " : " ");
-        const site_place place = pauses ? site_place::node : site_place::moment;
-        std::size_t budget = events_most;
-        for (const std::string_view label : sites) {
-            if (!label.starts_with(prefix) || !is_site_of(place, label)) continue;
-            if (budget-- == 0) break;
-            output.emplace_back(candidate).deviations.push_back(
-                pauses ? deviation{"pause", site_label(label), {"for", to_text(time)}}
-                       : deviation{"restart", site_label(label), {}});
-        }
-    }
-}
-
-/// Adds variants in which a message waits for an event instead of a duration.
-void add_waits_for_events(const schedule& failing, const label_list& sites,
-                          std::vector<schedule>& output) {
-    for (std::size_t index = 0; index < failing.deviations.size(); ++index) {
-        const deviation& late = failing.deviations[index];
-        const bool overtaken = late.action == "reorder";
-        if ((!overtaken && late.action != "delay") || late.arguments.front() != "by") continue;
-        const auto wait_for = [&](std::string_view event) {
-            std::vector<std::string> arguments = words_in(event);
-            arguments.insert(arguments.begin(), "until");
-            output.push_back(failing);
-            output.back().deviations[index] = {overtaken ? "reorder" : "hold", late.site,
-                                               std::move(arguments)};
-        };
-        std::size_t budget = events_most;
-        for (const std::string_view event : detail::events_after(late.site.text(), sites)) {
-            if (budget-- == 0) break;
-            // A message cannot wait for a later one in its own lane.
-            const auto lane = [](std::string_view label) {
-                return label.substr(0, label.rfind(' ', label.rfind(' ') - 1));
-            };
-            if (overtaken || lane(event) != lane(late.site.text())) wait_for(event);
-        }
-        wait_for("quiet");
-    }
-}
-
-}  // namespace
-
 reduction_function weakenings(const application& application, std::optional<fault_plan> plan) {
     return [&application, plan = std::move(plan)](const schedule& failing) {
         const outcome report = run(application, failing, {.detail = trace_detail::events});
@@ -370,9 +352,10 @@ reduction_function weakenings(const application& application, std::optional<faul
         add_faults_at_events(failing, report.sites, candidates);
         add_waits_for_events(failing, report.sites, candidates);
         add_without_commands(failing, candidates);
-        add_patient_ends(failing, candidates);
-        if (plan && keeps_to(*plan, failing))
-            std::erase_if(candidates, [&](const schedule& each) { return !keeps_to(*plan, each); });
+        add_final_waits(failing, candidates);
+        if (plan && fits_plan(*plan, failing))
+            std::erase_if(candidates,
+                          [&](const schedule& each) { return !fits_plan(*plan, each); });
         return candidates;
     };
 }

@@ -20,7 +20,7 @@ std::vector<std::string> names_of_members(const context& self) {
 }
 
 bool share_a_node(const std::vector<std::string>& one, const std::vector<std::string>& other) {
-    return std::any_of(one.begin(), one.end(), [&](const std::string& each) {
+    return std::ranges::any_of(one, [&](const std::string& each) {
         return std::binary_search(other.begin(), other.end(), each);
     });
 }

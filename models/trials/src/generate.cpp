@@ -21,9 +21,10 @@ using namespace std::chrono_literals;
 namespace {
 
 /// The default limit on overlapping commands.
-constexpr std::size_t clients_usual = 3;
+constexpr std::size_t clients_default = 3;
 
-std::vector<std::string> drawn_words(const argument_generator& generator, random_source& random) {
+std::vector<std::string> draw_arguments(const argument_generator& generator,
+                                        random_source& random) {
     constexpr std::uint64_t sizes = rc::kNominalSize + 1;
     const auto size = static_cast<int>(random.below(sizes));
     return generator.source().words(rc::Random(random.next()), size).value();
@@ -31,43 +32,19 @@ std::vector<std::string> drawn_words(const argument_generator& generator, random
 
 /// Whether the first argument names an object, such as a key. A number counts as a value, and
 /// repeating it would hide which command wrote it.
-bool is_subject(const command& request) {
+bool names_object(const command& request) {
     return !request.arguments.empty() && !parse_number(request.arguments.front());
 }
 
 /// Returns 0 if unspecified. Background commands in the default workload imply that overlap is
 /// safe.
-std::size_t clients_most_of(const application& application) {
+std::size_t clients_max_of(const application& application) {
     const bool overlaps = std::ranges::any_of(application.workload, [](const step& each) {
         const auto* const request = std::get_if<command>(&each);
         return request != nullptr && request->background;
     });
-    return application.clients_most != 0 || !overlaps ? application.clients_most : clients_usual;
+    return application.clients_most != 0 || !overlaps ? application.clients_most : clients_default;
 }
-
-}  // namespace
-
-std::vector<fault_step> all_custom(const application& application) {
-    constexpr int draws = 200;
-    constexpr std::size_t limit = 16;
-    std::vector<fault_step> faults;
-    for (const custom_fault& each : application.custom_faults) {
-        if (!each.words) continue;
-        std::set<std::vector<std::string>> samples;
-        random_source random(0);
-        for (int draw = 0; draw < draws && samples.size() < limit; ++draw)
-            samples.insert(drawn_words(each.words, random));
-        for (std::vector<std::string> words : samples) {
-            if (each.on_node) words.insert(words.begin(), "NODE");
-            faults.push_back({each.name, std::move(words)});
-        }
-    }
-    return faults;
-}
-
-// ---- sites -------------------------------------------------------------------------------------
-
-namespace {
 
 /// Returns the word before the ordinal: `commit` in `receive commit #1`.
 std::string_view type_in(std::string_view label) {
@@ -88,8 +65,8 @@ std::optional<std::string_view> draw_label(const Labels& labels, random_source& 
     for (const std::string_view label : labels) {
         if (!is_wanted(label)) continue;
         const std::string_view type = type_in(label);
-        const auto match = std::find_if(types.begin(), types.end(),
-                                        [&](const auto& each) { return each.first == type; });
+        const auto match =
+            std::ranges::find_if(types, [&](const auto& each) { return each.first == type; });
         auto& bucket = match == types.end() ? types.emplace_back(type, 0).second : match->second;
         bucket.push_back(label);
     }
@@ -105,7 +82,36 @@ std::optional<std::string_view> draw_site(const label_list& labels, site_place p
     });
 }
 
+/// Returns the first object that a command names; see names_object().
+std::string first_object(const schedule& input) {
+    for (const step& each : input.steps) {
+        const auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && names_object(*request)) return request->arguments.front();
+    }
+    return {};
+}
+
+std::size_t size_of(const schedule& input) { return input.steps.size() + input.deviations.size(); }
+
 }  // namespace
+
+std::vector<fault_step> sample_custom_faults(const application& application) {
+    constexpr int draws = 200;
+    constexpr std::size_t limit = 16;
+    std::vector<fault_step> faults;
+    for (const custom_fault& each : application.custom_faults) {
+        if (!each.words) continue;
+        std::set<std::vector<std::string>> samples;
+        random_source random(0);
+        for (int draw = 0; draw < draws && samples.size() < limit; ++draw)
+            samples.insert(draw_arguments(each.words, random));
+        for (std::vector<std::string> words : samples) {
+            if (each.on_node) words.insert(words.begin(), "NODE");
+            faults.push_back({each.name, std::move(words)});
+        }
+    }
+    return faults;
+}
 
 // ---- the generator -----------------------------------------------------------------------------
 
@@ -118,12 +124,12 @@ schedule_generator::schedule_generator(const application& application,
       base_(config.base),
       nodes_(nodes_of(*settings_of(application, reference))),
       commands_max_(config.commands_max == 0 ? application.commands_most : config.commands_max),
-      clients_most_(config.base != nullptr ? SIZE_MAX : clients_most_of(application)),
+      clients_max_(config.base != nullptr ? SIZE_MAX : clients_max_of(application)),
       random_(config.seed) {
     for (const command_definition& each : application.commands) {
         if (each.arguments && !application.script) commands_.push_back(&each);
     }
-    if (plan.allows(fault_kind::custom)) custom_ = all_custom(application);
+    if (plan.allows(fault_kind::custom)) custom_ = sample_custom_faults(application);
     actions_ = actions_of({plan, application.rewrites, nodes_, custom_});
     // The event that a message waits for is drawn later, with its site.
     for (const fault_kind kind : {fault_kind::order, fault_kind::reordering}) {
@@ -135,17 +141,17 @@ schedule_generator::schedule_generator(const application& application,
 }
 
 schedule schedule_generator::draw() {
-    if (base_ != nullptr) return around_base();
+    if (base_ != nullptr) return draw_around_base();
     // If even an undisturbed command waits for a timeout, as in an election, lasting faults find
     // more bugs than single deviations. Try them first, and more often.
     constexpr std::int64_t timeout_ms_min = 100;
     const bool lasting_only =
-        pace_.at(0) >= timeout_ms_min && (recent_.all.size() <= 1 || random_.chance(3, 4));
+        latencies_ms_.at(0) >= timeout_ms_min && (recent_.all.size() <= 1 || random_.chance(3, 4));
     // Partitions are effective against protocols with elections.
     const bool cuts = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
-    const arsenal kinds = cuts ? arsenal{fault_kind::partition} : draw_arsenal(lasting_only);
+    const kind_list kinds = cuts ? kind_list{fault_kind::partition} : draw_kinds(lasting_only);
     focus_.clear();
-    tempo_ = 0;
+    time_scale_ms_ = 0;
     injects_late_ = random_.chance(1, 4);
     in_use_ = commands_;
     if (random_.chance(2, 3))
@@ -153,13 +159,12 @@ schedule schedule_generator::draw() {
     if (in_use_.empty()) in_use_ = commands_;
     clients_ = draw_clients();
     // Undeclared overlap is tested without faults until enough trials have held.
-    const bool is_test = clients_most_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
+    const bool is_test = clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
     schedule draft =
-        lasting_only && !is_test ? drawn_with_faults(kinds) : drawn_in_any_way(kinds, is_test);
-    draft = allowed_of(application_, plan_, {commands_max_, clients_}, std::move(draft));
-    const bool has_command =
-        std::any_of(draft.steps.begin(), draft.steps.end(),
-                    [](const step& each) { return std::holds_alternative<command>(each); });
+        lasting_only && !is_test ? draw_with_faults(kinds) : draw_any_shape(kinds, is_test);
+    draft = restrict_to_plan(application_, plan_, {commands_max_, clients_}, std::move(draft));
+    const bool has_command = std::ranges::any_of(
+        draft.steps, [](const step& each) { return std::holds_alternative<command>(each); });
     // A schedule needs commands, and the default workload is always valid.
     if (!has_command && !application_.script) {
         for (step& each : undisturbed(application_, reference_.parameters).steps)
@@ -168,29 +173,29 @@ schedule schedule_generator::draw() {
     return draft;
 }
 
-schedule schedule_generator::drawn_in_any_way(const arsenal& kinds, bool must_be_calm) {
-    if (!commands_.empty() && (random_.chance(1, 8) || must_be_calm)) return calm();
-    if (!calm_.all.empty() && random_.chance(1, 3)) return between_events();
-    if (clients_ > 1 && !contests_.all.empty() && random_.chance(1, 8))
-        return bad_network(pick(contests_.all, random_));
-    return drawn_with_faults(kinds);
+schedule schedule_generator::draw_any_shape(const kind_list& kinds, bool without_faults) {
+    if (!commands_.empty() && (random_.chance(1, 8) || without_faults)) return draw_fault_free();
+    if (!fault_free_.all.empty() && random_.chance(1, 3)) return draw_between_events();
+    if (clients_ > 1 && !concurrent_.all.empty() && random_.chance(1, 8))
+        return draw_network_faults(pick(concurrent_.all, random_));
+    return draw_with_faults(kinds);
 }
 
-schedule schedule_generator::drawn_with_faults(const arsenal& kinds) {
+schedule schedule_generator::draw_with_faults(const kind_list& kinds) {
     const bool varies = !recent_.all.empty() && random_.chance(1, 2);
     const bool plays = !varies && !commands_.empty() && random_.chance(3, 4);
     const fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
     const bool rotates =
         plan_.allows(kind) && nodes_.size() > 1 && !commands_.empty() && random_.chance(1, 4);
-    return rotates  ? rotation(kind)
-           : varies ? variation(kinds)
-           : plays  ? acts(kinds)
-                    : story(kinds);
+    return rotates  ? draw_rotation(kind)
+           : varies ? draw_variation(kinds)
+           : plays  ? draw_acts(kinds)
+                    : draw_story(kinds);
 }
 
 std::size_t schedule_generator::draw_clients() {
-    if (clients_most_ != 0) return clients_most_;
-    return overlap_violation_ || !random_.chance(1, 4) ? 1 : clients_usual;
+    if (clients_max_ != 0) return clients_max_;
+    return overlap_violation_ || !random_.chance(1, 4) ? 1 : clients_default;
 }
 
 void schedule_generator::tried_schedules::keep(tried_schedule entry, std::size_t limit) {
@@ -200,59 +205,59 @@ void schedule_generator::tried_schedules::keep(tried_schedule entry, std::size_t
 }
 
 bool schedule_generator::learn(const schedule& input, const trial_report& report) {
-    pace_.at(1) = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
-    if (recent_.all.empty()) pace_.at(0) = pace_.at(1);
+    latencies_ms_.at(1) = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
+    if (recent_.all.empty()) latencies_ms_.at(0) = latencies_ms_.at(1);
     bool fresh = (report.occurred & ~marks_) != 0;
     marks_ |= report.occurred;
     for (const std::uint32_t each : report.tally.behaviours)
         fresh = behaviours_.insert(each).fresh || fresh;
     if (base_ != nullptr) {
         if (recent_.all.empty()) recent_.keep({input, report.sites}, 1);
-        if (fresh) fertile_.keep({input, report.sites}, 512);
+        if (fresh) novel_.keep({input, report.sites}, 512);
         return fresh;
     }
     const duration wait_time = longest_wait(input);
     if (wait_time >= long_wait) {
-        if (fault_count(input) == 0) learn_patience(wait_time, report.tally.events);
+        if (fault_count(input) == 0) learn_wait_cost(wait_time, report.tally.events);
         if (report.tally.events > long_wait_events_max) return fresh;  // too expensive to vary
     }
     if (input.deviations.empty()) recent_.keep({input, report.sites}, 128);
-    if (fresh) fertile_.keep({input, report.sites}, 512);
+    if (fresh) novel_.keep({input, report.sites}, 512);
     if (fault_count(input) == 0) {
         learn_overlap(report);
-        if (report.verdict == verdict::holds) calm_.keep({input, report.sites}, 64);
+        if (report.verdict == verdict::holds) fault_free_.keep({input, report.sites}, 64);
         if (report.tally.clients > 1 && input.steps.size() == report.tally.clients)
-            contests_.keep({input, report.sites}, 32);
+            concurrent_.keep({input, report.sites}, 32);
     }
     return fresh;
 }
 
 /// Learns from a trial without faults whether commands may overlap.
 void schedule_generator::learn_overlap(const trial_report& report) {
-    if (clients_most_ != 0 || report.tally.clients < 2) return;
+    if (clients_max_ != 0 || report.tally.clients < 2) return;
     if (report.verdict == verdict::holds) ++overlaps_held_;
     if (report.verdict == verdict::violated && !overlap_violation_)
         overlap_violation_ = report.violation;
 }
 
 /// Assumes that the number of events grows at most linearly with the wait.
-void schedule_generator::learn_patience(duration wait_time, std::uint32_t events) {
-    constexpr std::uint32_t events_most = 2'000;
-    constexpr std::uint32_t trials_least = 4;
+void schedule_generator::learn_wait_cost(duration wait_time, std::uint32_t events) {
+    constexpr std::uint32_t events_max = 2'000;
+    constexpr std::uint32_t trials_min = 4;
     constexpr int factor = 10;
-    if (events > events_most) {
-        patience_max_ = std::min(patience_max_, wait_time / factor);
-        patience_ = std::min(patience_, patience_max_);
-    } else if (wait_time >= patience_ && ++patient_trials_ >= trials_least) {
-        patience_ = std::min(patience_ * factor, patience_max_);
-        patient_trials_ = 0;
+    if (events > events_max) {
+        long_wait_max_ = std::min(long_wait_max_, wait_time / factor);
+        long_wait_ = std::min(long_wait_, long_wait_max_);
+    } else if (wait_time >= long_wait_ && ++long_wait_trials_ >= trials_min) {
+        long_wait_ = std::min(long_wait_ * factor, long_wait_max_);
+        long_wait_trials_ = 0;
     }
 }
 
-schedule_generator::arsenal schedule_generator::draw_arsenal(bool lasting_only) {
+schedule_generator::kind_list schedule_generator::draw_kinds(bool lasting_only) {
     const bool some_only = random_.chance(2, 3);
-    arsenal subset;
-    arsenal allowed;
+    kind_list subset;
+    kind_list allowed;
     for (const fault_kind kind : all_fault_kinds()) {
         if (!plan_.allows(kind) || (lasting_only && kind == fault_kind::order)) continue;
         allowed.push_back(kind);
@@ -262,52 +267,52 @@ schedule_generator::arsenal schedule_generator::draw_arsenal(bool lasting_only) 
     return subset;
 }
 
-std::optional<step> schedule_generator::draw_command() {
+std::optional<command> schedule_generator::draw_command() {
     if (commands_.empty()) return std::nullopt;
     const command_definition& definition = *pick(in_use_, random_);
     command request;
     request.name = definition.name;
-    request.arguments = drawn_words(definition.arguments, random_);
+    request.arguments = draw_arguments(definition.arguments, random_);
     // Commands on the same object (a key, a lock) are more likely to conflict.
     constexpr int attempts = 4;
     for (int attempt = 0; attempt < attempts && !focus_.empty(); ++attempt) {
         if (request.arguments.empty() || request.arguments.front() == focus_) break;
-        request.arguments = drawn_words(definition.arguments, random_);
+        request.arguments = draw_arguments(definition.arguments, random_);
     }
-    if (focus_.empty() && is_subject(request) && random_.chance(3, 4))
+    if (focus_.empty() && names_object(request) && random_.chance(3, 4))
         focus_ = request.arguments.front();
     if (definition.on_node) request.node = pick(nodes_, random_).name();
     request.background = clients_ > 1 && random_.chance(1, 2);
-    return step{std::move(request)};
+    return request;
 }
 
 /// The command runs in the background if clients may overlap. Requires: there are commands.
-step schedule_generator::draw_command_at(node_id target) {
-    step next = *draw_command();
-    auto& request = std::get<command>(next);
+command schedule_generator::draw_command_at(node_id target) {
+    command request = *draw_command();
     if (!request.node.empty()) request.node = target.name();
     request.background = clients_ > 1;
-    return next;
+    return request;
 }
 
 /// The time scale of the schedule in milliseconds: a measured command latency, with or without
 /// faults, or a fixed scale from one message delay to more than any usual timeout.
-std::int64_t schedule_generator::tempo() {
+std::int64_t schedule_generator::time_scale_ms() {
     // The longest is rare: it is expensive for applications that are never idle.
     constexpr std::array<std::int64_t, 9> scales{3, 3, 30, 30, 300, 300, 3'000, 3'000, 15'000};
-    if (tempo_ == 0 || random_.chance(1, 8))
-        tempo_ = random_.chance(1, 2) ? scales.at(random_.below(scales.size()))
-                                      : pace_.at(random_.below(pace_.size()));
-    return tempo_;
+    if (time_scale_ms_ == 0 || random_.chance(1, 8))
+        time_scale_ms_ = random_.chance(1, 2)
+                             ? scales.at(random_.below(scales.size()))
+                             : latencies_ms_.at(random_.below(latencies_ms_.size()));
+    return time_scale_ms_;
 }
 
 /// Randomized so that it does not align with timer periods.
 step schedule_generator::draw_wait() {
-    const std::int64_t scale = tempo();
+    const std::int64_t scale = time_scale_ms();
     return wait_step{std::chrono::milliseconds(random_.between(scale / 2, scale * 3 / 2))};
 }
 
-std::optional<fault_step> schedule_generator::draw_fault(const arsenal& kinds,
+std::optional<fault_step> schedule_generator::draw_fault(const kind_list& kinds,
                                                          const std::string& target) {
     if (kinds.empty()) return std::nullopt;
     const std::vector<node_id>& targets = plan_.nodes.empty() ? nodes_ : plan_.nodes;
@@ -321,7 +326,7 @@ std::optional<fault_step> schedule_generator::draw_fault(const arsenal& kinds,
     return row_of(pick(kinds, random_)).draw({node, bits, nodes_, plan_, custom});
 }
 
-void schedule_generator::add_deviation(const arsenal& kinds, const tried_schedule& origin,
+void schedule_generator::add_deviation(const kind_list& kinds, const tried_schedule& origin,
                                        schedule& draft) {
     if (kinds.empty()) return;
     std::vector<const site_action*> actions;
@@ -356,11 +361,11 @@ void schedule_generator::vary_world(std::map<std::string, std::string>& paramete
 }
 
 /// Draws a few related steps.
-std::vector<step> schedule_generator::draw_scene(const arsenal& kinds) {
+std::vector<step> schedule_generator::draw_scene(const kind_list& kinds) {
     std::vector<step> steps;
     const auto work = [&](std::uint64_t count) {
         for (; count > 0; --count) {
-            if (auto next = draw_command()) steps.push_back(std::move(*next));
+            if (auto next = draw_command()) steps.emplace_back(std::move(*next));
             if (random_.chance(1, 4)) steps.push_back(draw_wait());
         }
     };
@@ -381,15 +386,15 @@ std::vector<step> schedule_generator::draw_scene(const arsenal& kinds) {
             steps.emplace_back(end(*fault));
         }
         auto next = random_.chance(1, 2) ? draw_command() : std::nullopt;
-        if (next) ask_everybody(std::get<command>(std::move(*next)), steps);
+        if (next) run_on_several_nodes(std::move(*next), steps);
     } else if (auto next = draw_command()) {
-        ask_everybody(std::get<command>(std::move(*next)), steps);
+        run_on_several_nodes(std::move(*next), steps);
     }
     return steps;
 }
 
 /// Runs the command on up to five nodes, to expose differences between them.
-void schedule_generator::ask_everybody(command request, std::vector<step>& steps) {
+void schedule_generator::run_on_several_nodes(command request, std::vector<step>& steps) {
     std::vector<node_id> order = nodes_;
     random_.shuffle(order);
     constexpr std::size_t limit = 5;
@@ -401,14 +406,14 @@ void schedule_generator::ask_everybody(command request, std::vector<step>& steps
 }
 
 /// Draws commands on several nodes, a wait and usually a fault.
-std::vector<step> schedule_generator::draw_act(const arsenal& kinds) {
+std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
     std::vector<step> act;
     std::vector<node_id> order = nodes_;
     random_.shuffle(order);
     if (random_.chance(1, 4)) act.push_back(draw_wait());
     for (const node_id each : order) {
         if (random_.chance(1, 2)) continue;
-        act.push_back(draw_command_at(each));
+        act.emplace_back(draw_command_at(each));
     }
     act.push_back(draw_wait());
     const auto fault = random_.chance(3, 4) ? draw_fault(kinds) : std::nullopt;
@@ -422,20 +427,20 @@ std::vector<step> schedule_generator::draw_act(const arsenal& kinds) {
         from = random_.below(act.size() + 1);
         to = from + random_.below(act.size() + 1 - from);
     }
-    act.insert(act.begin() + static_cast<std::ptrdiff_t>(to), step{end(*fault)});
-    act.insert(act.begin() + static_cast<std::ptrdiff_t>(from), step{*fault});
+    act.insert(iterator_at(act, to), step{end(*fault)});
+    act.insert(iterator_at(act, from), step{*fault});
     return act;
 }
 
 /// Draws a sequence of acts, each with its own fault. This finds bugs that need several successive
 /// leaders.
-schedule schedule_generator::acts(const arsenal& kinds) {
+schedule schedule_generator::draw_acts(const kind_list& kinds) {
     schedule draft{reference_, {}, {}};
     vary_world(draft.application.parameters);
     for (std::uint64_t left = 2 + random_.below(6); left > 0; --left) {
         for (step& each : draw_act(kinds)) draft.steps.push_back(std::move(each));
     }
-    if (random_.chance(1, 2)) ask_everybody(std::get<command>(*draw_command()), draft.steps);
+    if (random_.chance(1, 2)) run_on_several_nodes(*draw_command(), draft.steps);
     return draft;
 }
 
@@ -443,11 +448,11 @@ schedule schedule_generator::acts(const arsenal& kinds) {
 /// only it knows until the others fail over, so divergent states meet later. A crash interrupts
 /// commands, to expose lost state. A clock change before the partition exposes stale assumptions,
 /// such as leases.
-schedule schedule_generator::rotation(fault_kind kind) {
+schedule schedule_generator::draw_rotation(fault_kind kind) {
     schedule draft{reference_, {}, {}};
     vary_world(draft.application.parameters);
     const auto pass = [&] {
-        const std::int64_t scale = tempo();
+        const std::int64_t scale = time_scale_ms();
         draft.steps.emplace_back(
             wait_step{std::chrono::milliseconds(random_.between(scale, 4 * scale))});
     };
@@ -460,7 +465,7 @@ schedule schedule_generator::rotation(fault_kind kind) {
             random_.chance(1, 2)) {
             const fault_step skew = *draw_fault({fault_kind::clock}, victim.name());
             const auto ask = [&](node_id target) {
-                draft.steps.push_back(draw_command_at(target));
+                draft.steps.emplace_back(draw_command_at(target));
                 std::get<command>(draft.steps.back()).background = false;
             };
             ask(victim);
@@ -474,23 +479,23 @@ schedule schedule_generator::rotation(fault_kind kind) {
         }
         if (kind == fault_kind::partition) {
             draft.steps.emplace_back(isolation(victim, nodes_));
-            draft.steps.push_back(draw_command_at(victim));
+            draft.steps.emplace_back(draw_command_at(victim));
             pass();
             draft.steps.emplace_back(end(isolation(victim, nodes_)));
         } else {
-            draft.steps.push_back(draw_command_at(victim));
-            draft.steps.push_back(draw_command_at(pick(nodes_, random_)));
+            draft.steps.emplace_back(draw_command_at(victim));
+            draft.steps.emplace_back(draw_command_at(pick(nodes_, random_)));
             pass();
             draft.steps.emplace_back(crash(victim.name()));
             draft.steps.emplace_back(restart(victim.name()));
-            ask_everybody(std::get<command>(*draw_command()), draft.steps);
+            run_on_several_nodes(*draw_command(), draft.steps);
         }
     }
     return draft;
 }
 
 /// Draws scenes and faults that span several of them. Often ends all faults and adds a last scene.
-schedule schedule_generator::story(const arsenal& kinds) {
+schedule schedule_generator::draw_story(const kind_list& kinds) {
     schedule draft{reference_, {}, {}};
     vary_world(draft.application.parameters);
     // Prefer short schedules: they are fast and suffice for most bugs.
@@ -508,7 +513,7 @@ schedule schedule_generator::story(const arsenal& kinds) {
         } else {
             const std::size_t choice = random_.below(open.size());
             draft.steps.emplace_back(end(open[choice]));
-            open.erase(open.begin() + static_cast<std::ptrdiff_t>(choice));
+            open.erase(iterator_at(open, choice));
         }
     }
     if (random_.chance(1, 2)) {
@@ -518,34 +523,19 @@ schedule schedule_generator::story(const arsenal& kinds) {
     return draft;
 }
 
-namespace {
-
-/// Returns the first object that a command names; see is_subject().
-std::string subject_of(const schedule& input) {
-    for (const step& each : input.steps) {
-        const auto* const request = std::get_if<command>(&each);
-        if (request != nullptr && is_subject(*request)) return request->arguments.front();
-    }
-    return {};
-}
-
-std::size_t size_of(const schedule& input) { return input.steps.size() + input.deviations.size(); }
-
-}  // namespace
-
-schedule schedule_generator::variation(const arsenal& kinds) {
-    const bool explores = !fertile_.all.empty() && random_.chance(1, 2);
-    const std::vector<tried_schedule>& choice = explores ? fertile_.all : recent_.all;
+schedule schedule_generator::draw_variation(const kind_list& kinds) {
+    const bool explores = !novel_.all.empty() && random_.chance(1, 2);
+    const std::vector<tried_schedule>& choice = explores ? novel_.all : recent_.all;
     // Take the smaller of two: with many faults the application makes little progress.
     const tried_schedule& one = pick(choice, random_);
     const tried_schedule& other = pick(choice, random_);
     const tried_schedule& origin = size_of(one.schedule) < size_of(other.schedule) ? one : other;
     schedule draft = origin.schedule;
-    focus_ = subject_of(draft);
+    focus_ = first_object(draft);
     for (std::uint64_t count = 1 + random_.below(1 + random_.below(4)); count > 0; --count)
         vary(kinds, origin, draft);
     if (!commands_.empty() && random_.chance(1, 2))
-        ask_everybody(std::get<command>(*draw_command()), draft.steps);
+        run_on_several_nodes(*draw_command(), draft.steps);
     return draft;
 }
 
@@ -554,16 +544,17 @@ void schedule_generator::insert(schedule& draft, step new_step) {
     draft.steps.insert(draft.steps.begin() + index, std::move(new_step));
 }
 
-void schedule_generator::add_lasting_fault(const arsenal& kinds, schedule& draft) {
+void schedule_generator::add_lasting_fault(const kind_list& kinds, schedule& draft) {
     const auto fault = draw_fault(kinds);
     if (!fault) return;
     const std::size_t index = random_.below(draft.steps.size() + 1);
     const std::size_t end_index = index + random_.below(draft.steps.size() + 1 - index);
-    draft.steps.insert(draft.steps.begin() + static_cast<std::ptrdiff_t>(end_index), end(*fault));
-    draft.steps.insert(draft.steps.begin() + static_cast<std::ptrdiff_t>(index), step{*fault});
+    draft.steps.insert(iterator_at(draft.steps, end_index), end(*fault));
+    draft.steps.insert(iterator_at(draft.steps, index), step{*fault});
 }
 
-void schedule_generator::vary(const arsenal& kinds, const tried_schedule& origin, schedule& draft) {
+void schedule_generator::vary(const kind_list& kinds, const tried_schedule& origin,
+                              schedule& draft) {
     const std::uint64_t roll = random_.below(12);
     if (roll < 3) {
         const bool follows = !commands_.empty() && random_.chance(1, 2);
@@ -579,12 +570,12 @@ void schedule_generator::vary(const arsenal& kinds, const tried_schedule& origin
     } else if (roll < 7) {
         insert(draft, draw_wait());
     } else if (roll < 9 && !draft.deviations.empty()) {
-        draft.deviations.erase(draft.deviations.begin() +
-                               static_cast<std::ptrdiff_t>(random_.below(draft.deviations.size())));
+        draft.deviations.erase(
+            iterator_at(draft.deviations, random_.below(draft.deviations.size())));
     } else if (!draft.steps.empty()) {
         const std::size_t index = random_.below(draft.steps.size());
         step entry = std::move(draft.steps[index]);
-        draft.steps.erase(draft.steps.begin() + static_cast<std::ptrdiff_t>(index));
+        draft.steps.erase(iterator_at(draft.steps, index));
         if (random_.chance(1, 2)) insert(draft, std::move(entry));
     }
 }

@@ -22,7 +22,7 @@ inline constexpr std::string_view jittering_latency = "uniform:100us..2ms";
 
 /// Returns distinct instances of the custom faults that have generators, with a placeholder for the
 /// node. Draws up to 200 times per fault and keeps at most 16 instances.
-[[nodiscard]] std::vector<fault_step> all_custom(const application&);
+[[nodiscard]] std::vector<fault_step> sample_custom_faults(const application&);
 
 /// Longer than any command. Only the application's background activity happens later.
 inline constexpr duration long_wait = std::chrono::minutes(1);
@@ -37,6 +37,11 @@ inline constexpr std::uint64_t long_wait_events_max = 10'000;
 template <typename T>
 const T& pick(const std::vector<T>& items, random_source& random) {
     return items[random.below(items.size())];
+}
+
+template <typename T>
+auto iterator_at(std::vector<T>& items, std::size_t index) {
+    return items.begin() + static_cast<std::ptrdiff_t>(index);
 }
 
 /// Generates schedules within a plan and learns from their trials. Some are new sequences of
@@ -66,7 +71,7 @@ class schedule_generator {
         return overlap_violation_;
     }
     /// Whether to ignore a trial because its commands overlapped and must not.
-    [[nodiscard]] bool is_void(const trial_report& report) const {
+    [[nodiscard]] bool is_discarded(const trial_report& report) const {
         return overlap_violation_ && report.tally.clients > 1;
     }
 
@@ -82,37 +87,37 @@ class schedule_generator {
         /// Replaces the oldest entry once there are `limit`.
         void keep(tried_schedule, std::size_t limit);
     };
-    using arsenal = std::vector<fault_kind>;
+    using kind_list = std::vector<fault_kind>;
     /// This many trials with overlapping clients must hold before faults are added to them.
     static constexpr std::uint64_t overlaps_tested = 64;
     void learn_overlap(const trial_report&);
-    void learn_patience(duration wait_time, std::uint32_t events);
+    void learn_wait_cost(duration wait_time, std::uint32_t events);
     [[nodiscard]] std::size_t draw_clients();
-    [[nodiscard]] schedule drawn_with_faults(const arsenal&);
-    [[nodiscard]] schedule drawn_in_any_way(const arsenal&, bool must_be_calm);
-    [[nodiscard]] schedule calm();
-    [[nodiscard]] schedule between_events();
-    [[nodiscard]] schedule contest();
-    [[nodiscard]] schedule bad_network(const tried_schedule& calm);
-    [[nodiscard]] schedule around_base();
-    void add_lasting_fault(const arsenal&, schedule&);
+    [[nodiscard]] schedule draw_with_faults(const kind_list&);
+    [[nodiscard]] schedule draw_any_shape(const kind_list&, bool without_faults);
+    [[nodiscard]] schedule draw_fault_free();
+    [[nodiscard]] schedule draw_between_events();
+    [[nodiscard]] schedule draw_concurrent();
+    [[nodiscard]] schedule draw_network_faults(const tried_schedule& origin);
+    [[nodiscard]] schedule draw_around_base();
+    void add_lasting_fault(const kind_list&, schedule&);
     void vary_world(std::map<std::string, std::string>& parameters);
-    [[nodiscard]] schedule story(const arsenal&);
-    [[nodiscard]] schedule acts(const arsenal&);
-    [[nodiscard]] schedule rotation(fault_kind);
-    [[nodiscard]] std::vector<step> draw_act(const arsenal&);
-    [[nodiscard]] schedule variation(const arsenal&);
-    void vary(const arsenal&, const tried_schedule& origin, schedule&);
-    [[nodiscard]] arsenal draw_arsenal(bool lasting_only = false);
-    [[nodiscard]] std::optional<step> draw_command();
-    [[nodiscard]] step draw_command_at(node_id);
-    [[nodiscard]] std::int64_t tempo();
+    [[nodiscard]] schedule draw_story(const kind_list&);
+    [[nodiscard]] schedule draw_acts(const kind_list&);
+    [[nodiscard]] schedule draw_rotation(fault_kind);
+    [[nodiscard]] std::vector<step> draw_act(const kind_list&);
+    [[nodiscard]] schedule draw_variation(const kind_list&);
+    void vary(const kind_list&, const tried_schedule& origin, schedule&);
+    [[nodiscard]] kind_list draw_kinds(bool lasting_only = false);
+    [[nodiscard]] std::optional<command> draw_command();
+    [[nodiscard]] command draw_command_at(node_id);
+    [[nodiscard]] std::int64_t time_scale_ms();
     [[nodiscard]] step draw_wait();
-    [[nodiscard]] std::vector<step> draw_scene(const arsenal&);
-    void ask_everybody(command, std::vector<step>& steps);
-    [[nodiscard]] std::optional<fault_step> draw_fault(const arsenal&,
+    [[nodiscard]] std::vector<step> draw_scene(const kind_list&);
+    void run_on_several_nodes(command, std::vector<step>& steps);
+    [[nodiscard]] std::optional<fault_step> draw_fault(const kind_list&,
                                                        const std::string& target = {});
-    void add_deviation(const arsenal&, const tried_schedule& origin, schedule&);
+    void add_deviation(const kind_list&, const tried_schedule& origin, schedule&);
     void insert(schedule&, step);
 
     const application& application_;
@@ -121,28 +126,28 @@ class schedule_generator {
     const schedule* base_;
     std::vector<node_id> nodes_;
     std::size_t commands_max_;
-    std::size_t clients_most_;                         // 0: unknown
+    std::size_t clients_max_;                          // 0: unknown
     std::vector<const command_definition*> commands_;  // with arguments to draw
     std::vector<const command_definition*> in_use_;    // of the schedule that is being drawn
     std::vector<fault_step> custom_;
     std::vector<site_action> actions_;
-    tried_schedules recent_;    // without deviations
-    tried_schedules fertile_;   // showed new behaviour
-    tried_schedules calm_;      // held, without faults
-    tried_schedules contests_;  // of those, two or three commands at once
+    tried_schedules recent_;      // without deviations
+    tried_schedules novel_;       // showed new behaviour
+    tried_schedules fault_free_;  // held, without faults
+    tried_schedules concurrent_;  // of those, two or three commands at once
     digest_table<std::monostate> behaviours_;
-    std::uint64_t marks_ = 0;  // occurrences that happened
-    std::string focus_;        // of the schedule that is being drawn; see draw_command()
-    std::int64_t tempo_ = 0;   // likewise; see tempo()
+    std::uint64_t marks_ = 0;         // occurrences that happened
+    std::string focus_;               // of the schedule that is being drawn; see draw_command()
+    std::int64_t time_scale_ms_ = 0;  // likewise; see time_scale_ms()
     /// Latency in ms of the slowest successful command: in the undisturbed and the latest trial.
-    std::array<std::int64_t, 2> pace_{2, 2};
+    std::array<std::int64_t, 2> latencies_ms_{2, 2};
     bool injects_late_ = false;  // per schedule; see draw_act()
     std::size_t clients_ = 1;    // per schedule; see draw_clients()
     std::uint64_t overlaps_held_ = 0;
     std::optional<violation> overlap_violation_;
-    duration patience_ = long_wait;  // the longest wait that is known to make few events
-    duration patience_max_ = 7 * std::chrono::hours(24);
-    std::uint32_t patient_trials_ = 0;  // trials that waited for patience_
+    duration long_wait_ = long_wait;  // the longest wait that is known to make few events
+    duration long_wait_max_ = 7 * std::chrono::hours(24);
+    std::uint32_t long_wait_trials_ = 0;  // trials that waited for long_wait_
     random_source random_;
 };
 
@@ -155,7 +160,7 @@ struct workload_bounds {
 /// Removes what the model or the plan forbids: commands whose precondition fails (assuming that
 /// earlier ones succeed), excess clients, commands and faults, and faults that exceed the tolerated
 /// number of simultaneously faulty nodes.
-[[nodiscard]] schedule allowed_of(const application&, const fault_plan&, const workload_bounds&,
-                                  schedule);
+[[nodiscard]] schedule restrict_to_plan(const application&, const fault_plan&,
+                                        const workload_bounds&, schedule);
 
 }  // namespace partita::detail

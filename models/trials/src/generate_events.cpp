@@ -36,7 +36,7 @@ duration longest_wait(const schedule& input) {
 }
 
 /// Two or three commands at the same time, different ones on different nodes where possible.
-schedule schedule_generator::contest() {
+schedule schedule_generator::draw_concurrent() {
     schedule result{reference_, {}, {}};
     std::vector<node_id> nodes = nodes_;
     std::vector<const command_definition*> commands = commands_;
@@ -45,14 +45,14 @@ schedule schedule_generator::contest() {
     const std::size_t count = clients_ > 2 && random_.chance(1, 3) ? 3 : 2;
     for (std::size_t each = 0; each < count; ++each) {
         in_use_ = {commands[each % commands.size()]};
-        result.steps.push_back(draw_command_at(nodes[each % nodes.size()]));
+        result.steps.emplace_back(draw_command_at(nodes[each % nodes.size()]));
     }
     return result;
 }
 
 /// A contest in which most messages for several nodes reach one of them late or never. A quorum
 /// hides each of these faults alone.
-schedule schedule_generator::bad_network(const tried_schedule& calm) {
+schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
     constexpr std::size_t broadcasts_max = 24;
     constexpr std::size_t later_max = 4;
     const std::string membership = " on " + std::string(membership_channel.name) + " ";
@@ -62,18 +62,18 @@ schedule schedule_generator::bad_network(const tried_schedule& calm) {
                (plan_.membership || label.find(membership) == label.npos);
     };
     std::map<std::vector<std::string>, std::vector<std::string_view>> broadcasts;
-    for (const std::string_view label : calm.sites) {
+    for (const std::string_view label : origin.sites) {
         if (broadcasts.size() == broadcasts_max) break;
         if (!is_of_application(label)) continue;
         std::vector<std::string> words = words_in(label);
         words[2].clear();  // the destination
         broadcasts[words].push_back(label);
     }
-    schedule result = calm.schedule;
+    schedule result = origin.schedule;
     for (const auto& [words, labels] : broadcasts) {
         if (!random_.chance(labels.size() > 1 ? 10 : 1, 12)) continue;
         const std::string_view label = pick(labels, random_);
-        std::vector<std::string_view> later = events_after(label, calm.sites);
+        std::vector<std::string_view> later = events_after(label, origin.sites);
         std::erase_if(later, std::not_fn(is_of_application));
         later.resize(std::min(later.size(), later_max));
         const bool overtaken = plan_.reverses(fault_kind::reordering);
@@ -88,19 +88,19 @@ schedule schedule_generator::bad_network(const tried_schedule& calm) {
     return result;
 }
 
-/// Draws a workload without faults, as a base for between_events(). It sometimes includes a long
-/// wait, to reach behaviour that starts only after hours.
-schedule schedule_generator::calm() {
-    if (clients_ > 1 && random_.chance(1, 4)) return contest();
+/// Draws a workload without faults, as a base for draw_between_events(). It sometimes includes a
+/// long wait, to reach behaviour that starts only after hours.
+schedule schedule_generator::draw_fault_free() {
+    if (clients_ > 1 && random_.chance(1, 4)) return draw_concurrent();
     schedule draft{reference_, {}, {}};
     if (random_.chance(1, 2)) vary_world(draft.application.parameters);
     if (random_.chance(1, 4)) draft.steps = undisturbed(application_, reference_.parameters).steps;
     for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
-        draft.steps.push_back(*draw_command());
+        draft.steps.emplace_back(*draw_command());
         if (random_.chance(1, 4)) draft.steps.push_back(draw_wait());
     }
-    if (patience_ >= long_wait && random_.chance(1, 4)) {
-        duration time = patience_;
+    if (long_wait_ >= long_wait && random_.chance(1, 4)) {
+        duration time = long_wait_;
         while (time / 10 >= long_wait && random_.chance(1, 2)) time /= 10;
         const auto index = static_cast<std::ptrdiff_t>(random_.below(draft.steps.size() + 1));
         // No command takes that long.
@@ -110,34 +110,33 @@ schedule schedule_generator::calm() {
 }
 
 /// Adds a few deviations at events of an earlier trial, which may already have faults.
-schedule schedule_generator::between_events() {
-    const bool extends = !fertile_.all.empty() && random_.chance(1, 4);
-    const tried_schedule& origin = pick(extends ? fertile_.all : calm_.all, random_);
+schedule schedule_generator::draw_between_events() {
+    const bool extends = !novel_.all.empty() && random_.chance(1, 4);
+    const tried_schedule& origin = pick(extends ? novel_.all : fault_free_.all, random_);
     schedule draft = origin.schedule;
     // Prefer crashes and late messages, which apply to every node.
-    arsenal kinds;
+    kind_list kinds;
     for (const fault_kind each :
          {fault_kind::crash, fault_kind::writeback, fault_kind::order, fault_kind::reordering})
         if (plan_.allows(each)) kinds.push_back(each);
     for (std::uint64_t left = 1 + random_.below(1 + random_.below(4)); left > 0; --left)
-        add_deviation(kinds.empty() || random_.chance(1, 4) ? draw_arsenal() : kinds, origin,
-                      draft);
+        add_deviation(kinds.empty() || random_.chance(1, 4) ? draw_kinds() : kinds, origin, draft);
     return draft;
 }
 
 /// The plan bounds only what is added: while that is filtered, an `await` stands for each step of
 /// the base.
-schedule schedule_generator::around_base() {
+schedule schedule_generator::draw_around_base() {
     const tried_schedule& origin =
-        pick(fertile_.all.empty() || random_.chance(1, 2) ? recent_.all : fertile_.all, random_);
+        pick(novel_.all.empty() || random_.chance(1, 2) ? recent_.all : novel_.all, random_);
     schedule result = origin.schedule;
     result.steps.assign(base_->steps.size(), await_step{});
-    tempo_ = 0;
+    time_scale_ms_ = 0;
     if (random_.chance(1, 4)) {
         result.application = reference_;
-        result.deviations = bad_network(recent_.all.front()).deviations;
+        result.deviations = draw_network_faults(recent_.all.front()).deviations;
     } else {
-        const arsenal kinds = draw_arsenal();
+        const kind_list kinds = draw_kinds();
         if (random_.chance(1, 4)) vary_world(result.application.parameters);
         for (std::uint64_t left = 1 + random_.below(3); left > 0; --left) {
             if (random_.chance(2, 3)) {
@@ -151,7 +150,7 @@ schedule schedule_generator::around_base() {
     std::erase_if(result.deviations, [&](const deviation& it) {
         return std::ranges::count(base_->deviations, it.site, &deviation::site) != 0;
     });
-    result = allowed_of(application_, plan_, {}, std::move(result));
+    result = restrict_to_plan(application_, plan_, {}, std::move(result));
     auto next = base_->steps.begin();
     for (step& each : result.steps) {
         if (std::holds_alternative<await_step>(each)) each = *next++;

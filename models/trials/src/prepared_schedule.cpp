@@ -13,158 +13,112 @@ namespace partita {
 namespace detail {
 namespace {
 
-/// Resolves the names in one schedule.
-class preparer {
-   public:
-    preparer(const application& app, const settings& config)
-        : application_(app),
-          nodes_(nodes_of(config)),
-          has_overlay_(!config.is("overlay", "none")) {}
+/// Adds the step or deviation to an error of the functions below.
+error with_context(const std::string& context, error cause) {
+    cause.message = context + ": " + cause.message;
+    return cause;
+}
 
-    result<prepared_step> prepare_step(const step& each) const {
-        if (const auto* wait = std::get_if<wait_step>(&each)) return prepared_step{*wait};
-        if (const auto* line = std::get_if<fault_step>(&each)) {
-            auto fault = parse_fault(application_, *line);
-            if (!fault) return tl::unexpected(fault.error());
-            for (const node_id id : fault->nodes()) {
-                if (!knows(id)) return unknown_node(id.name(), to_text(each));
-            }
-            if (fault->kind == fault_kind::overlay_change) {
-                if (auto status = check_change(*fault, to_text(each)); !status)
-                    return tl::unexpected(status.error());
-            }
-            return prepared_step{std::move(*fault)};
-        }
-        if (std::holds_alternative<await_step>(each)) return prepared_step{await_step{}};
-        if (const auto* check = std::get_if<check_step>(&each)) {
-            return prepare_check(*check, to_text(each));
-        }
-        return prepare_command(std::get<command>(each), to_text(each));
-    }
+bool has_node(const prepared_schedule& base, node_id id) {
+    return std::ranges::find(base.nodes, id) != base.nodes.end();
+}
 
-    result<site_action> prepare_deviation(const deviation& each) const {
-        auto action = parse_action(each);
-        if (!action) return tl::unexpected(action.error());
-        if (action->form->verb == "rewrite") {
-            const std::string& name = action->arguments.text;
-            const auto same = [&](const message_rewrite& rewrite) { return rewrite.name == name; };
-            if (std::none_of(application_.rewrites.begin(), application_.rewrites.end(), same)) {
-                return fail(error_code::unknown_name,
-                            "deviation '" + to_text(each) + "': application " + application_.name +
-                                " has no rewrite '" + name + "'",
-                            name);
-            }
-        }
-        if (action->form->argument == fault_word::rest) {
-            const auto fault = parse_fault(application_, affected_nodes(*action, each.site));
-            if (!fault) {
-                return fail(fault.error().code,
-                            "deviation '" + to_text(each) + "': " + fault.error().message,
-                            fault.error().word);
-            }
-            if (application_.find_custom_fault(fault->name)->on_node)
-                action->arguments.text = "NODE";
-        }
-        return action;
-    }
+tl::unexpected<error> unknown_node(const prepared_schedule& base, const std::string& name) {
+    return fail(error_code::unknown_name,
+                "unknown node '" + name + "': expected n1 to n" + std::to_string(base.nodes.size()),
+                name);
+}
 
-   private:
-    /// Returns the equivalent fault step on the node of the site.
-    [[nodiscard]] fault_step affected_nodes(const site_action& action,
-                                            const site_label& site) const {
-        std::vector<std::string> words = action.arguments.words;
-        const std::string name = words.front();
-        words.erase(words.begin());
-        const custom_fault* const definition = application_.find_custom_fault(name);
-        const std::string& label = site.text();
-        if (definition != nullptr && definition->on_node)
-            words.insert(words.begin(), label.substr(0, label.find(' ')));
-        return {name, words};
+tl::unexpected<error> undeclared(const application& app, const std::string& noun,
+                                 const std::string& name, const std::string& hint = {}) {
+    return fail(error_code::unknown_name,
+                "application " + app.name + " has no " + noun + " '" + name + "'" + hint, name);
+}
+
+result<prepared_step> prepare_fault(const prepared_schedule& base, read_fault fault) {
+    for (const node_id id : fault.nodes()) {
+        if (!has_node(base, id)) return unknown_node(base, id.name());
     }
-    [[nodiscard]] bool knows(node_id id) const {
-        return std::find(nodes_.begin(), nodes_.end(), id) != nodes_.end();
-    }
-    [[nodiscard]] result<void> check_change(const read_fault& fault,
-                                            const std::string& line) const {
-        if (!has_overlay_) {
+    if (fault.kind == fault_kind::overlay_change) {
+        if (!base.overlay)
             return fail(error_code::bad_input,
-                        "'" + line +
-                            "': the nodes have no overlay to change: expected a parameter "
-                            "such as overlay=full-mesh");
-        }
-        const auto choice = overlay_for_all(fault.arguments.text, application_.overlays);
-        if (!choice) return fail(error_code::bad_input, "'" + line + "': " + choice.error());
-        return {};
+                        "the nodes have no overlay to change: expected a parameter "
+                        "such as overlay=full-mesh");
+        const auto choice = overlay_for_all(fault.arguments.text, base.application->overlays);
+        if (!choice) return fail(error_code::bad_input, choice.error());
     }
-    [[nodiscard]] tl::unexpected<error> unknown_node(const std::string& name,
-                                                     const std::string& line) const {
-        return fail(error_code::unknown_name,
-                    "'" + line + "': unknown node '" + name + "': expected n1 to n" +
-                        std::to_string(nodes_.size()),
-                    name);
-    }
-    [[nodiscard]] result<prepared_step> prepare_check(const check_step& check,
-                                                      const std::string& line) const {
-        for (const property& each : application_.properties) {
-            if (each.name == check.property) return prepared_step{prepared_check{&each}};
-        }
-        const std::string names = joined_names(application_.properties, &property::name);
-        return fail(error_code::unknown_name,
-                    "'" + line + "': application " + application_.name + " has no property '" +
-                        check.property + "': expected " +
-                        (names.empty() ? "none, since it declares none" : "one of " + names),
-                    check.property);
-    }
-    /// How to write the fault that an unknown command resembles; empty if there is none.
-    [[nodiscard]] std::string fault_hint(const command& unknown) const {
-        fault_step fault{unknown.name, unknown.arguments};
-        if (!unknown.node.empty()) fault.arguments.insert(fault.arguments.begin(), unknown.node);
-        const auto parsed = parse_fault(application_, fault);
-        if (!parsed && fault.arguments.size() > 2 &&
-            (fault.arguments[1] == "->" || fault.arguments[1] == "at" ||
-             fault.arguments[1] == "after"))
-            return "a deviation, whose site ends in an ordinal such as #1";
-        return parsed || parsed.error().code != error_code::unknown_name
-                   ? "'" + to_text(step{fault}) + "'"
-                   : "";
-    }
-    [[nodiscard]] result<prepared_step> prepare_command(const command& command,
-                                                        const std::string& line) const {
-        const command_definition* const definition = application_.find_command(command.name);
-        if (definition == nullptr) {
-            if (const std::string hint = fault_hint(command); !hint.empty())
-                return fail(error_code::unknown_name,
-                            "'" + line + "': '" + command.name +
-                                "' is not a command: did you mean " + hint + "?",
-                            command.name);
-            return fail(error_code::unknown_name,
-                        "'" + line + "': application " + application_.name + " has no command '" +
-                            command.name + "': expected one of " +
-                            joined_names(application_.commands, &command_definition::name),
-                        command.name);
-        }
-        if (definition->on_node == command.node.empty()) {
-            return fail(error_code::bad_input,
-                        "'" + line + "': expected " +
-                            (definition->on_node ? "a node first: n1 " : "no node: ") +
-                            definition->usage);
-        }
-        if (command.arguments.size() < definition->arguments_least ||
-            command.arguments.size() > definition->arguments_most) {
-            return fail(error_code::bad_input, "'" + line + "': expected " + definition->usage);
-        }
-        const std::string& name = definition->node_argument
-                                      ? command.arguments.at(*definition->node_argument)
-                                      : command.node;
-        const node_id target = name.empty() ? nodes_.front() : node_id(name);
-        if (!knows(target)) return unknown_node(name, line);
-        return prepared_step{prepared_command{definition, command, target, to_text(command)}};
-    }
+    return prepared_step{std::move(fault)};
+}
 
-    const application& application_;
-    std::vector<node_id> nodes_;
-    bool has_overlay_;
-};
+result<prepared_step> prepare_check(const application& app, const check_step& check) {
+    for (const property& each : app.properties) {
+        if (each.name == check.property) return prepared_step{prepared_check{&each}};
+    }
+    const std::string names = joined_names(app.properties, &property::name);
+    return undeclared(app, "property", check.property,
+                      names.empty() ? ": it declares no properties" : ": expected one of " + names);
+}
+
+/// Suggests the fault or deviation that the command resembles, if any.
+tl::unexpected<error> unknown_command(const application& app, const command& request) {
+    const auto suggest = [&](const std::string& hint) {
+        return fail(error_code::unknown_name,
+                    "'" + request.name + "' is not a command: did you mean " + hint + "?",
+                    request.name);
+    };
+    std::vector<std::string> words = request.arguments;
+    if (!request.node.empty()) words.insert(words.begin(), request.node);
+    const fault_step fault{request.name, words};
+    const auto parsed = parse_fault(app, fault);
+    if (!parsed && words.size() > 2 &&
+        (words[1] == "->" || words[1] == "at" || words[1] == "after"))
+        return suggest("a deviation, whose site ends in an ordinal such as #1");
+    if (parsed || parsed.error().code != error_code::unknown_name)
+        return suggest("'" + to_text(step{fault}) + "'");
+    return undeclared(app, "command", request.name,
+                      ": expected one of " + joined_names(app.commands, &command_definition::name));
+}
+
+result<prepared_step> prepare_command(const prepared_schedule& base, const command& request) {
+    const command_definition* const definition = base.application->find_command(request.name);
+    if (definition == nullptr) return unknown_command(*base.application, request);
+    if (definition->on_node == request.node.empty())
+        return fail(error_code::bad_input,
+                    (definition->on_node ? "expected a node first: n1 " : "expected no node: ") +
+                        definition->usage);
+    if (request.arguments.size() < definition->arguments_least ||
+        request.arguments.size() > definition->arguments_most)
+        return fail(error_code::bad_input, "expected " + definition->usage);
+    const std::string& name =
+        definition->node_argument ? request.arguments.at(*definition->node_argument) : request.node;
+    const node_id target = name.empty() ? base.nodes.front() : node_id(name);
+    if (!has_node(base, target)) return unknown_node(base, name);
+    return prepared_step{prepared_command{definition, request, target, to_text(request)}};
+}
+
+std::string node_of_site(const site_label& site) {
+    return site.text().substr(0, site.text().find(' '));
+}
+
+/// Checks the rewrite or custom fault that a deviation names.
+result<void> resolve_action(const application& app, const site_label& site, site_action& action) {
+    if (action.form->verb == "rewrite" &&
+        std::ranges::count(app.rewrites, action.arguments.text, &message_rewrite::name) == 0)
+        return undeclared(app, "rewrite", action.arguments.text);
+    if (action.form->argument != fault_word::rest) return {};
+    // Parse the equivalent fault step on the node of the site.
+    const std::vector<std::string>& words = action.arguments.words;
+    fault_step line{words.front(), {words.begin() + 1, words.end()}};
+    const custom_fault* const definition = app.find_custom_fault(line.name);
+    if (definition != nullptr && definition->on_node) {
+        line.arguments.insert(line.arguments.begin(), node_of_site(site));
+        action.arguments.text = "NODE";
+    }
+    const auto fault = parse_fault(app, line);
+    if (!fault) return tl::unexpected(fault.error());
+    if (definition == nullptr) return undeclared(app, "custom fault", line.name);
+    return {};
+}
 
 /// Requires: settings_of has checked them.
 link_model link_of(const settings& config) {
@@ -181,8 +135,8 @@ overlay_factory overlay_of(const application& application, const settings& setti
     const std::string& text = settings.value("overlay");
     if (text == "none") return {};
     const auto& kinds = all_overlays();
-    const auto kind = std::find_if(kinds.begin(), kinds.end(),
-                                   [&](overlay_kind each) { return row_of(each).name == text; });
+    const auto kind =
+        std::ranges::find_if(kinds, [&](overlay_kind each) { return row_of(each).name == text; });
     overlay_options options = kind == kinds.end()
                                   ? parse_overlay(text, application.overlays).value()
                                   : overlay_options{.kind = *kind};
@@ -226,9 +180,8 @@ result<prepared_schedule> prepare(const application& application, const schedule
     output.overlay = overlay_of(application, output.settings);
     if (!application.channels.empty())
         output.channels = std::make_shared<const channel_table>(application.channels);
-    const preparer resolver(application, output.settings);
     for (const step& each : input.steps) {
-        auto entry = resolver.prepare_step(each);
+        auto entry = prepare(output, each);
         if (!entry) return fail_in(schedule_part::steps, output.steps.size(), entry.error());
         if (const auto* fault = std::get_if<read_fault>(&*entry);
             fault != nullptr && !fault->ends && row_of(fault->kind).makes_faulty) {
@@ -238,17 +191,18 @@ result<prepared_schedule> prepare(const application& application, const schedule
     }
     std::set<std::string> crash_sites;
     for (const deviation& each : input.deviations) {
-        auto entry = resolver.prepare_deviation(each);
-        if (!entry)
-            return fail_in(schedule_part::deviations, output.decisions.size(), entry.error());
+        auto entry = parse_action(each);
+        const std::size_t index = output.decisions.size();
+        if (!entry) return fail_in(schedule_part::deviations, index, entry.error());
+        if (const auto status = resolve_action(application, each.site, *entry); !status)
+            return fail_in(schedule_part::deviations, index,
+                           with_context("deviation '" + to_text(each) + "'", status.error()));
         if (entry->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
-            return fail(error_code::bad_input, "deviation '" + to_text(each) +
-                                                   "': another one crashes the node there already");
+            return fail(error_code::bad_input,
+                        "deviation '" + to_text(each) + "': the node already crashes at this site");
         }
-        if (entry->form->at_node() && row_of(entry->kind).makes_faulty) {
-            const std::string& label = each.site.text();
-            output.faulty.emplace_back(label.substr(0, label.find(' ')));
-        }
+        if (entry->form->at_node() && row_of(entry->kind).makes_faulty)
+            output.faulty.emplace_back(node_of_site(each.site));
         output.after_others = output.after_others || depends_on_other_node(each);
         output.decisions.push_back(output.actions.add(*entry, each.site));
     }
@@ -256,7 +210,18 @@ result<prepared_schedule> prepare(const application& application, const schedule
 }
 
 result<prepared_step> prepare(const prepared_schedule& base, const step& each) {
-    return preparer(*base.application, base.settings).prepare_step(each);
+    const auto name_step = [&](const error& cause) {
+        return with_context("'" + to_text(each) + "'", cause);
+    };
+    if (const auto* wait = std::get_if<wait_step>(&each)) return prepared_step{*wait};
+    if (std::holds_alternative<await_step>(each)) return prepared_step{await_step{}};
+    if (const auto* check = std::get_if<check_step>(&each))
+        return prepare_check(*base.application, *check).map_error(name_step);
+    if (const auto* request = std::get_if<command>(&each))
+        return prepare_command(base, *request).map_error(name_step);
+    auto fault = parse_fault(*base.application, std::get<fault_step>(each));
+    if (!fault) return tl::unexpected(fault.error());
+    return prepare_fault(base, std::move(*fault)).map_error(name_step);
 }
 
 }  // namespace detail

@@ -19,7 +19,7 @@ class repetition final : public observer {
     [[nodiscard]] observer* next() const { return next_; }
     void begin(time_point now) {
         since_ = now;
-        listens_ = true;
+        is_active_ = true;
     }
     [[nodiscard]] time_point since() const { return since_; }
     /// How many observable events there were.
@@ -27,7 +27,7 @@ class repetition final : public observer {
 
     event_id record(const trace_event& event) override {
         observable_ += site_of(event.kind).is_observable ? 1 : 0;
-        if (listens_ && is_new_information(event)) since_ = event.at;
+        if (is_active_ && is_new_information(event)) since_ = event.at;
         return next_ != nullptr ? next_->record(event) : event_id{};
     }
 
@@ -48,7 +48,7 @@ class repetition final : public observer {
 
     observer* next_;
     std::uint64_t observable_ = 0;
-    bool listens_ = false;
+    bool is_active_ = false;
     time_point since_;
     digest_table<std::uint64_t> last_;  // content, by type and ends
 };

@@ -13,7 +13,7 @@ namespace partita {
 outcome run(const application& application, const schedule& schedule, const run_options& options,
             workspace& space) {
     const auto prepared = detail::prepare(application, schedule);
-    if (!prepared) return detail::refused(schedule, prepared.error());
+    if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
     const wanted level = options.record_sites ? wanted::sites : wanted::verdict;
     detail::trial_run trial(*prepared, {}, {level}, options, space);
     outcome report = trial.run();
@@ -55,7 +55,8 @@ struct local_runner::engine {
 
 local_runner::local_runner(const application& application, fault_plan plan)
     : engine_(new engine{application, std::move(plan), {}, {}, {}, {}, {}, {}, {}, {}, {}}) {
-    if (engine_->plan.allows(fault_kind::custom)) engine_->custom = detail::all_custom(application);
+    if (engine_->plan.allows(fault_kind::custom))
+        engine_->custom = detail::sample_custom_faults(application);
 }
 
 local_runner::~local_runner() = default;
@@ -74,7 +75,7 @@ trial_report local_runner::run_prepared(std::span<const decision> decisions, wan
                                         observer* listener) {
     engine& state = *engine_;
     if (!state.prepared) {
-        trial_report report = detail::refused(*state.base, state.prepared.error());
+        trial_report report = detail::invalid_outcome(*state.base, state.prepared.error());
         report.met.resize(report.met.size() + decisions.size());
         return report;
     }

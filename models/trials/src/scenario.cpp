@@ -44,28 +44,26 @@ bool is_directive(std::string_view line, std::string_view directive) {
 /// lines as empty ones, so its errors have the line numbers of the file.
 class scenario_reader {
    public:
-    explicit scenario_reader(std::string_view text) : lines_(lines_of(text)) {}
-
-    void divide() {
+    explicit scenario_reader(std::string_view text) {
+        const std::vector<std::string_view> lines = lines_of(text);
         bool expecting = false;
-        blocks_.emplace_back();
-        begins_.push_back(1);
-        for (std::size_t index = 0; index < lines_.size(); ++index) {
-            const bool empty = trimmed(lines_[index]).empty();
+        begin_block(1);
+        for (std::size_t index = 0; index < lines.size(); ++index) {
+            const bool empty = trimmed(lines[index]).empty();
             if (expecting && empty) {
                 expecting = false;
                 begin_block(index + 2);
             } else if (expecting) {
-                blocks_.back().expected.emplace_back(trimmed(lines_[index]));
-            } else if (trimmed(lines_[index]) == rule) {
+                blocks_.back().expected.emplace_back(trimmed(lines[index]));
+            } else if (trimmed(lines[index]) == rule) {
                 blocks_.back().rule_line = index + 1;
                 expecting = true;
-            } else if (is_directive(lines_[index], "show notes")) {
+            } else if (is_directive(lines[index], "show notes")) {
                 notes_lines_.push_back(index + 1);
-            } else if (is_directive(lines_[index], verdict_word)) {
+            } else if (is_directive(lines[index], verdict_word)) {
                 verdict_lines_.push_back(index + 1);
             } else {
-                for_parser_ += lines_[index];
+                for_parser_ += lines[index];
             }
             for_parser_ += '\n';
         }
@@ -98,38 +96,36 @@ class scenario_reader {
             }
             add({kind::shows_verdict, 0, line});
         }
-        for (scenario_block& each : blocks_) {
-            std::sort(each.directives.begin(), each.directives.end(),
-                      [](const auto& one, const auto& other) { return one.line < other.line; });
-        }
+        for (scenario_block& each : blocks_)
+            std::ranges::sort(each.directives, {}, &scenario_directive::line);
         return std::move(blocks_);
     }
 
    private:
     void begin_block(std::size_t line) {
         blocks_.emplace_back();
-        begins_.push_back(line);
+        first_lines_.push_back(line);
     }
     void add(const scenario_directive& directive) {
-        const auto next = std::upper_bound(begins_.begin(), begins_.end(), directive.line);
-        blocks_[static_cast<std::size_t>(next - begins_.begin()) - 1].directives.push_back(
+        const auto next =
+            std::upper_bound(first_lines_.begin(), first_lines_.end(), directive.line);
+        blocks_[static_cast<std::size_t>(next - first_lines_.begin()) - 1].directives.push_back(
             directive);
     }
 
-    std::vector<std::string_view> lines_;
     std::vector<scenario_block> blocks_;
-    std::vector<std::size_t> begins_;  // the first line of each
+    std::vector<std::size_t> first_lines_;  // the first line of each
     std::vector<std::size_t> verdict_lines_;
     std::vector<std::size_t> notes_lines_;
     std::string for_parser_;
 };
 
 /// Formats the output of each directive.
-class teller {
+class directive_printer {
    public:
-    teller(const scenario& story, const outcome& outcome)
-        : story_(story), schedule_(story.schedule), outcome_(outcome) {
-        responses_.resize(story.steps_before + schedule_.steps.size());
+    directive_printer(const scenario& input, const outcome& outcome)
+        : scenario_(input), schedule_(input.schedule), outcome_(outcome) {
+        responses_.resize(input.steps_before + schedule_.steps.size());
         for (const operation& each : outcome.history) {
             if (each.step < responses_.size()) responses_[each.step] = &each;
         }
@@ -138,7 +134,7 @@ class teller {
     [[nodiscard]] std::vector<std::string> lines_for(const scenario_directive& directive) {
         switch (directive.what) {
             case scenario_directive::kind::shows_notes:
-                return notes_before(story_.steps_before + directive.index);
+                return notes_before(scenario_.steps_before + directive.index);
             case scenario_directive::kind::takes_step:
                 return {line_of(directive.index)};
             case scenario_directive::kind::deviates:
@@ -170,16 +166,16 @@ class teller {
              ++next_event_) {
             const traced_event& event = events.events()[next_event_];
             if (event.kind != event_kind::note) continue;
-            std::string text = story_.note_formats.empty()
+            std::string text = scenario_.note_formats.empty()
                                    ? event.node.name() + " " + events.message_text(event)
-                                   : note_text(story_.note_formats, events, event);
+                                   : note_text(scenario_.note_formats, events, event);
             if (!text.empty()) lines.push_back(std::move(text));
         }
         if (lines.empty()) lines.emplace_back("NO NOTES");
         return lines;
     }
     [[nodiscard]] std::string line_of(std::size_t own_index) const {
-        const std::size_t index = story_.steps_before + own_index;
+        const std::size_t index = scenario_.steps_before + own_index;
         const step& current = schedule_.steps[own_index];
         const std::string line = to_text(current);
         if (index >= outcome_.steps_taken) return line + " : NOT REACHED";
@@ -191,7 +187,7 @@ class teller {
         return line + " : " + (responses_[index] ? responses_[index]->shown : "NO RESPONSE");
     }
 
-    const scenario& story_;
+    const scenario& scenario_;
     std::size_t next_event_ = 0;
     const schedule& schedule_;
     const outcome& outcome_;
@@ -199,7 +195,7 @@ class teller {
 };
 
 /// Escapes control characters and trims blanks, to match a line read from a file.
-std::string told(const std::string& line) {
+std::string printable(const std::string& line) {
     std::string text;
     for (const char byte : line) {
         if (byte == '\n') {
@@ -214,12 +210,11 @@ std::string told(const std::string& line) {
 }
 
 bool has_verdict(const scenario& scenario) {
-    return std::any_of(
-        scenario.blocks.begin(), scenario.blocks.end(), [](const scenario_block& block) {
-            return std::any_of(
-                block.directives.begin(), block.directives.end(),
-                [](const auto& it) { return it.what == scenario_directive::kind::shows_verdict; });
+    return std::ranges::any_of(scenario.blocks, [](const scenario_block& block) {
+        return std::ranges::any_of(block.directives, [](const auto& it) {
+            return it.what == scenario_directive::kind::shows_verdict;
         });
+    });
 }
 
 std::optional<scenario_mismatch> compare(const scenario_block& block,
@@ -244,8 +239,8 @@ std::string note_text(const std::vector<told_note>& formats, const trace& events
 }
 
 bool scenario::has_expectations() const {
-    return std::any_of(blocks.begin(), blocks.end(),
-                       [](const scenario_block& each) { return each.rule_line != 0; });
+    return std::ranges::any_of(blocks,
+                               [](const scenario_block& each) { return each.rule_line != 0; });
 }
 
 result<scenario> parse_scenario(std::string_view text, std::string_view source,
@@ -255,7 +250,6 @@ result<scenario> parse_scenario(std::string_view text, std::string_view source,
                                                std::to_string(bounds.bytes_max) + " bytes");
     }
     scenario_reader reader(text);
-    reader.divide();
     auto input = locate_schedule(reader.for_parser(), source, bounds);
     if (!input) return tl::unexpected(input.error());
     auto blocks = reader.blocks(*input, source);
@@ -267,19 +261,16 @@ result<scenario> parse_scenario(std::string_view text, std::string_view source,
                     .app_line = input->app_line};
 }
 
-std::string schedule_text(std::string_view text) {
-    scenario_reader reader(text);
-    reader.divide();
-    return reader.for_parser();
-}
+std::string schedule_text(std::string_view text) { return scenario_reader(text).for_parser(); }
 
 std::vector<std::vector<std::string>> shown(const scenario& scenario, const outcome& trial) {
-    teller printer(scenario, trial);
+    directive_printer printer(scenario, trial);
     std::vector<std::vector<std::string>> outputs;
     for (const scenario_block& block : scenario.blocks) {
         std::vector<std::string>& lines = outputs.emplace_back();
         for (const scenario_directive& each : block.directives) {
-            for (const std::string& line : printer.lines_for(each)) lines.push_back(told(line));
+            for (const std::string& line : printer.lines_for(each))
+                lines.push_back(printable(line));
         }
     }
     return outputs;
@@ -294,7 +285,7 @@ std::optional<scenario_mismatch> mismatch(const scenario& scenario, const outcom
     if (trial.verdict == verdict::holds || has_verdict(scenario)) return std::nullopt;
     const auto lines =
         static_cast<std::size_t>(std::count(scenario.text.begin(), scenario.text.end(), '\n'));
-    const auto ending = teller::verdict_lines(trial);
+    const auto ending = directive_printer::verdict_lines(trial);
     std::string message = "- holds (the default without `verdict`)";
     for (const std::string& each : ending) message += "\n+ " + each;
     return scenario_mismatch{lines, message};
@@ -328,7 +319,7 @@ std::string rewritten(const scenario& scenario, const outcome& trial) {
     if (trial.verdict == verdict::holds || has_verdict(scenario)) return text;
     if (!text.ends_with("\n\n")) text += "\n";
     text.append(verdict_word).append("\n");
-    put(teller::verdict_lines(trial));
+    put(directive_printer::verdict_lines(trial));
     return text;
 }
 

@@ -43,12 +43,11 @@ world_options options_of(const prepared_schedule& schedule, const run_options& c
     options.overlay = schedule.overlay;
     options.detail = config.detail;
     options.listener = listener;
-    if (config.recorded != nullptr) {
-        options.fate = config.recorded->fate;
-        options.node.delivery.incarnation_assumed = 0;  // as on sockets
-        options.pending_max += config.recorded->changes.size();
-    }
-    if (config.recorded != nullptr && config.recorded->has_timers) {
+    if (config.recorded == nullptr) return options;
+    options.fate = config.recorded->fate;
+    options.node.delivery.incarnation_assumed = 0;  // as on sockets
+    options.pending_max += config.recorded->changes.size();
+    if (config.recorded->has_timers) {
         options.replace_ports = [&timers](node_id id, ports& node_ports) {
             auto& queue = timers[id];
             queue = std::make_unique<recorded_timers>(*node_ports.clock);
@@ -56,12 +55,12 @@ world_options options_of(const prepared_schedule& schedule, const run_options& c
             node_ports.tasks = queue.get();
         };
     }
-    if (config.recorded != nullptr && schedule.overlay)
+    if (schedule.overlay)
         options.overlay = at_recorded_addresses(schedule.overlay, *config.recorded);
     return options;
 }
 
-world_options with(world_options options, nemesis& faults) {
+world_options with_nemesis(world_options options, nemesis& faults) {
     if (!options.fate) {  // a replay has the sites of real nodes
         options.timer_due = [&faults](node_id id, const envelope& timer) {
             faults.at_timer(id, timer);
@@ -100,23 +99,23 @@ std::uint64_t salt_of(const prepared_schedule& schedule) {
     return salt;
 }
 
-race_log* races_for(const inquiry& query) {
-    if (query.what != wanted::offers) return nullptr;
+race_log* races_for(const trial_query& query) {
+    if (query.contents != wanted::offers) return nullptr;
     for (const fault_kind each : {fault_kind::order, fault_kind::delay, fault_kind::reordering})
         if (query.plan->reverses(each)) return query.races;
     return nullptr;
 }
 
-bool skips_unobservable(const inquiry& query) {
-    return query.what == wanted::offers && query.plan->skips_unobservable;
+bool skips_unobservable(const trial_query& query) {
+    return query.contents == wanted::offers && query.plan->skips_unobservable;
 }
 
-bool needs_repetition(const prepared_schedule& schedule, const inquiry& query) {
+bool needs_repetition(const prepared_schedule& schedule, const trial_query& query) {
     return schedule.application->bounds.repeats_max > duration{0} ||
            (skips_unobservable(query) && query.plan->allows(fault_kind::crash));
 }
 
-decision_set joined(const decision_set& first, std::span<const decision> second) {
+decision_set concatenated(const decision_set& first, std::span<const decision> second) {
     decision_set decisions;
     decisions.reserve(first.size() + second.size());
     decisions.insert(decisions.end(), first.begin(), first.end());
@@ -137,21 +136,22 @@ std::uint32_t overlapping_in(const history& commands) {
 }  // namespace
 
 trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision> decisions,
-                     const inquiry& query, const run_options& config, workspace& space)
+                     const trial_query& query, const run_options& config, workspace& space)
     : schedule_(schedule),
       driver_(schedule, *this, !schedule.decisions.empty() || !decisions.empty()),
-      meter_(query.what == wanted::tally ? std::make_unique<behaviour_meter>(config.listener)
-                                         : nullptr),
+      meter_(query.contents == wanted::tally ? std::make_unique<behaviour_meter>(config.listener)
+                                             : nullptr),
       races_(races_for(query)),
       repetition_(meter_   ? static_cast<observer*>(meter_.get())
                   : races_ ? races_
                            : config.listener),
-      world_(with(options_of(schedule, config,
-                             needs_repetition(schedule, query) ? &repetition_ : repetition_.next(),
-                             timers_),
-                  nemesis_),
+      world_(with_nemesis(
+                 options_of(schedule, config,
+                            needs_repetition(schedule, query) ? &repetition_ : repetition_.next(),
+                            timers_),
+                 nemesis_),
              space),
-      choices_(joined(schedule.decisions, decisions), schedule.decisions.size()),
+      chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
       nemesis_(environment(query, config.recorded), schedule.application->rewrites,
                schedule.actions),
       recorded_(config.recorded) {
@@ -167,22 +167,23 @@ trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision
                        .copies = query.copies,
                        .is_opaque = schedule.overlay || !schedule.decisions.empty()});
     }
-    if (query.what == wanted::offers) {
-        choices_.take_offers(*query.words);
+    if (query.contents == wanted::offers) {
+        chooser_.take_offers(*query.words);
         nemesis_.offer(*query.plan, query.alternatives, *query.words);
         for (const node_id id : schedule.faulty) nemesis_.expect_faulty(id);
-    } else if (query.what >= wanted::sites) {
+    } else if (query.contents >= wanted::sites) {
         // A search that mutates whole schedules has no decisions to name, so it needs no
         // vocabulary.
-        const bool varies = query.what == wanted::tally;
-        choices_.take_labels(varies ? nullptr : query.words);
-        if (varies) choices_.thin_out(salt_of(schedule));
+        const bool varies = query.contents == wanted::tally;
+        chooser_.take_labels(varies ? nullptr : query.words);
+        if (varies) chooser_.thin_out(salt_of(schedule));
         sites.add({.messages = true, .nodes = true, .disks = true, .unsynced = true});
     }
-    nemesis_.ask(choices_, sites);
+    nemesis_.ask(chooser_, sites);
 }
 
-nemesis_environment trial_run::environment(const inquiry& query, const recorded_network* recorded) {
+nemesis_environment trial_run::environment(const trial_query& query,
+                                           const recorded_network* recorded) {
     nemesis_environment hooks;
     hooks.recorded = recorded != nullptr;
     hooks.settles_by_quiet = recorded == nullptr || recorded->has_timers;
@@ -190,7 +191,7 @@ nemesis_environment trial_run::environment(const inquiry& query, const recorded_
     if (skips_unobservable(query)) hooks.observable = &repetition_.observable();
     // A random search skips these numerous sites and restarts nodes between steps instead.
     hooks.after_others =
-        recorded == nullptr && (query.what != wanted::tally || schedule_.after_others);
+        recorded == nullptr && (query.contents != wanted::tally || schedule_.after_others);
     hooks.arrivals = races_;
     hooks.control = &world_.control();
     hooks.events = &world_.events();
@@ -217,7 +218,7 @@ outcome trial_run::run() {
             if (application.start) application.start(host, schedule_.settings);
         });
         if (recorded_ != nullptr) {
-            follow_recording();  // also determines when the first step begins
+            replay_changes();  // also determines when the first step begins
         } else if (schedule_.overlay) {
             wait_for_members();
         } else if (!world_.is_connected()) {
@@ -225,14 +226,14 @@ outcome trial_run::run() {
             (void)world_.run_until([this] { return world_.is_connected(); },
                                    later(world_.now(), bound));
         }
-        driver_.play();
+        driver_.run();
     });
-    outcome report = std::move(driver_.so_far);
-    choices_.report(report);
+    outcome report = std::move(driver_.output);
+    chooser_.report(report);
     if (races_ != nullptr) races_->report(report);
     report.unobservable = nemesis_.unobservable();
     report.named_holds = nemesis_.waits().named();
-    if (meter_) take_tally(report);
+    if (meter_) fill_tally(report);
     report.counters = {world_.trace().size(), world_.now().time_since_epoch()};
     report.virtual_time = report.counters.virtual_time;
     report.overlapping = overlapping_in(report.history);
@@ -240,7 +241,7 @@ outcome trial_run::run() {
     return report;
 }
 
-void trial_run::take_tally(outcome& report) {
+void trial_run::fill_tally(outcome& report) {
     meter_->report(report.tally);
     report.tally.time = world_.now().time_since_epoch();
     const std::vector<command_definition>& commands = schedule_.application->commands;
@@ -255,7 +256,7 @@ void trial_run::take_tally(outcome& report) {
 }
 
 /// Whether the graph of connections is connected.
-bool trial_run::holds_together() {
+bool trial_run::is_cluster_connected() {
     std::set<node_id> reached{schedule_.nodes.front()};
     std::vector<node_id> frontier{schedule_.nodes.front()};
     while (!frontier.empty()) {
@@ -292,23 +293,23 @@ void trial_run::wait_for_members() {
         const auto reaches_all = [&](node_id id) {
             const overlay& routes = world_.find(id)->overlay();
             if (is_guest(*world_.find(id))) return routes.next_hop(nodes.front()).has_value();
-            return std::all_of(nodes.begin(), nodes.end(), [&](node_id other) {
+            return std::ranges::all_of(nodes, [&](node_id other) {
                 return other == id || routes.next_hop(other).has_value();
             });
         };
         // This runs after every event, so test the cheapest condition first: the node that failed
         // last, then the membership of all nodes, then the routes.
         if (!knows_all(*missing)) return false;
-        missing = std::find_if_not(nodes.begin(), nodes.end(), knows_all);
+        missing = std::ranges::find_if_not(nodes, knows_all);
         if (missing != nodes.end()) return false;
         missing = nodes.begin();
-        return std::all_of(nodes.begin(), nodes.end(), reaches_all);
+        return std::ranges::all_of(nodes, reaches_all);
     };
     const time_point limit = later(world_.now(), bound);
     constexpr duration pause = std::chrono::seconds(1);
     const time_point patience = some_know_all ? limit : later(world_.now(), pause);
     if (world_.run_until(complete, patience) || some_know_all) return;
-    while (!world_.end() && world_.now() < limit && !holds_together()) world_.run_for(pause);
+    while (!world_.end() && world_.now() < limit && !is_cluster_connected()) world_.run_for(pause);
 }
 
 std::optional<trial_end> trial_run::end() {
@@ -320,19 +321,19 @@ std::optional<trial_end> trial_run::end() {
 
 /// In a replay, advances to the recorded start of the step.
 void trial_run::begin_step() {
-    at_rest_ = false;
+    only_repeats_ = false;
     if (recorded_ == nullptr || steps_ >= recorded_->step_times.size()) return;
     const time_point start = recorded_->step_times[steps_++];
     if (start > world_.now()) world_.run_for(start - world_.now());
 }
 
-void trial_run::follow_recording() {
+void trial_run::replay_changes() {
     for (const recorded_change& each : recorded_->changes) {
-        world_.after(each.at - world_.now(), [this, &each] { follow(each); });
+        world_.after(each.at - world_.now(), [this, &each] { replay_change(each); });
     }
 }
 
-void trial_run::follow(const recorded_change& change) {
+void trial_run::replay_change(const recorded_change& change) {
     node_control_port& control = world_.control();
     if (change.kind == event_kind::restart) return control.restart(change.node);
     running_node* const host = world_.find(change.node);
@@ -374,10 +375,10 @@ bool trial_run::quiescent() {
     const bool waits = std::ranges::any_of(timers_, [this](const auto& each) {
         return world_.find(each.first) != nullptr && !each.second->empty();
     });
-    return at_rest_ || (!waits && world_.quiescent());
+    return only_repeats_ || (!waits && world_.quiescent());
 }
 
-time_point trial_run::limit_of(time_point fallback) const {
+time_point trial_run::deadline(time_point fallback) const {
     if (recorded_ == nullptr) return fallback;
     return steps_ < recorded_->step_times.size() ? recorded_->step_times[steps_] : recorded_->end;
 }
@@ -416,17 +417,17 @@ std::size_t trial_run::begin(const command_definition& definition, const command
         if (pause > duration{0}) world_.run_for(pause);
     }
     client& caller = *clients_.emplace_back(std::make_unique<client>(id));
-    caller.done.invoked = world_.now();
-    caller.done.invoked_position = ++position_;
+    caller.record.invoked = world_.now();
+    caller.record.invoked_position = ++position_;
     world_.events().record(
-        {event_kind::invoke, caller.done.invoked, id, {}, nullptr, {}, driver_.command_text});
+        {event_kind::invoke, caller.record.invoked, id, {}, nullptr, {}, driver_.command_text});
     node* const host = world_.find(id);
     if (host == nullptr || world_.is_paused(id)) {
         respond(caller, response::unknown(host == nullptr ? "node down" : "node paused"));
         return number;
     }
     caller.host = host;
-    caller.life = host->incarnation();
+    caller.incarnation = host->incarnation();
     // A unique name displaces no actor and gives each command its own random numbers.
     host->spawn_fiber("command " + std::to_string(number + 1), [&](fiber_context& self) {
         response answer;
@@ -448,48 +449,43 @@ std::size_t trial_run::begin(const command_definition& definition, const command
 }
 
 /// Whether the client's node has crashed, which makes the outcome of the command unknown.
-bool trial_run::is_gone(const client& caller) {
-    const node* const host = world_.find(caller.where);
-    return host != caller.host || host->incarnation() != caller.life;
+bool trial_run::host_crashed(const client& caller) {
+    const node* const host = world_.find(caller.host_id);
+    return host != caller.host || host->incarnation() != caller.incarnation;
 }
 
 void trial_run::respond(client& caller, response answer) {
-    caller.done.responded = world_.now();
-    caller.done.responded_position = ++position_;
-    world_.events().record({event_kind::respond,
-                            caller.done.responded,
-                            caller.where,
-                            {},
-                            nullptr,
-                            {},
-                            to_text(answer)});
-    caller.done.response = answer;
+    caller.record.responded = world_.now();
+    caller.record.responded_position = ++position_;
+    world_.events().record(
+        {event_kind::respond, world_.now(), caller.host_id, {}, nullptr, {}, to_text(answer)});
+    caller.record.response = answer;
     caller.answer = std::move(answer);
 }
 
 bool trial_run::is_finished(std::size_t handle) {
     const client& caller = *clients_[handle];
-    if (recorded_ != nullptr) world_.run_until([] { return false; }, limit_of({}));
-    return caller.responded() || is_gone(caller);
+    if (recorded_ != nullptr) world_.run_until([] { return false; }, deadline({}));
+    return caller.responded() || host_crashed(caller);
 }
 
 std::optional<operation> trial_run::finish(std::size_t handle) {
     client& caller = *clients_[handle];
-    if (caller.responded()) return caller.done;
+    if (caller.responded()) return caller.record;
     // With heartbeats, a held message must not use up the command's time bound.
-    time_point start = caller.done.invoked;
-    while (!world_.run_until([&] { return caller.answer || is_gone(caller); },
-                             limit_of(later(start, schedule_.application->bounds.command_max))) &&
+    time_point start = caller.record.invoked;
+    while (!world_.run_until([&] { return caller.answer || host_crashed(caller); },
+                             deadline(later(start, schedule_.application->bounds.command_max))) &&
            recorded_ == nullptr && !world_.end() && nemesis_.waits().end_all())
         start = world_.now();
-    if (caller.responded()) return caller.done;
-    if (is_gone(caller)) caller.answer = response::unknown("node down");
-    if (!caller.answer && world_.is_paused(caller.where)) {
+    if (caller.responded()) return caller.record;
+    if (host_crashed(caller)) caller.answer = response::unknown("node down");
+    if (!caller.answer && world_.is_paused(caller.host_id)) {
         caller.answer = response::unknown("node paused");
     }
     if (world_.end() || !caller.answer) return std::nullopt;
     respond(caller, *caller.answer);
-    return caller.done;
+    return caller.record;
 }
 
 void trial_run::settle() {
@@ -513,9 +509,9 @@ void trial_run::settle() {
     for (;;) {
         // A node that restarts late has as much time as the others had.
         const time_point start = std::max(world_.now(), nemesis_.last_fault());
-        const time_point half = limit_of(later(start, bounds.settle_max / 2));
-        at_rest_ = world_.run_until(only_repeats, half);
-        if (at_rest_ || world_.end()) return;
+        const time_point half = deadline(later(start, bounds.settle_max / 2));
+        only_repeats_ = world_.run_until(only_repeats, half);
+        if (only_repeats_ || world_.end()) return;
         if (recorded_ == nullptr) {
             if (world_.is_idle()) return;
             if (jumps_beyond(half)) continue;
@@ -524,8 +520,8 @@ void trial_run::settle() {
             nemesis_.waits().end_all();
             (void)nemesis_.restart_oldest();
         }
-        at_rest_ = world_.run_until(only_repeats, limit_of(later(start, bounds.settle_max)));
-        if (at_rest_ || world_.end() || nemesis_.last_fault() <= start) return;
+        only_repeats_ = world_.run_until(only_repeats, deadline(later(start, bounds.settle_max)));
+        if (only_repeats_ || world_.end() || nemesis_.last_fault() <= start) return;
     }
 }
 

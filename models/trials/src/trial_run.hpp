@@ -17,8 +17,8 @@
 namespace partita::detail {
 
 /// What a trial must report, and the vocabulary that receives its labels.
-struct inquiry {
-    wanted what = wanted::verdict;
+struct trial_query {
+    wanted contents = wanted::verdict;
     vocabulary* words = nullptr;
     // The available choices, for wanted::offers.
     const fault_plan* plan = nullptr;
@@ -31,7 +31,7 @@ struct inquiry {
 class trial_run final : private venue {
    public:
     /// The decisions are added to those of the schedule.
-    trial_run(const prepared_schedule&, std::span<const decision>, const inquiry&,
+    trial_run(const prepared_schedule&, std::span<const decision>, const trial_query&,
               const run_options&, workspace&);
 
     /// Call once. The outcome has no trace; see take_trace().
@@ -50,27 +50,27 @@ class trial_run final : private venue {
     const partita::trace& trace() override { return world_.trace(); }
     /// A command that has begun.
     struct client {
-        explicit client(node_id id) : where(id) {}
-        node_id where;
+        explicit client(node_id id) : host_id(id) {}
+        node_id host_id;
         node* host = nullptr;  // that it runs on; null: none
-        std::uint64_t life = 0;
+        std::uint64_t incarnation = 0;
         std::optional<response> answer{};  // may not be recorded yet
-        operation done{};
+        operation record{};
 
-        [[nodiscard]] bool responded() const { return done.responded_position != 0; }
+        [[nodiscard]] bool responded() const { return record.responded_position != 0; }
     };
-    [[nodiscard]] nemesis_environment environment(const inquiry&, const recorded_network*);
-    void take_tally(outcome&);
+    [[nodiscard]] nemesis_environment environment(const trial_query&, const recorded_network*);
+    void fill_tally(outcome&);
     void begin_step();
     /// Schedules the recorded changes of nodes.
-    void follow_recording();
-    void follow(const recorded_change&);
+    void replay_changes();
+    void replay_change(const recorded_change&);
     /// The deadline of a wait: `fallback`, or in a replay the recorded start of the next step.
-    [[nodiscard]] time_point limit_of(time_point fallback) const;
+    [[nodiscard]] time_point deadline(time_point fallback) const;
     void wait_for_members();
     [[nodiscard]] bool has_late_messages();
-    [[nodiscard]] bool holds_together();
-    [[nodiscard]] bool is_gone(const client&);
+    [[nodiscard]] bool is_cluster_connected();
+    [[nodiscard]] bool host_crashed(const client&);
     void respond(client&, response);
 
     const prepared_schedule& schedule_;
@@ -81,11 +81,11 @@ class trial_run final : private venue {
     repetition repetition_;
     recorded_timers_by_node timers_;  // with a recording; the nodes of world_ refer to them
     partita::world world_;
-    scripted_chooser choices_;
+    scripted_chooser chooser_;
     partita::nemesis nemesis_;
     const recorded_network* recorded_ = nullptr;
     std::optional<std::string> bad_argument_;
-    bool at_rest_ = false;        // quiescent except for periodic timers
+    bool only_repeats_ = false;   // quiescent except for periodic timers
     std::size_t steps_ = 0;       // begun, with a recording
     std::uint64_t position_ = 0;  // of the last invocation or response
 };
