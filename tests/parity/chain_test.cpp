@@ -1,6 +1,6 @@
 // A chain, n1 - n2 - n3, whose ends are no neighbours and know nothing of each other.
 
-#include <parity_program.hpp>
+#include "parity_program.hpp"
 
 namespace partita::parity {
 namespace {

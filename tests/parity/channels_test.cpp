@@ -2,7 +2,7 @@
 #include <map>
 #include <tuple>
 
-#include <parity_program.hpp>
+#include "parity_program.hpp"
 
 namespace partita::parity {
 namespace {

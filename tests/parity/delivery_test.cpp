@@ -1,8 +1,8 @@
 #include <partita/runtime/interposition.hpp>
 #include <partita/runtime/random_source.hpp>
 
-#include <causal_letters.hpp>
-#include <parity_program.hpp>
+#include "causal_messages.hpp"
+#include "parity_program.hpp"
 
 namespace partita::parity {
 namespace {

@@ -3,7 +3,7 @@
 #include <partita/runtime/file_port.hpp>
 #include <partita/text/list.hpp>
 
-#include <parity_program.hpp>
+#include "parity_program.hpp"
 
 namespace partita::parity {
 namespace {

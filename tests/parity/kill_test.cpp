@@ -11,8 +11,8 @@
 #include <set>
 #include <sstream>
 
-#include <causal_letters.hpp>
-#include <parity_stage.hpp>
+#include "causal_messages.hpp"
+#include "parity_stage.hpp"
 
 #include "program.hpp"
 

@@ -1,6 +1,6 @@
 #include <partita/runtime/supervisor.hpp>
 
-#include <parity_program.hpp>
+#include "parity_program.hpp"
 
 namespace partita::parity {
 namespace {

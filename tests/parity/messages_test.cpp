@@ -2,7 +2,7 @@
 
 #include <partita/runtime/server.hpp>
 
-#include <parity_program.hpp>
+#include "parity_program.hpp"
 
 namespace partita::parity {
 namespace {

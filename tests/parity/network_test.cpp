@@ -5,8 +5,8 @@
 #include <mutex>
 #include <thread>
 
-#include <parity_stage.hpp>
-#include <tcp_proxy.hpp>
+#include "parity_stage.hpp"
+#include "tcp_proxy.hpp"
 
 // Two nodes with a bad network between them: n1 says numbers to n2, and all of them arrive, once
 // and in order.

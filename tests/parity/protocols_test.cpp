@@ -8,7 +8,7 @@
 #include <partita/applications/reliable_broadcast.hpp>
 #include <partita/trials/run.hpp>
 
-#include <socket_venue.hpp>
+#include "socket_venue.hpp"
 
 // The stock protocols under one schedule, in a simulated world and on sockets.
 

@@ -11,9 +11,9 @@
 #include <partita/runtime/interposition.hpp>
 #include <partita/runtime/random_source.hpp>
 
-#include <causal_letters.hpp>
-#include <parity_stage.hpp>
-#include <tcp_proxy.hpp>
+#include "causal_messages.hpp"
+#include "parity_stage.hpp"
+#include "tcp_proxy.hpp"
 
 #include "program.hpp"
 

@@ -61,12 +61,12 @@ TEST(peer_table, calls_back_those_whom_an_event_concerns) {
     it.table.on_up(it.up("bulk"), {.channel = bulk});
     it.table.on_up(it.up("n2 bulk"), {.node = node_id("n2"), .channel = bulk});
     it.table.on_down(it.down("all"), {});
-    it.table.tell_up(node_id("n1"), {});
-    it.table.tell_up(node_id("n1"), bulk.hash);
-    it.table.tell_up(node_id("n2"), bulk.hash);
-    it.table.tell_up(node_id("n2"), channel("other").hash);
-    it.table.tell_down(node_id("n1"), {}, "gone");
-    it.table.tell_down(node_id("n1"), bulk.hash, "gone");
+    it.table.notify_up(node_id("n1"), {});
+    it.table.notify_up(node_id("n1"), bulk.hash);
+    it.table.notify_up(node_id("n2"), bulk.hash);
+    it.table.notify_up(node_id("n2"), channel("other").hash);
+    it.table.notify_down(node_id("n1"), {}, "gone");
+    it.table.notify_down(node_id("n1"), bulk.hash, "gone");
     EXPECT_EQ(it.heard, (words{"all up n1", "n1 up n1", "bulk up n1", "bulk up n2", "n2 bulk up n2",
                                "all down n1 gone"}));
 }
@@ -78,7 +78,7 @@ TEST(peer_table, a_cancelled_callback_is_silent) {
     EXPECT_TRUE(it.table.cancel(first));
     EXPECT_FALSE(it.table.cancel(first));
     EXPECT_FALSE(it.table.cancel(event_handle{}));
-    it.table.tell_up(node_id("n1"), {});
+    it.table.notify_up(node_id("n1"), {});
     EXPECT_EQ(it.heard, (words{"second up n1"}));
     EXPECT_TRUE(it.table.cancel(second));
 }
@@ -96,9 +96,9 @@ TEST(peer_table, a_callback_may_cancel_itself_and_others_and_add_more) {
         },
         {});
     other = it.table.on_up(it.up("other"), {});
-    it.table.tell_up(node_id("n1"), {});
+    it.table.notify_up(node_id("n1"), {});
     EXPECT_EQ(it.heard, (words{"own"}));
-    it.table.tell_up(node_id("n2"), {});
+    it.table.notify_up(node_id("n2"), {});
     EXPECT_EQ(it.heard, (words{"own", "added up n2"}));
 }
 

@@ -41,7 +41,7 @@ void inbound_connections::ready(connection& source) {
     node_thread* const first = group_.threads.front().get();
     if (first != &thread_) {
         first->post_to_peers(
-            [peer, number = identity.life](peer_table& peers) { peers.answer(peer, number); });
+            [peer, number = identity.life](outbound_links& peers) { peers.answer(peer, number); });
         return;
     }
     thread_.peers().answer(peer, identity.life);
@@ -143,8 +143,9 @@ void inbound_connections::close_older(node_id peer, std::uint64_t incarnation) {
 void inbound_connections::asked_for(connection& source, bool asks) {
     node_thread* const first = group_.threads.front().get();
     if (first == &thread_) return thread_.peers().set_requested_by(source.peer_id, asks);
-    first->post_to_peers(
-        [peer = source.peer_id, asks](peer_table& peers) { peers.set_requested_by(peer, asks); });
+    first->post_to_peers([peer = source.peer_id, asks](outbound_links& peers) {
+        peers.set_requested_by(peer, asks);
+    });
 }
 
 void inbound_connections::close_from(node_id peer) {

@@ -119,7 +119,7 @@ void node_group::outlived_by(std::uint64_t incarnation) {
     }
     log("a peer knows a later incarnation of this node; continuing with a higher number");
     for (const auto& each : threads) {
-        each->post_to_peers(&peer_table::adopt_incarnation);
+        each->post_to_peers(&outbound_links::adopt_incarnation);
     }
 }
 
@@ -219,7 +219,7 @@ void node_group::lane_opened(const peer_spec& peer, std::uint64_t incarnation, s
         // Each thread must know the peer's identity before the node sends to it.
         for (const auto& each : threads) {
             each->post_action([thread = each.get(), peer, incarnation](node&) {
-                thread->peers().meet(peer, incarnation, peer_table::unknown::stays_so);
+                thread->peers().meet(peer, incarnation, outbound_links::unknown::stays_so);
             });
         }
         tell({peer_change::kind::up, peer, incarnation, {}});
@@ -348,7 +348,7 @@ void node_group::went_away(node_id peer, const lane_key& lane) {
         accepted_from_.erase(peer);
     }
     node_thread* const first = threads.front().get();
-    first->post_to_peers([peer](peer_table& peers) { peers.on_peer_disconnected(peer); });
+    first->post_to_peers([peer](outbound_links& peers) { peers.on_peer_disconnected(peer); });
 }
 
 }  // namespace partita::detail

@@ -16,7 +16,7 @@
 
 #include "connection.hpp"
 #include "inbound_connections.hpp"
-#include "peer_table.hpp"
+#include "outbound_links.hpp"
 
 namespace partita::detail {
 
@@ -39,7 +39,7 @@ class node_thread final : private clock_port,
 
     // From any thread:
     void post_action(std::function<void(running_node&)>);
-    void post_to_peers(std::function<void(peer_table&)> action) {
+    void post_to_peers(std::function<void(outbound_links&)> action) {
         post_action([this, action = std::move(action)](node&) { action(peers_); });
     }
     void post_message(envelope_ptr);   ///< for an actor of this thread, from this node
@@ -74,7 +74,7 @@ class node_thread final : private clock_port,
     [[nodiscard]] std::size_t timers_pending() const { return timer_envelopes_.size(); }
     [[nodiscard]] std::size_t messages_pending() const { return local_.size(); }
     [[nodiscard]] running_node& local() { return *node_; }
-    [[nodiscard]] peer_table& peers() { return peers_; }
+    [[nodiscard]] outbound_links& peers() { return peers_; }
     [[nodiscard]] inbound_connections& inbound() { return inbound_; }
     [[nodiscard]] bool is_first() const { return number_ == 0; }
     /// Delivers local messages. Returns false if there were none.
@@ -171,7 +171,7 @@ class node_thread final : private clock_port,
 
     std::map<std::tuple<node_id, node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
     std::map<lane_key, held_lane> held_;
-    peer_table peers_{*this};
+    outbound_links peers_{*this};
     inbound_connections inbound_{*this, group_};
     std::vector<std::shared_ptr<connection>> to_flush_;
     std::shared_ptr<connection> busiest_;  // delivered the last message

@@ -313,12 +313,12 @@ socket_node::pending_work socket_node::pending() {
 
 void socket_node::connect(const peer_spec& peer) {
     node_thread* const first = inside_->group.threads.front().get();
-    first->post_to_peers([peer](detail::peer_table& peers) { peers.connect({}, peer); });
+    first->post_to_peers([peer](detail::outbound_links& peers) { peers.connect({}, peer); });
 }
 
 void socket_node::introduce(const peer_spec& peer) {
     node_thread* const first = inside_->group.threads.front().get();
-    first->post_to_peers([peer](detail::peer_table& peers) { peers.know(peer); });
+    first->post_to_peers([peer](detail::outbound_links& peers) { peers.know(peer); });
 }
 
 void socket_node::flush() { inside_->group.threads.front()->flush_all(); }

@@ -81,7 +81,7 @@ struct socket_node_options {
     std::function<void()> before_sync;
     /// 0: a new one per process. Set it to make runs comparable with a simulation.
     std::uint64_t incarnation = 0;
-    std::optional<std::uint64_t> seed;  ///< of all randomness of the application; none: fresh
+    std::optional<std::uint64_t> seed;  ///< for the application's randomness; default: random
     observer* events = nullptr;         ///< called on the thread of each event
     /// A strictly increasing clock for replayable recordings. The node reads it once at the start
     /// of each event, including late timers, and time is frozen during the event. Work that was due

@@ -1,4 +1,4 @@
-#include "peer_table.hpp"
+#include "outbound_links.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -11,32 +11,32 @@
 
 namespace partita::detail {
 
-peer_table::peer_table(node_thread& thread)
+outbound_links::outbound_links(node_thread& thread)
     : thread_(thread),
       group_(thread.group()),
       sweeping_(thread.io()),
       spreading_(group_.incarnation() + thread.number()) {}
 
-peer_table::~peer_table() = default;
+outbound_links::~outbound_links() = default;
 
-void peer_table::close_all() {
+void outbound_links::close_all() {
     for (const auto& link : links_) link->close();
 }
 
-void peer_table::free_closed() { old_links_.clear(); }
+void outbound_links::free_closed() { old_links_.clear(); }
 
-void peer_table::on_other_threads(const std::function<void(peer_table&)>& action) {
+void outbound_links::on_other_threads(const std::function<void(outbound_links&)>& action) {
     for (const auto& each : group_.threads) {
         if (each.get() != &thread_) each->post_to_peers(action);
     }
 }
 
-peer_link* peer_table::link_to(node_id peer) const {
+peer_link* outbound_links::link_to(node_id peer) const {
     const auto it = links_by_id_.find(peer);
     return it == links_by_id_.end() ? nullptr : it->second;
 }
 
-peer_link* peer_table::link_for(const envelope& message) {
+peer_link* outbound_links::link_for(const envelope& message) {
     peer_link* link = link_to(message.link_to);
     if (link != nullptr || !message.is_letter) return link;
     if (addresses_.contains(message.link_to)) introduce({}, {message.link_to, {}, {}, {}});
@@ -45,7 +45,7 @@ peer_link* peer_table::link_for(const envelope& message) {
     return link;
 }
 
-void peer_table::connect(node_id, const peer_spec& peer) {
+void outbound_links::connect(node_id, const peer_spec& peer) {
     if (peer.id == group_.self.id) return;
     remember_name(peer.name);
     const auto same = [&](const std::unique_ptr<peer_link>& each) {
@@ -66,17 +66,17 @@ void peer_table::connect(node_id, const peer_spec& peer) {
 }
 
 /// An overlay with a partial view is notified each time a requested peer is unreachable.
-void peer_table::seek(node_id peer) {
+void outbound_links::seek(node_id peer) {
     peer_link* const link = link_to(peer);
     if (link == nullptr || !thread_.local().overlay().writes_letters()) return;
     link->seek();
-    on_other_threads([peer](peer_table& peers) {
+    on_other_threads([peer](outbound_links& peers) {
         if (peer_link* const other = peers.link_to(peer)) other->hurry();
     });
 }
 
 /// Delayed, because the overlay may retry on each notification.
-void peer_table::miss(node_id peer) {
+void outbound_links::miss(node_id peer) {
     const auto timer = std::make_shared<boost::asio::steady_timer>(thread_.io());
     timer->expires_after(group_.options.timing.unknown_max);
     timer->async_wait([this, timer, peer](const boost::system::error_code& error) {
@@ -85,19 +85,19 @@ void peer_table::miss(node_id peer) {
 }
 
 /// Updates the address. Connections to the old one end by themselves.
-void peer_table::relocate(const peer_spec& peer) {
+void outbound_links::relocate(const peer_spec& peer) {
     if (peer_link* const link = link_to(peer.id)) link->move_to(peer.address);
     if (!thread_.is_first()) return;
-    on_other_threads([peer](peer_table& peers) { peers.relocate(peer); });
+    on_other_threads([peer](outbound_links& peers) { peers.relocate(peer); });
 }
 
-void peer_table::know(const peer_spec& peer) {
+void outbound_links::know(const peer_spec& peer) {
     addresses_[peer.id] = peer.address;
     peer_link* const link = link_to(peer.id);
     if (link != nullptr && link->spec().address.empty()) link->set_address(peer.address);
 }
 
-void peer_table::make_link(const peer_spec& peer, bool wanted) {
+void outbound_links::make_link(const peer_spec& peer, bool wanted) {
     thread_.routes_may_change();
     peer_spec spec = peer;
     if (peer.id != node_id{} && !is_dialable(peer.address)) {
@@ -109,10 +109,10 @@ void peer_table::make_link(const peer_spec& peer, bool wanted) {
     if (peer.id != node_id{}) links_by_id_[peer.id] = links_.back().get();
     links_.back()->open();
     if (!thread_.is_first()) return;
-    on_other_threads([spec](peer_table& peers) { peers.meet(spec, 0); });
+    on_other_threads([spec](outbound_links& peers) { peers.meet(spec, 0); });
 }
 
-void peer_table::meet(const peer_spec& peer, std::uint64_t incarnation, unknown policy) {
+void outbound_links::meet(const peer_spec& peer, std::uint64_t incarnation, unknown policy) {
     peer_link* link = link_to(peer.id);
     if (link == nullptr) {
         // The peer may have a link that knows only its address.
@@ -139,26 +139,26 @@ void peer_table::meet(const peer_spec& peer, std::uint64_t incarnation, unknown 
     if (link->spec().address.empty() && is_dialable(peer.address)) link->set_address(peer.address);
 }
 
-void peer_table::answer(const peer_spec& peer, std::uint64_t incarnation) {
+void outbound_links::answer(const peer_spec& peer, std::uint64_t incarnation) {
     group_.heard_from(peer.id, incarnation);
-    on_other_threads([peer, incarnation](peer_table& peers) { peers.meet(peer, incarnation); });
+    on_other_threads([peer, incarnation](outbound_links& peers) { peers.meet(peer, incarnation); });
     meet(peer, incarnation);
     // Messages to the peer wait until the outgoing connections are open.
     thread_.hear({peer_change::kind::up, peer, incarnation, {}});
 }
 
-void peer_table::adopt_incarnation() {
+void outbound_links::adopt_incarnation() {
     thread_.local().live_on(group_.incarnation());
     for (const auto& each : links_) each->repeat_handshake();
 }
 
-void peer_table::on_peer_disconnected(node_id peer) {
+void outbound_links::on_peer_disconnected(node_id peer) {
     released_by_.erase(peer);
     const peer_link* const link = link_to(peer);
     if (link != nullptr && !link->asked_for()) close_link(peer, "it disconnected");
 }
 
-void peer_table::close_link(node_id peer, std::string_view reason) {
+void outbound_links::close_link(node_id peer, std::string_view reason) {
     const bool is_news = group_.trouble(peer).empty();
     group_.forget(peer);  // avoids a report for each closed connection
     disconnect(group_.self.id, peer);
@@ -166,7 +166,7 @@ void peer_table::close_link(node_id peer, std::string_view reason) {
         thread_.hear({peer_change::kind::down, {peer, {}, {}, {}}, 0, std::string(reason)});
 }
 
-void peer_table::set_requested_by(node_id peer, bool asks) {
+void outbound_links::set_requested_by(node_id peer, bool asks) {
     if (asks) return void(released_by_.erase(peer));
     released_by_.insert(peer);
     const peer_link* const link = link_to(peer);
@@ -175,7 +175,7 @@ void peer_table::set_requested_by(node_id peer, bool asks) {
     plan_sweep();
 }
 
-void peer_table::plan_sweep() {
+void outbound_links::plan_sweep() {
     if (idle_links_.empty() || std::exchange(is_sweeping_, true)) return;
     sweeping_.expires_after(group_.options.timing.unasked_max / 2);
     sweeping_.async_wait([this](const boost::system::error_code& error) {
@@ -187,7 +187,7 @@ void peer_table::plan_sweep() {
 }
 
 /// Closes links that neither side requests, unasked_max after their last overlay message.
-void peer_table::sweep() {
+void outbound_links::sweep() {
     const time_point time = thread_.now();
     for (const auto& [peer, last_use] : std::map(idle_links_)) {
         const peer_link* const link = link_to(peer);
@@ -201,7 +201,7 @@ void peer_table::sweep() {
     }
 }
 
-bool peer_table::learn_peer(peer_link& link, const peer_spec& peer, std::uint64_t incarnation) {
+bool outbound_links::learn_peer(peer_link& link, const peer_spec& peer, std::uint64_t incarnation) {
     if (link.spec().id == peer.id) {
         link.learn(peer, incarnation);
         return true;
@@ -228,7 +228,7 @@ bool peer_table::learn_peer(peer_link& link, const peer_spec& peer, std::uint64_
     return false;
 }
 
-void peer_table::disconnect(node_id, node_id peer) {
+void outbound_links::disconnect(node_id, node_id peer) {
     thread_.inbound().close_from(peer);
     const auto slot = std::find_if(links_.begin(), links_.end(),
                                    [&](const auto& each) { return each->spec().id == peer; });
@@ -239,10 +239,10 @@ void peer_table::disconnect(node_id, node_id peer) {
     links_.erase(slot);
     if (!thread_.is_first()) return;
     group_.forget(peer);
-    on_other_threads([peer](peer_table& peers) { peers.disconnect({}, peer); });
+    on_other_threads([peer](outbound_links& peers) { peers.disconnect({}, peer); });
 }
 
-void peer_table::release(node_id, node_id peer) {
+void outbound_links::release(node_id, node_id peer) {
     peer_link* const link = link_to(peer);
     if (link == nullptr) return;
     link->ask_for(false);
@@ -251,7 +251,7 @@ void peer_table::release(node_id, node_id peer) {
 }
 
 /// Overlay messages also need a link. One created only for them expires when idle.
-void peer_table::introduce(node_id, const peer_spec& peer) {
+void outbound_links::introduce(node_id, const peer_spec& peer) {
     const time_point time = thread_.now();
     if (peer.id == group_.self.id) return;
     if (link_to(peer.id) == nullptr) {
@@ -263,7 +263,7 @@ void peer_table::introduce(node_id, const peer_spec& peer) {
     }
 }
 
-void peer_table::watch(node_id, node_id peer) {
+void outbound_links::watch(node_id, node_id peer) {
     const std::string reason = link_to(peer) == nullptr ? "not connected" : group_.trouble(peer);
     if (reason.empty()) return;
     thread_.post_action([this, peer, reason](node&) {
@@ -271,7 +271,7 @@ void peer_table::watch(node_id, node_id peer) {
     });
 }
 
-duration peer_table::spread(duration limit) {
+duration outbound_links::spread(duration limit) {
     const auto half = static_cast<std::uint64_t>(limit.count() / 2);
     return duration(static_cast<std::int64_t>(half + (half == 0 ? 0 : spreading_() % half)));
 }

@@ -12,10 +12,10 @@ namespace partita::detail {
 class peer_link;
 
 /// The outgoing links of one thread. The first thread decides which exist and notifies the others.
-class peer_table final : public connection_port {
+class outbound_links final : public connection_port {
    public:
-    explicit peer_table(node_thread&);
-    ~peer_table() override;
+    explicit outbound_links(node_thread&);
+    ~outbound_links() override;
 
     void connect(node_id self, const peer_spec&) override;
     void disconnect(node_id self, node_id peer) override;
@@ -49,7 +49,7 @@ class peer_table final : public connection_port {
     void free_closed();
 
    private:
-    void on_other_threads(const std::function<void(peer_table&)>&);
+    void on_other_threads(const std::function<void(outbound_links&)>&);
     void make_link(const peer_spec&, bool wanted);
     void relocate(const peer_spec&);
     void seek(node_id);
