@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks what a compiler does not: the bans of the design, the include rules and the shape of files.
+"""Checks what a compiler does not: banned calls, include rules, wording and the shape of files.
 
 usage: check_style.py ROOT      prints `file:line: what is wrong; what to use`, exit 1 if any
        check_style.py --self    tries every rule on code it must find and code it must let pass
@@ -329,9 +329,11 @@ def findings_of(path, text):
     yield from include_findings(path, raw_lines)
     yield from function_findings(code_lines)
     for match in NOT_CODE.finditer(text):
-        if match.group().startswith("/"):
-            for message in plain_language.word_findings(match.group()):
-                yield text.count("\n", 0, match.start()) + 1, message
+        prose = match.group()
+        if not prose.startswith("/"):
+            prose = plain_language.message_in(prose) if path.startswith(TOPS) else ""
+        for message in plain_language.word_findings(prose):
+            yield text.count("\n", 0, match.start()) + 1, message
     if path.startswith(TOPS):
         yield from plain_language.name_findings(code_lines)
     if path.endswith(".hpp") and not any("#pragma once" in line for line in raw_lines):
@@ -406,6 +408,8 @@ def self_cases():
     yield "raw literal", False, "sim/src/a.cpp", 'f(R"(\n\t' + "x" * COLUMNS_MAX + '\n)");'
     yield "word", True, "sim/src/a.cpp", "int x;  // Nobody reads it."
     yield "word", False, "sim/src/a.cpp", 'f("nobody");  // sets `life`'
+    yield "word", True, "sim/src/a.cpp", 'f("it waits for ever");'
+    yield "word", False, "sim/src/a.cpp", 'f("no sign of life");'
     yield "word", True, "docs/a.md", "It waits for ever."
     yield "word", False, "docs/a.md", "```\nfor ever\n```"
     yield "name", True, "sim/src/a.cpp", "void f(const application& of);"

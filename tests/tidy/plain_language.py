@@ -1,8 +1,4 @@
-"""Finds literary words in comments and documentation, and vague names of local variables.
-
-String literals are not checked: findings and trace texts are stored in users' corpora and
-scenarios, so they cannot change.
-"""
+"""Finds literary words in comments, messages and documentation, and vague names of variables."""
 
 import re
 from collections.abc import Iterator
@@ -29,12 +25,25 @@ WORDS = {
     "namesakes?": "actor of the same name",
 }
 ANY_WORD = re.compile(r"(?<![\w.-])(?:" + "|".join(WORDS) + r")(?![\w(-])", re.IGNORECASE)
-QUOTED = re.compile(r"`[^`]*`")
+# Parts of findings and trace texts. Users' corpora and scenarios store them, so they cannot change.
+STORED_TEXTS = (
+    "nobody leads", "nobody broadcast", "nobody sent", "nobody wrote", "nobody added",
+    "nobody appended", "nobody asked for it", "somebody is not forgotten", "everybody's yes",
+    "who is gone", "a neighbour that is gone", "the caller was told", "retries for ever",
+    "each life for one", "no sign of life", "a life that never was", "life of its node",
+    "life of this node",
+)
+QUOTED = re.compile(r"`[^`]*`|'\w+'")
 # Members are left out: their names are public or appear in traces.
 VAGUE_NAME = re.compile(
     r"(?:\bauto[&*]*(?: const)?|[(,] ?const [\w:<>]+&) "
     r"(made|given|told|known|seen|asked|kept|said|of|with|what|who)\b"
 )
+
+
+def message_in(literal: str) -> str:
+    """Returns a string literal, or "" if it is a single word or a stored text."""
+    return literal if " " in literal and not any(it in literal for it in STORED_TEXTS) else ""
 
 
 def word_findings(text: str) -> Iterator[str]:
