@@ -54,17 +54,16 @@ random_search read_explore(const session& invocation, const line_arguments& args
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     subject target = subject_of(invocation, args.trial);
     const fault_plan plan =
-        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.of, args.plan),
-                     target.of, target.base.application, args.plan);
+        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.app, args.plan),
+                     target.app, target.base.application, args.plan);
     const auto [first, last] = parse_seeds(args.seeds);
     return {std::move(target), plan, first, last, args.trials, args.commands};
 }
 
 exhaustive_search read_exhaust(const session& invocation, const line_arguments& args) {
     subject target = subject_of(invocation, args.trial);
-    const fault_plan plan = exhaustive_plan_of(args.plan, target.of);
-    if (kinds_of(plan).empty())
-        throw failure("--kinds: expected at least one fault that may happen");
+    const fault_plan plan = exhaustive_plan_of(args.plan, target.app);
+    if (kinds_of(plan).empty()) throw failure("--kinds: expected at least one allowed fault");
     return {std::move(target), plan, args.parts};
 }
 
@@ -83,7 +82,6 @@ regression_search read_regress(const line_arguments& args, const fs::path& direc
         stored_schedule& stored = search.schedules.emplace_back();
         stored.schedule = each.schedule;
         stored.name = each.id;
-        stored.in_corpus = true;
         search.commands.push_back({"replay", each.id, "--corpus", args.from});
         stored.finding = std::move(each);
     }

@@ -62,7 +62,7 @@ std::vector<std::string> words_without(const campaign_line& line,
 unit_outcome run_unit(const session&, const random_search& search, const unit_position& position,
                       const isolation_options& isolation) {
     const std::uint64_t seed = search.first_seed + position.index;
-    const application& app = search.target.of;
+    const application& app = search.target.app;
     explore_options options;
     options.seed = seed;
     options.trials_max = search.trials;
@@ -104,8 +104,8 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     const schedule& base = search.target.base;
     const search_part part{static_cast<std::uint32_t>(position.index),
                            static_cast<std::uint32_t>(search.parts)};
-    process_runner trials(search.target.of, plan_for_search(search.plan), isolation);
-    findings store(search.target.of, isolation, {"", false, findings_max, "dynamic", {}});
+    process_runner trials(search.target.app, plan_for_search(search.plan), isolation);
+    findings store(search.target.app, isolation, {"", false, findings_max, "dynamic", {}});
     unit_outcome result;
     result.unit.command =
         shell_line(words_without(*position.line, {"--parts"})) +
@@ -124,7 +124,7 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
         result.unit.note = "bound: " + in_words(search.plan);
         if (position.index == 0) trials.compare_with_twin();
     } catch (const trial_diverged& problem) {
-        leak = nondeterminism{base, {0, problem.what(), "a trial of it"}};
+        leak = nondeterminism{base, {0, problem.what(), "another trial of the search"}};
     }
     if (found.lost != 0) {
         result.unit.end = unit_end::cut_short;

@@ -42,9 +42,10 @@ cluster_run run_cluster(const subject& target, const cluster_arguments& args) {
     const interruptions signal_guard;
     const std::optional<std::string>& record = args.record;
     cluster_run result;
-    cluster_venue cluster(target.of, target.base, args.watchdog.value_or(std::chrono::seconds(10)));
+    cluster_venue cluster(target.app, target.base,
+                          args.watchdog.value_or(std::chrono::seconds(10)));
     cluster.start();
-    result.trial = drive(target.of, target.base, cluster);
+    result.trial = drive(target.app, target.base, cluster);
     result.trial.met = cluster.met();
     result.processes = cluster.incarnations();
     if (record && interruptions::came() == 0) {
@@ -95,8 +96,8 @@ void warn_of_unsupported_faults(const schedule& input) {
 int cluster_command(const session& invocation, cluster_arguments args) {
     args.trial.set.insert(args.trial.set.end(), args.parameters.begin(), args.parameters.end());
     const subject target = subject_of(invocation, args.trial);
-    if (target.of.script) {
-        throw failure(target.of.name +
+    if (target.app.script) {
+        throw failure(target.app.name +
                       " has a script, which may read the trace during the trial; real nodes report "
                       "their traces only at the end");
     }
@@ -118,8 +119,8 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     if (args.record) write_file(*args.record, "");
     const cluster_run result = run_cluster(target, args);
     if (interruptions::came() != 0) interruptions::obey();
-    process_runner trials(target.of, {}, {});
-    value_or_throw(check_message_types(target.of, target.base, result.trial, trials));
+    process_runner trials(target.app, {}, {});
+    value_or_throw(check_message_types(target.app, target.base, result.trial, trials));
     if (args.json) {
         print_json(cluster_report{{target.base, result.trial, args.trace}, result.processes});
         if (compares)
@@ -127,10 +128,10 @@ int cluster_command(const session& invocation, cluster_arguments args) {
     } else {
         const table_options table = table_for_output(args.no_color);
         const std::string events =
-            args.trace ? table_of(target.of, target.base, result.trial, table) : "";
+            args.trace ? table_of(target.app, target.base, result.trial, table) : "";
         print(compares
                   ? events
-                  : format_trial(target.of, result.trial, target.base, events, result.processes));
+                  : format_trial(target.app, result.trial, target.base, events, result.processes));
         if (compares) return print_scenario(*target.story, result.trial);
         if (result.trial.verdict != verdict::holds)
             print(replay_command(invocation, target, args.record));

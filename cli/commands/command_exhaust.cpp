@@ -143,7 +143,7 @@ void check(const exhaust_arguments& args, const fault_plan& plan) {
 std::vector<std::string> unnamed_nodes(const subject& target) {
     std::vector<std::string> names;
     for (const node_id each :
-         nodes_of(value_or_throw(settings_of(target.of, target.base.application))))
+         nodes_of(value_or_throw(settings_of(target.app, target.base.application))))
         names.push_back(each.name());
     const schedule work{{}, target.base.steps, target.base.deviations};
     for (const std::string& word : words_in(to_text(work))) std::erase(names, word);
@@ -196,8 +196,8 @@ struct search_result {
 worklist_counts search_worklist(const exhaust_arguments& args, const subject& target,
                                 runner& trials, const progress_function& show,
                                 const failing_function& failing) {
-    worklist_protocol protocol = target.of.annotations->protocol;
-    protocol.background = target.of.annotations->background;
+    worklist_protocol protocol = target.app.annotations->protocol;
+    protocol.background = target.app.annotations->background;
     const auto count = [&](bool original) {
         worklist_options options;
         options.original_causality = original;
@@ -241,11 +241,11 @@ std::string identity_of(const exhaust_arguments& args, const subject& target,
 
 search_result search(const exhaust_arguments& args, const subject& target, const fault_plan& plan,
                      findings& store) {
-    if (args.space == "worklist" && !target.of.annotations) {
-        throw failure("--space worklist: application " + target.of.name +
+    if (args.space == "worklist" && !target.app.annotations) {
+        throw failure("--space worklist: application " + target.app.name +
                       " has no protocol annotations (application_builder::annotate)");
     }
-    process_runner trials(target.of, plan_for_search(plan), isolation_of(args.workers));
+    process_runner trials(target.app, plan_for_search(plan), isolation_of(args.workers));
     std::optional<resumable_runner> resumable;
     if (args.resume) resumable.emplace(trials, *args.resume, identity_of(args, target, plan));
     search_result result;
@@ -300,9 +300,9 @@ search_result search(const exhaust_arguments& args, const subject& target, const
         found.bound += (found.bound.empty() ? "" : "; ") + std::string("nothing tried beyond ") +
                        counted(found.lost, "trial") + " that ended their process";
     }
-    const auto declared = static_cast<std::ptrdiff_t>(target.of.occurrences.size());
+    const auto declared = static_cast<std::ptrdiff_t>(target.app.occurrences.size());
     result.sometimes =
-        occurrences_of(target.of, {found.occurred.begin(), found.occurred.begin() + declared});
+        occurrences_of(target.app, {found.occurred.begin(), found.occurred.begin() + declared});
     for (const failing_trial& each : found.minimal_failing) {
         result.violations.push_back({each.report.violation});
         schedule& one = result.minimal.emplace_back(describe(each.decisions));
@@ -372,14 +372,14 @@ int exit_code_for(const search_result& result) {
 }
 
 trial_frame frame_of(const subject& target, const plan_options& options) {
-    const settings config = value_or_throw(settings_of(target.of, target.base.application));
+    const settings config = value_or_throw(settings_of(target.app, target.base.application));
     const auto commands =
         std::count_if(target.base.steps.begin(), target.base.steps.end(),
                       [](const step& each) { return std::holds_alternative<command>(each); });
     const std::string workload =
-        target.of.script ? "the commands of its script"
-                         : counted(static_cast<std::uint64_t>(commands), "command") +
-                               (target.replaces_workload ? " in place of the usual" : "");
+        target.app.script ? "the commands of its script"
+                          : counted(static_cast<std::uint64_t>(commands), "command") +
+                                (target.replaces_workload ? " in place of the usual" : "");
     return {config.number("nodes"), workload, !config.is("overlay", "none"), options.membership};
 }
 
@@ -412,14 +412,14 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
     const std::string part = args.part ? "part " + *args.part + " of the search; " : "";
     const std::uint64_t overlapping = result.found.overlapping_max;
     frame.searched =
-        part + target.of.name + ", " + format_scope(trials) + ", " +
+        part + target.app.name + ", " + format_scope(trials) + ", " +
         (overlapping == 0 ? "no overlapping commands"
                           : "up to " + grouped(overlapping) + " started during another");
     frame.faults = bound_lines(bounds);
     if (!together.empty()) frame.faults.push_back(together);
     if (args.space == "static") frame.faults.push_back("only at sites of the undisturbed run");
     frame.not_tried = not_tried(plan, result.found);
-    frame.settle_max = target.of.bounds.settle_max;
+    frame.settle_max = target.app.bounds.settle_max;
     frame.bound = part + in_words(bounds) + (together.empty() ? "" : ", " + together) + "; " +
                   format_scope(trials);
     const bool one_kind = kinds_of(plan) == std::vector{fault_kind::omission};
@@ -434,7 +434,7 @@ certificate_frame frame_of(const exhaust_arguments& args, const subject& target,
 
 int exhaust(const session& invocation, const exhaust_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
-    fault_plan plan = exhaustive_plan_of(args.plan, target.of);
+    fault_plan plan = exhaustive_plan_of(args.plan, target.app);
     plan.skips_commuting = args.commuting;
     plan.skips_unobservable = !args.all_faults && args.space != "static";
     if (args.space == "static") {
@@ -446,7 +446,7 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
             if (plan.reverses(each)) plan.sized(each, plan.size_of(each));
     }
     check(args, plan);
-    findings store(target.of, isolation_of(args.workers),
+    findings store(target.app, isolation_of(args.workers),
                    {args.corpus, !args.no_save, args.save_most, args.space, {}});
     const interruptions signal_guard;
     search_result result = search(args, target, plan, store);

@@ -66,7 +66,7 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
         (void)store.add(failing, report);
     };
     return explore_isolated(
-        {target.of, target.base.application, plan, options, !args.no_shrink, args.progress},
+        {target.app, target.base.application, plan, options, !args.no_shrink, args.progress},
         isolation_of(args.workers));
 }
 
@@ -106,7 +106,7 @@ struct explore_report {
     bounds_report bounds;
     std::vector<std::string> counterexamples;
     std::optional<cli::nondeterminism> nondeterminism;
-    std::string application = target.of.name;
+    std::string application = target.app.name;
     std::uint64_t seed = *args.seed;
     std::uint64_t trials = result.outcome.trials;
     std::uint64_t executions = result.outcome.executions;
@@ -119,8 +119,8 @@ struct explore_report {
     partita::verdict verdict = verdict_of(result, args);
     flattened<finding_report> finding{
         report_on<finding_report>(result.smallest, result.outcome.found)};
-    coverage_report tested = coverage_of(target.of, bounds.plan, result.outcome);
-    std::vector<occurrence_report> sometimes = occurrences_of(target.of, result.outcome.occurred);
+    coverage_report tested = coverage_of(target.app, bounds.plan, result.outcome);
+    std::vector<occurrence_report> sometimes = occurrences_of(target.app, result.outcome.occurred);
     double seconds = result.seconds;
     double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
 };
@@ -129,11 +129,11 @@ PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, d
                         sometimes, counterexamples, seconds, trials_per_second, nondeterminism)
 
 trial_frame frame_of(const subject& target, const explore_arguments& args) {
-    const settings config = value_or_throw(settings_of(target.of, target.base.application));
-    const std::uint64_t most = args.commands != 0 ? args.commands : target.of.commands_most;
+    const settings config = value_or_throw(settings_of(target.app, target.base.application));
+    const std::uint64_t most = args.commands != 0 ? args.commands : target.app.commands_most;
     return {config.number("nodes"),
             target.has_schedule ? "the given schedule"
-            : target.of.script  ? "the commands of its script"
+            : target.app.script ? "the commands of its script"
                                 : "up to " + counted(most, "command"),
             !config.is("overlay", "none"), args.plan.membership};
 }
@@ -157,7 +157,7 @@ std::string format_result(const explore_report& report) {
         text += "found with " + counted(fault_count(*finding->generated), "fault") +
                 ", shrunk to " + grouped(fault_count(finding->schedule)) + " in " +
                 counted(finding->shrink_trials, "trial") + ":\n" + indented(finding->schedule);
-        const application& app = report.target.of;
+        const application& app = report.target.app;
         const isolation_options isolation = isolation_of(report.args.workers);
         if (!app.told.empty())
             text += format_history(app, run_isolated(app, finding->schedule, isolation));
@@ -194,17 +194,17 @@ int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
     const fault_plan plan =
-        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.of, args.plan),
-                     target.of, target.base.application, args.plan);
+        with_overlay(with_custom(plan_of(args.plan, usual_fault_kinds()), target.app, args.plan),
+                     target.app, target.base.application, args.plan);
     if (args.commands != 0 && (args.trial.file || !args.trial.lines.empty()))
         throw failure("--commands: with --schedule or --with, the workload is fixed");
     const isolation_options isolation = isolation_of(args.workers);
-    findings store(target.of, isolation,
+    findings store(target.app, isolation,
                    {args.corpus, !args.no_save, 1, "random", std::to_string(*args.seed)});
     if (!args.json) print(target.note + "seed: " + std::to_string(*args.seed) + "\n");
     const interruptions signal_guard;
     const exploration result = search(target, plan, args, store);
-    const auto leak = leak_in(target.of, result, isolation);
+    const auto leak = leak_in(target.app, result, isolation);
     if (leak) {
         if (!store.all().empty()) store.withdraw();
     } else if (result.smallest) {

@@ -51,7 +51,6 @@ std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
         entry.name = short_id(store, each.id);
         entry.input.schedule = each.schedule;
         entry.input.name = entry.name;
-        entry.input.in_corpus = true;
         entry.input.finding = std::move(each);
         all.push_back(std::move(entry));
     }

@@ -69,7 +69,7 @@ std::optional<outcome> run_without_trace(const subject& target,
         [&] {
             refusal_detector refusals;
             // Sites are needed to explain unmet deviations.
-            const outcome result = run(target.of, target.base,
+            const outcome result = run(target.app, target.base,
                                        {.detail = trace_detail::notes,
                                         .record_sites = !target.base.deviations.empty(),
                                         .listener = &refusals});
@@ -84,15 +84,15 @@ std::optional<outcome> run_without_trace(const subject& target,
 }
 
 outcome trial_of(const subject& target, const run_arguments& args) {
-    if (args.here.wanted()) return run_here(target.of, target.base, args.here);
+    if (args.here.wanted()) return run_here(target.app, target.base, args.here);
     const isolation_options isolation = isolation_of(args.workers);
     std::optional<outcome> brief;
-    const bool prints_notes = !target.of.told.empty();  // notes need the trace
+    const bool prints_notes = !target.app.told.empty();  // notes need the trace
     if (!target.story && !args.trace && !args.all && !prints_notes)
         brief = run_without_trace(target, isolation);
-    outcome result = brief ? std::move(*brief) : run_isolated(target.of, target.base, isolation);
-    process_runner trials(target.of, {}, isolation);
-    value_or_throw(check_message_types(target.of, target.base, result, trials));
+    outcome result = brief ? std::move(*brief) : run_isolated(target.app, target.base, isolation);
+    process_runner trials(target.app, {}, isolation);
+    value_or_throw(check_message_types(target.app, target.base, result, trials));
     return result;
 }
 
@@ -116,7 +116,7 @@ int run_command(const session& invocation, const run_arguments& args) {
         throw failure(result.violation->explanation);
     std::optional<nondeterminism> leak;
     if ((compares && !args.here.wanted()) || args.twice || args.rewrite)
-        leak = find_nondeterminism(target.of, target.base, result, isolation_of(args.workers));
+        leak = find_nondeterminism(target.app, target.base, result, isolation_of(args.workers));
     if (args.rewrite) {
         if (!target.story || !is_unaltered(args.trial))
             throw failure("--rewrite: expected a scenario file, and no options");
@@ -136,9 +136,9 @@ int run_command(const session& invocation, const run_arguments& args) {
         table_options table = table_for_output(args.no_color);
         table.all = args.all;
         end_at(args.here, table);
-        events = table_of(target.of, target.base, result, table);
+        events = table_of(target.app, target.base, result, table);
     }
-    print(compares ? events : format_trial(target.of, result, target.base, events));
+    print(compares ? events : format_trial(target.app, result, target.base, events));
     if (compares) (void)print_scenario(*target.story, result);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds) {

@@ -35,7 +35,7 @@ subject find_subject(const session& invocation, const trace_arguments& args) {
 
 int show_trace(const session& invocation, const trace_arguments& args) {
     const subject target = find_subject(invocation, args);
-    const outcome result = run_isolated(target.of, target.base, isolation_of(args.workers));
+    const outcome result = run_isolated(target.app, target.base, isolation_of(args.workers));
     if (args.json) {
         print_json(result.trace);
     } else if (args.lines) {
@@ -44,7 +44,7 @@ int show_trace(const session& invocation, const trace_arguments& args) {
     } else {
         table_options options = table_for_output(args.no_color);
         options.all = args.all;
-        print(table_of(target.of, target.base, result, options));
+        print(table_of(target.app, target.base, result, options));
     }
     return exit_code_of(result.verdict);
 }

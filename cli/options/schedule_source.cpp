@@ -86,7 +86,6 @@ stored_schedule find_schedule(const std::string& id_or_file, const std::string& 
     found.finding = value_or_throw(store.find(id_or_file));
     found.schedule = found.finding->schedule;
     found.name = id_or_file;
-    found.in_corpus = true;
     return found;
 }
 

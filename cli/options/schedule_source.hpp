@@ -18,8 +18,7 @@ struct stored_schedule {
     std::optional<counterexample> finding;  ///< set for a counterexample; has the same schedule
     std::optional<scenario> story;          ///< set for hand-written text
     std::string name;                       ///< the path or id prefix that the user gave
-    bool in_corpus = false;
-    std::string text{};  ///< of the file
+    std::string text{};                     ///< of the file
 };
 
 /// Throws failure with file, line and column.

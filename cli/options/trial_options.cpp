@@ -159,22 +159,23 @@ subject subject_of(const session& invocation, const trial_options& options) {
                                  : *value_or_throw(find_application(invocation, options.target));
     subject target{app, undisturbed(app), words_for(options, file)};
     if (read) {
-        check_file(target.of, *read);
-        target.base = effective_schedule(target.of, *read);
-        target.note = note_on_steps(target.of, *read);
+        check_file(target.app, *read);
+        target.base = effective_schedule(target.app, *read);
+        target.note = note_on_steps(target.app, *read);
         target.story = std::move(read->story);
         if (target.story) target.story->note_formats = app.told;
     }
     for (const setting& each : settings_in(options))
-        apply(target.of, each, target.base.application);
-    if (!read) target.base.steps = undisturbed(target.of, target.base.application.parameters).steps;
+        apply(target.app, each, target.base.application);
+    if (!read)
+        target.base.steps = undisturbed(target.app, target.base.application.parameters).steps;
     target.replaces_workload = add_lines(options, target.base, target.story);
-    normalise(target.of, target.base.application);
-    value_or_throw(check_schedule(target.of, target.base));
-    value_or_throw(options.lines.empty() ? check_nodes(target.of, target.base)
-                                         : check_input(target.of, target.base));
+    normalise(target.app, target.base.application);
+    value_or_throw(check_schedule(target.app, target.base));
+    value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
+                                         : check_input(target.app, target.base));
     target.has_schedule = read || !options.lines.empty();
-    if (options.property) target.of = value_or_throw(focused(target.of, *options.property));
+    if (options.property) target.app = value_or_throw(focused(target.app, *options.property));
     return target;
 }
 

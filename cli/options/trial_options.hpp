@@ -34,7 +34,7 @@ void declare(declaration&, trial_options&);
 
 /// The application and base schedule that the options select.
 struct subject {
-    application of;
+    application app;
     schedule base;
     /// Arguments of `run` that select the same trial.
     std::vector<std::string> words;

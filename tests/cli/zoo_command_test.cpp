@@ -15,8 +15,11 @@ TEST(zoo_command, lists_every_bug_with_where_it_comes_from) {
     const workplace here;
     const auto run = here.call({"zoo", "--list"});
     EXPECT_EQ(run.code, 0) << run;
+    const auto json = here.call({"zoo", "--list", "--json"}).json();
+    std::size_t index = 0;
     for (const bug_family& family : zoo()) {
         for (const planted_bug& bug : family.bugs) {
+            EXPECT_EQ(std::string(json.at(index++)["schedule"]), bug.schedule);
             EXPECT_TRUE(contains(unwrapped(run.out), bug.about)) << bug.name;
             EXPECT_TRUE(contains(unwrapped(run.out), bug.provenance)) << bug.name;
         }

@@ -224,13 +224,13 @@ int draw(session invocation, const overlay_arguments& args) {
     // Only the workload limits an application's node count, and it does not run here.
     for (application& each : invocation.applications) each.nodes_most = nodes_most;
     const subject target = subject_of(invocation, args.trial);
-    const settings config = value_or_throw(settings_of(target.of, target.base.application));
+    const settings config = value_or_throw(settings_of(target.app, target.base.application));
     const bool is_usual = !target.base.application.parameters.contains("overlay");
     const std::string name =
         is_usual && config.is("overlay", "none") ? "hyparview" : config.value("overlay");
     // Roles are assigned per node below.
     const auto chosen =
-        parse_overlay(name == "client-server" ? name + ":client" : name, target.of.overlays);
+        parse_overlay(name == "client-server" ? name + ":client" : name, target.app.overlays);
     if (!chosen) throw failure("--set overlay=" + name + ": " + chosen.error());
     if (row_of(*chosen).takes_all)
         throw failure("--set overlay=" + name + ": expected an overlay that can be joined");
@@ -252,7 +252,7 @@ int draw(session invocation, const overlay_arguments& args) {
                          .silence = silence,
                          .start =
                              [&](node& local) {
-                                 if (target.of.start) target.of.start(local, config);
+                                 if (target.app.start) target.app.start(local, config);
                              }});
     // If there is a server, nodes join through it.
     observation observed(
@@ -262,7 +262,7 @@ int draw(session invocation, const overlay_arguments& args) {
     const std::vector<snapshot> all = observed.take();
     if (const auto& end = study.nodes().end())
         throw failure("the run ended early, at " + end->node.name() + ": " + end->text);
-    overlay_report report{config, target.of.name, name};
+    overlay_report report{config, target.app.name, name};
     report.healthy = observed.healthy();
     report.drawn = drawn_of(all[report.healthy], study.random());
     for (const snapshot& each : all)

@@ -151,6 +151,20 @@ int hunt_all(const zoo_arguments& args) {
     return all_done ? exit_code::holds : exit_code::inconclusive;
 }
 
+struct catalogue_entry : planted_bug {
+    std::string application;
+};
+PARTITA_PARTIAL_MESSAGE(catalogue_entry, application, id, name, about, provenance, schedule)
+
+int list_as_json(const zoo_arguments& args) {
+    std::vector<catalogue_entry> entries;
+    for (const hunt& each : hunts_of(args.names)) {
+        if (each.bug != nullptr) entries.push_back({*each.bug, each.line});
+    }
+    print_json(entries);
+    return exit_code::holds;
+}
+
 int list_bugs(const zoo_arguments& args) {
     for (const hunt& each : hunts_of(args.names)) {
         if (each.bug == nullptr) continue;
@@ -199,6 +213,7 @@ void add_zoo(declaration& parser, session& invocation) {
     command.toggle("--show", "Print the smallest known schedules", args->show);
     command.toggle("--json", "Print JSON", args->json);
     command.runs(invocation, args, [](const zoo_arguments& it) {
+        if (it.json && (it.list || it.show)) return list_as_json(it);
         if (it.list) return list_bugs(it);
         if (it.show) return show(it);
         return it.overlays ? hunt_under_overlays(it) : hunt_all(it);

@@ -332,16 +332,16 @@ std::vector<parameter> common_parameters(const application& application) {
     if (application.overlay_usual == "none") overlays.insert(overlays.begin(), "none");
     for (const overlay_row& each : application.overlays) overlays.emplace_back(each.name);
     return {{"nodes", std::to_string(application.nodes_usual), "how many nodes, n1 to nN", {}},
-            {"seed", "0", "of all randomness in the world", {}},
+            {"seed", "0", "seed for all simulated randomness", {}},
             {"latency",
              "1ms",
              "per link: 1ms, uniform:1ms..5ms, exponential:1ms+4ms, pareto:1ms*1.5..10s",
              {}},
-            {"bandwidth", "unlimited", "of each connection: 100MB/s or the like", {}},
-            {"window", "unlimited", "bytes under way unacknowledged, of each connection: 64KB", {}},
-            {"queue", "unlimited", "bytes that may wait for each connection: 256MB", {}},
+            {"bandwidth", "unlimited", "per connection, such as 100MB/s", {}},
+            {"window", "unlimited", "unacknowledged bytes per connection, such as 64KB", {}},
+            {"queue", "unlimited", "queued bytes per connection, such as 256MB", {}},
             {"overlay", application.overlay_usual,
-             "who connects to whom: none (all, from the start), or one that the nodes join, maybe "
+             "none (all nodes start connected), or an overlay that the nodes join, optionally "
              "with options: hyparview:active=4",
              std::move(overlays)}};
 }

@@ -319,7 +319,9 @@ std::string rewritten(const scenario& scenario, const outcome& trial) {
     if (trial.verdict == verdict::holds || has_verdict(scenario)) return text;
     if (!text.ends_with("\n\n")) text += "\n";
     text.append(verdict_word).append("\n");
-    put(directive_printer::verdict_lines(trial));
+    auto ending = directive_printer::verdict_lines(trial);
+    for (std::string& line : ending) line = printable(line);
+    put(ending);
     return text;
 }
 

@@ -306,8 +306,9 @@ class read_checker {
     [[nodiscard]] std::string observation_text(const transaction_read& read,
                                                const transaction_append& append,
                                                quoter& quote) const {
-        return quote(read.transaction) + " observed the append of " + view_.text_of(append) +
-               " by " + quote(append.transaction);
+        const std::string reader = quote(read.transaction);  // first: quote() has state
+        return reader + " observed the append of " + view_.text_of(append) + " by " +
+               quote(append.transaction);
     }
 
     /// Checks that each read of a transaction reflects its earlier reads and appends.
