@@ -152,6 +152,7 @@ std::string format_result(const explore_report& report) {
     const auto& finding = report.finding.group;
     std::string text =
         format_verdict(report.verdict, finding ? finding->violation.value_or_null : std::nullopt);
+    if (report.verdict == verdict::holds) text = "verdict: holds in the trials that ran\n";
     if (report.interrupted) text += "interrupted: the results are partial\n";
     if (finding) {
         text += "found with " + counted(fault_count(*finding->generated), "fault") +

@@ -51,12 +51,11 @@ std::string line_of(const corpus& store, const counterexample& each) {
     const std::size_t begin = parameters.find("app ") + 4;
     const std::string application = parameters.substr(begin, parameters.find('\n', begin) - begin);
     const provenance& origin = each.provenance;
-    return wrapped(short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
-                       application + "  (" + counted(fault_count(each.schedule), "fault") + ", " +
-                       origin.strategy + (origin.found_at.empty() ? "" : ", ") + origin.found_at +
-                       ")",
-                   6) +
-           hanging("", each.violation.property + ": " + each.violation.kind, 6);
+    // Not wrapped, so that grep and wc see one line per entry.
+    return short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
+           application + "  " + each.violation.property + ": " + each.violation.kind + "  (" +
+           counted(fault_count(each.schedule), "fault") + ", " + origin.strategy +
+           (origin.found_at.empty() ? "" : ", ") + origin.found_at + ")\n";
 }
 
 void check(const corpus_filter& filter) {

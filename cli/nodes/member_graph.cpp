@@ -141,7 +141,7 @@ void find_one_sided(const connection_graph& graph, finding_list& problems) {
         for (const node_id each : others) open[{sees ? way::is_seen : way::sees, each}].erase(node);
         problems.push_back({"one-sided", node.name(),
                             node.name() + (sees ? " sees " : " is seen by ") + some_of(others) +
-                                (sees ? ", but not the reverse" : ", but not the reverse")});
+                                ", but not the reverse"});
     }
 }
 

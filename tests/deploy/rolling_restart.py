@@ -75,7 +75,7 @@ try:
         time.sleep(0.5)
     wrong = subprocess.run([partita, "ask", first.address, "leave", grown[0].name],
                            capture_output=True, text=True, check=False)
-    assert wrong.returncode == 2 and "ask that node" in wrong.stderr, wrong
+    assert wrong.returncode == 2 and "send it to that node" in wrong.stderr, wrong
     for node in grown:
         change_ring(node, "leave", node.name)
         time.sleep(0.5)

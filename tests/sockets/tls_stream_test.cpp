@@ -409,7 +409,7 @@ TEST_F(net_tls, a_write_that_leaves_out_what_it_began_fails) {
     ASSERT_EQ(result.status, io_status::would_block_write);
     result = write_text(*pair.dialler, "something else");
     EXPECT_EQ(result.status, io_status::failed);
-    EXPECT_THAT(result.failure, HasSubstr("left out"));
+    EXPECT_THAT(result.failure, HasSubstr("retried write is shorter"));
 }
 
 TEST_F(net_tls, a_goodbye_is_told_from_a_cut) {

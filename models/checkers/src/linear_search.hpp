@@ -51,7 +51,7 @@ struct search_operation {
     std::uint32_t before = none;
     std::uint32_t after = none;
     std::uint32_t needs = none;        ///< the watch of `before`
-    std::uint32_t produced_begin = 0;  ///< in search_problem::makes
+    std::uint32_t produced_begin = 0;  ///< in search_problem::produced
     std::uint32_t produced_end = 0;
     std::uint64_t mark = 0;  ///< for hashes of sets of operations
 };

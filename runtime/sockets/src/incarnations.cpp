@@ -116,8 +116,7 @@ std::optional<refusal> incarnation_table::admit(const node_identity& peer, std::
     }
     if (peer.life < state.life) {
         return refusal{refusal_code::outlived,
-                       "a later incarnation of node " + peer.node + " is known than this",
-                       state.life};
+                       "a later incarnation of node " + peer.node + " is known", state.life};
     }
     if (peer.life > latest) {
         return refusal{refusal_code::malformed, "no incarnation of node " + peer.node +

@@ -28,7 +28,7 @@ void hyparview::regained(const peer_address& peer) {
 }
 
 void hyparview::leave() {
-    for (const peer_address& each : std::vector(view())) close_link(each);
+    for (const peer_address& each : std::vector(view())) part_with(each);
     spares_.clear();
 }
 
@@ -43,7 +43,7 @@ std::vector<peer_address> hyparview::known() const {
 void hyparview::add(const peer_address& peer) {
     if (peer.id == self().id) return;
     if (!connects_to(peer)) {
-        if (!has_room_for(peer) && !view().empty()) close_link(least_wanted(peer));
+        if (!has_room_for(peer) && !view().empty()) part_with(least_wanted(peer));
         connect(peer);
         links_.push_back({peer.id, ++number_, 0});
         std::erase_if(spares_, [&](const spare& each) { return each.peer == peer; });
@@ -59,7 +59,7 @@ void hyparview::greet(const peer_address& peer, std::uint64_t number) {
     say(peer, hyparview_words::neighbour{self(), number});
 }
 
-void hyparview::close_link(const peer_address& peer) {
+void hyparview::part_with(const peer_address& peer) {
     const peer_address former = peer;  // copy: `peer` may point into the view
     const auto it = std::find_if(links_.begin(), links_.end(),
                                  [&](const link& each) { return each.peer == former.id; });

@@ -83,13 +83,13 @@ void hyparview::on(node_id, const hyparview_words::exchange& message) {
             next.agreed = connects_to(message.one) && !connects_to(message.other) &&
                           message.one.id != bridge_;
             if (next.agreed) {
-                close_link(message.one);
+                part_with(message.one);
                 expected_.push_back(message.other.id);
             }
             return say(message.other, next);
         case step::from_old:
             if (message.agreed) {
-                if (connects_to(message.fresh)) close_link(message.fresh);
+                if (connects_to(message.fresh)) part_with(message.fresh);
                 add(message.old);
             }
             return say(message.fresh, next);
@@ -98,7 +98,7 @@ void hyparview::on(node_id, const hyparview_words::exchange& message) {
             return say(message.one, next);
         case step::from_fresh:
             if (!message.agreed) return void(std::erase(expected_, message.fresh.id));
-            if (connects_to(message.old)) close_link(message.old);
+            if (connects_to(message.old)) part_with(message.old);
             return add(message.fresh);
     }
     next.at = step::from_other;

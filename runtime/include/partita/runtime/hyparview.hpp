@@ -147,7 +147,7 @@ class hyparview : public strategy_of<hyparview, hyparview_words::join,
     void add(const peer_address&);
     /// Sends `neighbour` with the link's number.
     virtual void greet(const peer_address&, std::uint64_t number);
-    void close_link(const peer_address&);
+    void part_with(const peer_address&);
     /// Removes a peer from the active view without notifying it.
     void drop(const peer_address&);
     void remember(const peer_address&, std::uint64_t ended = 0);
