@@ -152,11 +152,13 @@ TEST(program, explore_with_a_seed_finds_the_same_and_shrinks_it) {
 
 TEST(program, results_fit_in_80_columns) {
     const workplace here;
-    for (const char* command : {"explore skeen-3pc --seed 1", "exhaust lampson-2pc", "corpus list",
-                                "list", "list kv", "faults", "check --list"}) {
+    for (const char* command : {"explore skeen-3pc --seed 1", "exhaust lampson-2pc", "list",
+                                "list kv", "faults", "check --list"}) {
         std::istringstream lines(here.call(words(command)).out);
         for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
     }
+    // The exception: one line per counterexample, for scripts.
+    EXPECT_EQ(std::ranges::count(here.call(words("corpus list")).out, '\n'), 4);
 }
 
 TEST(program, explore_finds_the_same_with_any_number_of_jobs) {
