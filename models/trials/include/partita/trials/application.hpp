@@ -275,6 +275,16 @@ struct application {
     std::string overlay_usual = "none";
     trial_bounds bounds;
     std::shared_ptr<const worklist_notes> annotations;  ///< null: none, and no worklist search
+    /// Additional nodes for clients and services, in simulation only. `start` is called for them
+    /// too. No fault affects them or their messages, and `nodes` does not count them.
+    std::function<std::vector<node_id>(const settings&)> outside_nodes;
+    /// Runs after the steps and the script of every trial, for final reads. Unlike a script, it
+    /// does not replace random workloads.
+    std::function<void(live_trial&, const settings&)> epilogue;
+    /// Checks parameters whose valid values are not a fixed list. An error is bad input.
+    std::function<result<void>(const settings&)> check_settings;
+    /// What the simulation of this application does not control; printed with verdicts.
+    std::string uncontrolled;
 
     application();
     application(const application&);
