@@ -96,6 +96,7 @@ void warn_of_unsupported_faults(const schedule& input) {
 int cluster_command(const session& invocation, cluster_arguments args) {
     args.trial.set.insert(args.trial.set.end(), args.parameters.begin(), args.parameters.end());
     const subject target = subject_of(invocation, args.trial);
+    if (target.app.outside_nodes) throw failure(target.app.name + " runs only in simulation");
     if (target.app.script) {
         throw failure(target.app.name +
                       " has a script, which may read the trace during the trial; real nodes report "

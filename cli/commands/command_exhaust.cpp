@@ -19,6 +19,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/report/uncontrolled.hpp>
 #include <cli/searches/findings.hpp>
 #include <cli/searches/resumable_runner.hpp>
 #include <cli/searches/search_report.hpp>
@@ -336,6 +337,7 @@ struct exhaust_report : search_result {
     const certificate_frame& frame;
     bounds_report bounds;
     std::vector<std::string> counterexamples;
+    std::optional<std::string> not_controlled;
     std::string application = args.trial.target;
     std::string space = args.space;
     flattened<certificate_report> counts{report_on<certificate_report>(&found, frame)};
@@ -348,7 +350,7 @@ struct exhaust_report : search_result {
 };
 PARTITA_PARTIAL_MESSAGE(exhaust_report, application, space, counts, bounds, part, worklist,
                         minimal_failing, violations, sometimes, counterexamples, interrupted, jobs,
-                        seconds, trials_per_second, nondeterminism)
+                        seconds, trials_per_second, nondeterminism, not_controlled)
 
 std::string text_of(const search_result& result, const certificate_frame& frame,
                     const findings& store) {
@@ -456,10 +458,11 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
     const trial_frame scope = frame_of(target, args.plan);
     const certificate_frame frame = frame_of(args, target, result, plan, scope);
     if (args.json) {
-        print_json(exhaust_report{result, args, frame, {scope, plan}, store.stored_ids()});
+        print_json(exhaust_report{
+            result, args, frame, {scope, plan}, store.stored_ids(), uncontrolled_in(target.app)});
     } else {
         print(target.note);
-        if (!result.leak) print(text_of(result, frame, store));
+        if (!result.leak) print(text_of(result, frame, store) + format_uncontrolled(target.app));
         print(result.leak
                   ? in_words(*result.leak) +
                         "replay: " + run_document(invocation, result.leak->schedule, "--twice")

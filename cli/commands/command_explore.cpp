@@ -11,6 +11,7 @@
 #include <cli/report/occurrences.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/report/uncontrolled.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
 #include <partita/text/number.hpp>
@@ -123,10 +124,12 @@ struct explore_report {
     std::vector<occurrence_report> sometimes = occurrences_of(target.app, result.outcome.occurred);
     double seconds = result.seconds;
     double trials_per_second = static_cast<double>(trials) / std::max(seconds, 1e-6);
+    std::optional<std::string> not_controlled = uncontrolled_in(target.app);
 };
 PARTITA_PARTIAL_MESSAGE(explore_report, application, seed, trials, executions, digest, inconclusive,
                         first_inconclusive, interrupted, failing, verdict, finding, bounds, tested,
-                        sometimes, counterexamples, seconds, trials_per_second, nondeterminism)
+                        sometimes, counterexamples, seconds, trials_per_second, nondeterminism,
+                        not_controlled)
 
 trial_frame frame_of(const subject& target, const explore_arguments& args) {
     const settings config = value_or_throw(settings_of(target.app, target.base.application));
@@ -181,7 +184,8 @@ std::string format_search(const explore_report& report) {
     return fields("searched",
                   {counts, scope, format_varied_parameters(report.target.base.application)}) +
            fields("faults", bound_lines(report.bounds.plan, " at once")) +
-           format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials);
+           format_coverage(report.tested) + format_occurrences(report.sometimes, report.trials) +
+           format_uncontrolled(report.target.app);
 }
 
 std::string closing_line(const session& invocation, const findings& store,

@@ -12,6 +12,7 @@
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/report/uncontrolled.hpp>
 #include <partita/text/number.hpp>
 #include "commands.hpp"
 #include "trial_here.hpp"
@@ -50,11 +51,13 @@ struct replay_report : replay_fields {
     std::optional<bool> same_trace = only_if(stored.has_value(), stored_trace_hash == trace_hash);
     const partita::schedule& schedule = answer.replay.outcome.replayed;
     std::optional<cli::nondeterminism> nondeterminism = answer.leak;
+    std::optional<std::string> not_controlled =
+        answer.replay.app ? uncontrolled_in(*answer.replay.app) : std::nullopt;
     const partita::trace* trace = with_trace && answer.trial ? &answer.trial->trace : nullptr;
 };
 PARTITA_PARTIAL_MESSAGE(replay_report, id, application, replay, edits, verdict, violation,
                         trace_hash, stored_trace_hash, same_trace, neighbours, trials, schedule,
-                        nondeterminism, trace)
+                        nondeterminism, not_controlled, trace)
 
 std::string text_of(const replay_report& report, const replay_arguments& args) {
     const traced_replay& answer = report.answer;

@@ -11,6 +11,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/scenario_text.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/report/uncontrolled.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -35,11 +36,13 @@ struct run_arguments {
 struct run_report : outcome_fields {
     std::optional<bool> as_expected;
     std::optional<cli::nondeterminism> nondeterminism;
+    std::optional<std::string> not_controlled;
     std::uint64_t events = result.counters.events;
     duration virtual_time_ns = result.counters.virtual_time;
 };
 PARTITA_PARTIAL_MESSAGE(run_report, application, verdict, violation, trace_hash, history, events,
-                        virtual_time_ns, not_met, schedule, as_expected, nondeterminism, trace)
+                        virtual_time_ns, not_met, schedule, as_expected, nondeterminism,
+                        not_controlled, trace)
 
 /// The outcome of a trial without its trace.
 struct untraced_outcome {
@@ -127,7 +130,8 @@ int run_command(const session& invocation, const run_arguments& args) {
     const auto as_expected = only_if(compares, code == exit_code::holds);
     if (leak) code = exit_code::nondeterministic;
     if (args.json) {
-        print_json(run_report{{target.base, result, args.trace}, as_expected, leak});
+        print_json(run_report{
+            {target.base, result, args.trace}, as_expected, leak, uncontrolled_in(target.app)});
         return code;
     }
     print(target.note);

@@ -76,6 +76,9 @@ result<void> check_nodes(const application& application, const schedule& input) 
     const auto config = settings_of(application, input.application);
     if (!config) return fail_in(schedule_part::app_line, 0, config.error());
     std::vector<std::string> names;
+    if (application.outside_nodes) {  // `crash n1 after c1 -> n1 write #1`
+        for (const node_id node : application.outside_nodes(*config)) names.push_back(node.name());
+    }
     for (const node_id node : nodes_of(*config)) names.push_back(node.name());
     for (std::size_t index = 0; index < input.deviations.size(); ++index) {
         const deviation& each = input.deviations[index];
@@ -128,6 +131,7 @@ std::optional<argument_error> first_bad_argument(application probe, const schedu
     std::optional<argument_error> first;
     probe.start = nullptr;
     probe.script = nullptr;
+    probe.epilogue = nullptr;
     probe.properties.clear();
     probe.occurrences.clear();
     probe.overlay_usual = "none";

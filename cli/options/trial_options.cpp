@@ -165,12 +165,14 @@ subject subject_of(const session& invocation, const trial_options& options) {
         target.story = std::move(read->story);
         if (target.story) target.story->note_formats = app.told;
     }
+    application unchecked = app;  // check_settings needs all parameters together
+    unchecked.check_settings = nullptr;
     for (const setting& each : settings_in(options))
-        apply(target.app, each, target.base.application);
+        apply(unchecked, each, target.base.application);
     if (!read)
         target.base.steps = undisturbed(target.app, target.base.application.parameters).steps;
     target.replaces_workload = add_lines(options, target.base, target.story);
-    normalise(target.app, target.base.application);
+    normalise(unchecked, target.base.application);
     value_or_throw(check_schedule(target.app, target.base));
     value_or_throw(options.lines.empty() ? check_nodes(target.app, target.base)
                                          : check_input(target.app, target.base));

@@ -11,6 +11,7 @@
 #include <partita/trials/account.hpp>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/uncontrolled.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -148,7 +149,8 @@ std::string format_trial(const application& app, const outcome& result, const sc
     return format_verdict(result.verdict, result.violation) + details +
            format_refusals(result.trace) + format_history(app, result) +
            format_unmet(result, input) + std::to_string(result.counters.events) + " events in " +
-           format_ms(result.counters.virtual_time) + " of " + footer + "\n";
+           format_ms(result.counters.virtual_time) + " of " + footer + "\n" +
+           format_uncontrolled(app);
 }
 
 std::string indented(const schedule& input) {
@@ -174,7 +176,16 @@ std::string table_of(const application& application, const schedule& input, cons
     const auto config = settings_of(application, input.application);
     if (result.violation) options.explanation = result.violation->explanation;
     if (!options.all) options.last = std::min(options.last, decisive_event(result));
-    return to_table(result.trace, config ? nodes_of(*config) : std::vector<node_id>{}, options);
+    std::vector<node_id> nodes = config ? nodes_of(*config) : std::vector<node_id>{};
+    if (config && application.outside_nodes) {
+        for (const node_id id : application.outside_nodes(*config)) {
+            const auto is_active = [&](const traced_event& it) {
+                return it.node == id && (options.all || it.kind != event_kind::spawn);
+            };
+            if (std::ranges::any_of(result.trace.events(), is_active)) nodes.push_back(id);
+        }
+    }
+    return to_table(result.trace, nodes, options);
 }
 
 int exit_code_of(verdict value) {

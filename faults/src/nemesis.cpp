@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include <partita/faults/cluster_boundary.hpp>
 #include <partita/faults/fault.hpp>
 #include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/context.hpp>
@@ -10,6 +11,8 @@
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/schedules/codec.hpp>
+
+#include "event_label.hpp"
 
 namespace partita {
 namespace {
@@ -82,18 +85,35 @@ bool nemesis::may_affect_nodes() const {
 
 void nemesis::attach(node& target) {
     const node_id here = target.id();
-    target.hooks().install("nemesis", [this, here](direction way, const envelope& message) {
+    const auto hook = [this, here](direction way, const envelope& message) {
         if (!awaited_.empty() && std::erase(awaited_, std::pair(here, message_site(message))) != 0)
             (void)outside_.find(here)->release(message_site(message).value);
         const bool matters = sites_.nodes || !active_.empty() || nodes_.any_stalled() ||
                              (way == direction::send ? sites_.messages : sites_.arrivals);
         return matters ? answer(here, way, message) : disposition{};
-    });
+    };
+    auto* const boundary = dynamic_cast<cluster_boundary*>(outside_.control);
+    if (boundary == nullptr) {
+        target.hooks().install("nemesis", hook);
+    } else {
+        target.hooks().install("nemesis", [=, this](direction way, const envelope& message) {
+            if (!boundary->is_crossed_by(message)) return hook(way, message);
+            if (way == direction::receive) {  // still an event of this node
+                if (outside_.arrivals != nullptr)
+                    outside_.arrivals->happened(label_of(message), {});
+                happened(label_of(message));
+            }
+            const duration stall_time = nodes_.stalled_for(here);
+            return stall_time > duration{0} ? disposition::hold(stall_time, "paused")
+                                            : disposition{};
+        });
+    }
     for (const read_fault& each : active_) {
         if (each.arguments.node == here) fit(each, target, true);
     }
     if (!sites_.nodes && !sites_.arrivals) return;
-    static_cast<running_node&>(target).set_gate(*this);
+    event_gate& gate = *this;
+    static_cast<running_node&>(target).set_gate(boundary ? boundary->around(gate) : gate);
     if (outside_.wake && target.incarnation() > 1)
         happened(numbered({.kind = event_kind::restart, .node = here}));
 }

@@ -382,11 +382,18 @@ result<settings> settings_of(const application& application,
             return tl::unexpected(status.error());
         values[name] = value;
     }
-    return settings(std::move(values));
+    settings config(std::move(values));
+    if (application.check_settings) {
+        if (auto status = application.check_settings(config); !status)
+            return tl::unexpected(status.error());
+    }
+    return config;
 }
 
 result<settings> deployed_settings_of(const application& application,
                                       const std::map<std::string, std::string>& parameters) {
+    if (application.outside_nodes)
+        return fail(error_code::bad_input, application.name + " runs only in simulation");
     const std::vector<parameter> common = common_parameters(application);
     for (const parameter& each : common) {
         if (each.name == "nodes" || !parameters.contains(each.name)) continue;

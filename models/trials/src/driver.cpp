@@ -118,6 +118,8 @@ void driver::run() {
         if (!run_steps()) return;
         script_adapter live(*this);
         if (schedule_.application->script) schedule_.application->script(live);
+        if (schedule_.application->epilogue)
+            schedule_.application->epilogue(live, schedule_.settings);
         if (!finish_background(true)) return;
         venue_.settle();
         if (!ended()) (void)check(schedule_.application->properties, false);

@@ -60,26 +60,31 @@ world_options options_of(const prepared_schedule& schedule, const run_options& c
     return options;
 }
 
-world_options with_nemesis(world_options options, nemesis& faults) {
+world_options with_nemesis(world_options options, nemesis& faults,
+                           const cluster_boundary& boundary) {
     if (!options.fate) {  // a replay has the sites of real nodes
-        options.timer_due = [&faults](node_id id, const envelope& timer) {
-            faults.at_timer(id, timer);
+        options.timer_due = [&](node_id id, const envelope& timer) {
+            if (!boundary.is_outside(id)) faults.at_timer(id, timer);
         };
-        options.peer_changed = [&faults](node_id id, node_id peer) { faults.at_peer(id, peer); };
+        options.peer_changed = [&](node_id id, node_id peer) {
+            if (!boundary.is_outside(id)) faults.at_peer(id, peer);
+        };
         options.event_done = [&faults] { faults.after_event(); };
         options.take_released = [&faults](node_id id) { return faults.waits().take_next(id); };
     }
     // In a replay, the recording supplies the events that happened at quiescence.
     if (!options.replace_ports) options.when_idle = [&faults] { return faults.when_quiet(); };
     options.passes = [&faults](node_id from, node_id to) { return !faults.is_cut(from, to); };
-    options.disk = [&faults](node_id id, disk_operation& request) { faults.at_disk(id, request); };
+    options.disk = [&](node_id id, disk_operation& request) {
+        if (!boundary.is_outside(id)) faults.at_disk(id, request);
+    };
     return options;
 }
 
-result<void> apply_custom(const application& application, world& simulation,
+result<void> apply_custom(const prepared_schedule& schedule, world& simulation,
                           const read_fault& fault) {
-    const custom_fault& definition = *application.find_custom_fault(fault.name);
-    for (const node_id id : definition.on_node ? fault.nodes() : simulation.control().nodes()) {
+    const custom_fault& definition = *schedule.application->find_custom_fault(fault.name);
+    for (const node_id id : definition.on_node ? fault.nodes() : schedule.nodes) {
         node* const host = simulation.find(id);
         if (host == nullptr) continue;
         if (auto status = definition.strike(*host, fault.arguments.words, fault.ends); !status)
@@ -145,11 +150,14 @@ trial_run::trial_run(const prepared_schedule& schedule, std::span<const decision
       repetition_(meter_   ? static_cast<observer*>(meter_.get())
                   : races_ ? races_
                            : config.listener),
+      boundary_(schedule.application->outside_nodes
+                    ? schedule.application->outside_nodes(schedule.settings)
+                    : std::vector<node_id>{}),
       world_(with_nemesis(
                  options_of(schedule, config,
                             needs_repetition(schedule, query) ? &repetition_ : repetition_.next(),
                             timers_),
-                 nemesis_),
+                 nemesis_, boundary_),
              space),
       chooser_(concatenated(schedule.decisions, decisions), schedule.decisions.size()),
       nemesis_(environment(query, config.recorded), schedule.application->rewrites,
@@ -193,7 +201,7 @@ nemesis_environment trial_run::environment(const trial_query& query,
     hooks.after_others =
         recorded == nullptr && (query.contents != wanted::tally || schedule_.after_others);
     hooks.arrivals = races_;
-    hooks.control = &world_.control();
+    hooks.control = &boundary_.around(world_.control());
     hooks.events = &world_.events();
     hooks.now = [this] { return world_.now(); };
     hooks.after = [this](duration delay, std::function<void()> action) {
@@ -203,7 +211,7 @@ nemesis_environment trial_run::environment(const trial_query& query,
     hooks.find = [this](node_id id) -> node* { return world_.find(id); };
     hooks.links_changed = [this] { world_.links_changed(); };
     hooks.custom = [this](const read_fault& fault) {
-        return apply_custom(*schedule_.application, world_, fault);
+        return apply_custom(schedule_, world_, fault);
     };
     return hooks;
 }
@@ -211,9 +219,11 @@ nemesis_environment trial_run::environment(const trial_query& query,
 outcome trial_run::run() {
     driver_.guard([this] {
         const application& application = *schedule_.application;
-        world_.start(schedule_.nodes, [&](node& host) {
+        std::vector<node_id> all = boundary_.outside();
+        if (!all.empty()) all.insert(all.begin(), schedule_.nodes.begin(), schedule_.nodes.end());
+        world_.start(all.empty() ? schedule_.nodes : all, [&](node& host) {
             count_progress();
-            nemesis_.attach(host);
+            if (!boundary_.is_outside(host.id())) nemesis_.attach(host);
             if (!application.overlays.empty()) know_overlays(host, application.overlays);
             if (application.start) application.start(host, schedule_.settings);
         });

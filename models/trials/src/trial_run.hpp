@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 
+#include <partita/faults/cluster_boundary.hpp>
 #include <partita/sim/world.hpp>
 #include <partita/trials/run.hpp>
 
@@ -80,6 +81,7 @@ class trial_run final : private venue {
     race_log* races_;                               // null: no orders are searched
     repetition repetition_;
     recorded_timers_by_node timers_;  // with a recording; the nodes of world_ refer to them
+    cluster_boundary boundary_;
     partita::world world_;
     scripted_chooser chooser_;
     partita::nemesis nemesis_;
