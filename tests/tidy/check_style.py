@@ -31,6 +31,7 @@ USES = {
     "schedules": set(),
     "runtime": set(),
     "runtime/discovery": {"runtime"},
+    "runtime/processes": {"runtime"},
     "runtime/sockets": {"runtime"},
     "runtime/sqlite": {"runtime"},
     "sim": {"runtime", "schedules"},
@@ -39,7 +40,7 @@ USES = {
     "models/checkers": {"schedules"},
     "models/trials": WORLD | {"checkers"},
     "models/asking": TRIALS,
-    "models/applications": TRIALS | {"sqlite"},
+    "models/applications": TRIALS | {"sqlite", "processes"},
     "cli/workers": TRIALS,
     "cli/report": TRIALS | {"corpus", "workers"},
     "cli/options": TRIALS | {"corpus", "workers", "report"},
@@ -69,7 +70,8 @@ def library_of(path):
 
 
 # Where clocks, threads and the environment may be.
-OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/")
+OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
+           "runtime/processes/src/guest_process.cpp")
 
 # Where a third party may be included: prefixes of paths.
 THIRD_PARTIES = {

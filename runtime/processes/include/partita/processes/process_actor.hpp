@@ -31,9 +31,13 @@ struct program {
 /// Returns an error if the executable is missing or this machine cannot simulate it.
 [[nodiscard]] result<void> check_program(const program&);
 
+/// Makes a path of the user valid in the twin that checks determinism, which runs in `/`.
+[[nodiscard]] std::string original_path(const std::string& path);
+
 /// For application::uncontrolled.
 inline constexpr std::string_view uncontrolled_in_programs =
-    "files that programs read from this machine, the processor model, loops without system calls";
+    "files that programs read from this machine, the instructions cpuid and rdrand, loops "
+    "without system calls";
 
 /// A note: the program used something that is simulated only in part.
 struct program_limit {
