@@ -5,13 +5,13 @@
 
 #include <CLI/CLI.hpp>
 
-#include <cli/campaign/shell_words.hpp>
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/shell_words.hpp>
 
 namespace partita::cli {
 namespace {

@@ -2,8 +2,15 @@
 
 #include <unistd.h>
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <sstream>
 
 #include <partita/schedules/codec.hpp>
+#include <partita/text/encoding.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/text/shell_words.hpp>
 
 #include <cli/options/files.hpp>
 #include <cli/options/schedule_source.hpp>
@@ -94,6 +101,31 @@ bool names_file(const session& invocation, const trial_options& options) {
            is_file(options.target);
 }
 
+/// If the target is a cluster file of the application `processes`, returns its parameters.
+std::map<std::string, std::string> cluster_parameters(const session& invocation,
+                                                      const std::string& target) {
+    constexpr std::uintmax_t bytes_max = 1 << 20;
+    std::error_code ignored;
+    if (find_application(invocation, target) ||
+        std::filesystem::file_size(target, ignored) > bytes_max)
+        return {};
+    std::ifstream file(target, std::ios::binary);
+    const auto content = decode_text({std::istreambuf_iterator<char>(file), {}});
+    std::istringstream lines(content ? lower_case(content->text) : "");
+    std::vector<std::string> first;
+    for (std::string line; first.empty() && std::getline(lines, line);) {
+        std::istringstream words(line.substr(0, line.find('#')));
+        first.assign(std::istream_iterator<std::string>(words), {});
+    }
+    if (shell_line(first) != "app processes") return {};
+    const auto nodes = std::ranges::count_if(
+        value_or_throw(shell_words(lines.str(), target)), [](const word_line& it) {
+            return it.words.front() == "node" || it.words.front() == "node:";
+        });
+    return {{"cluster", target},
+            {"nodes", std::to_string(std::clamp<std::int64_t>(nodes, 1, 254))}};
+}
+
 std::vector<std::string> words_for(const trial_options& options,
                                    const std::optional<std::string>& file) {
     std::vector<std::string> words{options.target};
@@ -142,21 +174,21 @@ void declare(declaration& parser, trial_options& options) {
 
 subject subject_of(const session& invocation, const trial_options& options) {
     std::optional<std::string> file = options.file;
-    if (names_file(invocation, options)) file = options.target;
+    const auto cluster = cluster_parameters(invocation, options.target);
+    const std::string name = cluster.empty() ? options.target : "processes";
+    if (cluster.empty() && names_file(invocation, options)) file = options.target;
     std::optional<stored_schedule> read;
     if (file) read = read_schedule(*file);
     if (!find_application(invocation, options.target) && !is_file(options.target) &&
         options.target.find_first_of("/.") != std::string::npos)
         throw failure(options.target + ": no such file");
-    if (!options.files && !find_application(invocation, options.target) &&
-        is_file(options.target)) {
+    if (!options.files && !find_application(invocation, name) && is_file(options.target)) {
         throw failure(options.target + " is a file, not an application; use APP --schedule " +
                       options.target);
     }
     const bool from_file_only = file && *file == options.target;
-    const application& app = from_file_only
-                                 ? application_of(invocation, *read)
-                                 : *value_or_throw(find_application(invocation, options.target));
+    const application& app = from_file_only ? application_of(invocation, *read)
+                                            : *value_or_throw(find_application(invocation, name));
     subject target{app, undisturbed(app), words_for(options, file)};
     if (read) {
         check_file(target.app, *read);
@@ -167,6 +199,10 @@ subject subject_of(const session& invocation, const trial_options& options) {
     }
     application unchecked = app;  // check_settings needs all parameters together
     unchecked.check_settings = nullptr;
+    for (const auto& [key, value] : cluster) target.base.application.parameters[key] = value;
+    if (app.name == "processes" && app.check_settings &&
+        !target.base.application.parameters.contains("cluster"))
+        throw failure("expected a cluster file in place of 'processes'");
     for (const setting& each : settings_in(options))
         apply(unchecked, each, target.base.application);
     if (!read)

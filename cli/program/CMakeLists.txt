@@ -4,7 +4,7 @@ add_executable(partita::program ALIAS partita_program)
 set_target_properties(
     partita_program PROPERTIES OUTPUT_NAME partita EXPORT_NAME program
                                RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
-target_link_libraries(partita_program PRIVATE partita::cli)
+target_link_libraries(partita_program PRIVATE partita::cli partita::process_cluster)
 if(TARGET partita::libraft)
     target_link_libraries(partita_program PRIVATE partita::libraft)
 endif()

@@ -1,3 +1,4 @@
+#include <partita/applications/processes.hpp>
 #include <partita/cli/program.hpp>
 
 #if __has_include(<partita/applications/libraft.hpp>)
@@ -9,5 +10,6 @@ int main(int argc, char** argv) {
 #if __has_include(<partita/applications/libraft.hpp>)
     applications.push_back(partita::libraft::replicated_list());
 #endif
+    applications.push_back(partita::process_cluster());
     return partita::run_program(argc, argv, applications);
 }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <thread>
@@ -62,14 +63,19 @@ twin_answer answer_to(const application& application, const twin_question& quest
 }
 
 [[noreturn]] void become_twin(const pipe_end& theirs) {
+    std::error_code ignored;
+    const std::string directory = std::filesystem::current_path(ignored);
     if (::dup2(theirs.descriptor(), twin_descriptor) < 0 || ::chdir("/") != 0) ::_exit(1);
     // Keep the variables of the loader and sanitizers.
     std::vector<std::string> variables{"HOME=/nonexistent", "LC_ALL=POSIX", "TZ=Pacific/Kiritimati",
-                                       "PARTITA_TWIN=1"};
+                                       "PARTITA_TWIN=1", "PARTITA_ORIGINAL_DIRECTORY=" + directory};
     for (char** each = environ; *each != nullptr; ++each) {
         const std::string_view entry(*each);
         if (entry.starts_with("LD_") || entry.find("SAN_OPTIONS=") != std::string_view::npos)
             variables.emplace_back(entry);
+        // Nodes that are processes must find the same programs.
+        if (entry.starts_with("PATH=") || entry.starts_with("HOME="))
+            variables.push_back("PARTITA_ORIGINAL_" + std::string(entry));
     }
     std::vector<char*> environment;
     for (std::string& each : variables) environment.push_back(each.data());
@@ -121,8 +127,12 @@ void wait_beyond(std::time_t second) {
 }
 
 /// Finds where the traces diverge. `first` is from this process, `second` from the twin.
-divergence place_of(const application& application, const sampled_trial& trial, twin_process& other,
+divergence place_of(const application& application, sampled_trial trial, twin_process& other,
                     std::uint64_t other_hash, const isolation_options& options) {
+    // Nodes that are processes can trace their system calls, which differ before any message does.
+    if (!application.uncontrolled.empty() &&
+        std::ranges::count(application.parameters, "calls", &parameter::name) != 0)
+        trial.schedule.application.parameters["calls"] = "on";
     const outcome local = run_isolated(application, trial.schedule, options);
     const auto events = local.trace.events();
     wait_beyond(std::time(nullptr));  // the clock may be the cause

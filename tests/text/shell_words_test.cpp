@@ -7,10 +7,10 @@
 #include <gtest/gtest.h>
 
 #include <any_draws.hpp>
-#include <cli/campaign/shell_words.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/shell_words.hpp>
 
-namespace partita::cli {
+namespace partita {
 namespace {
 
 using test::any_below;
@@ -87,4 +87,4 @@ TEST(shell_words, of_any_bytes_are_words_or_one_line_of_error) {
 }
 
 }  // namespace
-}  // namespace partita::cli
+}  // namespace partita

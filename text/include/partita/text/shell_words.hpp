@@ -7,7 +7,7 @@
 
 #include <partita/text/result.hpp>
 
-namespace partita::cli {
+namespace partita {
 
 /// The words of a line and its line number.
 struct word_line {
@@ -24,4 +24,4 @@ struct word_line {
 [[nodiscard]] result<std::vector<word_line>> shell_words(std::string_view text,
                                                          std::string_view source);
 
-}  // namespace partita::cli
+}  // namespace partita

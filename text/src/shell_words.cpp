@@ -1,8 +1,8 @@
-#include <cli/campaign/shell_words.hpp>
+#include <partita/text/shell_words.hpp>
 
 #include <optional>
 
-namespace partita::cli {
+namespace partita {
 namespace {
 
 class word_reader {
@@ -111,4 +111,4 @@ result<std::vector<word_line>> shell_words(std::string_view text, std::string_vi
     return word_reader(text, source).read();
 }
 
-}  // namespace partita::cli
+}  // namespace partita

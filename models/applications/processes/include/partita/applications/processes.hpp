@@ -1,0 +1,10 @@
+#pragma once
+
+#include <partita/trials/application.hpp>
+
+namespace partita {
+
+/// The application `processes`: the servers and clients of a cluster file; see docs/processes.md.
+[[nodiscard]] application process_cluster();
+
+}  // namespace partita

@@ -1,0 +1,213 @@
+#include <partita/applications/processes.hpp>
+
+#include <algorithm>
+
+#include <partita/checkers/history_codec.hpp>
+#include <partita/partita.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/account.hpp>
+#include <partita/trials/clients.hpp>
+#include <partita/trials/live_trial.hpp>
+
+#include "cluster_file.hpp"
+
+namespace partita {
+namespace detail {
+namespace {
+
+struct program_start {
+    std::string name;
+};
+struct program_output {
+    std::string line;
+};
+struct history_line {
+    std::string line;
+};
+struct program_exit {
+    bool is_failure = false;
+    std::string description;
+};
+struct start_final {};
+PARTITA_MESSAGE(program_start, name)
+PARTITA_MESSAGE(program_output, line)
+PARTITA_MESSAGE(history_line, line)
+PARTITA_MESSAGE(program_exit, is_failure, description)
+PARTITA_MESSAGE(start_final)
+
+constexpr std::string_view actor_name = "process";
+
+class cluster_actor final : public process_actor {
+   public:
+    cluster_actor(const cluster_process& process, bool logs)
+        : process_actor(process.program),
+          name_(process.host.name),
+          role_(process.role),
+          logs_(logs) {}
+
+    void on_start(context& self) override {
+        if (role_ == process_role::server) self.note(program_start{name_});
+        if (role_ != process_role::final_client) process_actor::on_start(self);
+    }
+    handling on_envelope(context& self, const envelope& message) override {
+        if (*message.type != message_type_of<start_final>)
+            return process_actor::on_envelope(self, message);
+        if (std::exchange(role_, process_role::client) == process_role::final_client)
+            on_start(self);
+        return handling::handled;
+    }
+
+   private:
+    void on_line(context& self, output_stream stream, std::string_view line) override {
+        if (role_ == process_role::client && stream == output_stream::standard_output) {
+            self.note(history_line{std::string(line)});
+        } else if (logs_) {
+            self.note(program_output{std::string(line)});
+        }
+    }
+    void on_exit(context& self, int status, const std::string& description) override {
+        self.note(
+            program_exit{status != 0 || role_ == process_role::server, name_ + " " + description});
+    }
+
+    std::string name_;
+    process_role role_;
+    bool logs_;
+};
+
+cluster_file cluster_of(const settings& parameters) {
+    return read_cluster_file(parameters.value("cluster")).value_or(cluster_file{});
+}
+
+result<void> check_cluster(const settings& parameters) {
+    const std::string& path = parameters.value("cluster");
+    if (path == "none") return {};
+    const auto cluster = read_cluster_file(path);
+    if (!cluster) return tl::unexpected(cluster.error());
+    const std::size_t count = cluster->nodes_with(process_role::server).size();
+    if (count == parameters.number("nodes")) return {};
+    return fail(error_code::bad_input, path + " has " + std::to_string(count) + " nodes, not " +
+                                           parameters.value("nodes"));
+}
+
+void start_process(node& here, const settings& parameters) {
+    const cluster_file cluster = cluster_of(parameters);
+    if (cluster.processes.empty()) throw bound_reached{"no cluster file"};
+    for (cluster_process process : cluster.processes) {
+        if (process.host.node != here.id()) continue;
+        for (const cluster_process& each : cluster.processes)
+            process.program.hosts.push_back(each.host);
+        process.program.traces_calls = parameters.is("calls", "on");
+        here.spawn_behaviour(actor_name,
+                             std::make_unique<cluster_actor>(process, parameters.is("logs", "on")));
+    }
+}
+
+std::vector<node_id> client_nodes(const settings& parameters) {
+    std::vector<node_id> nodes;
+    for (const cluster_process& each : cluster_of(parameters).processes) {
+        if (each.role != process_role::server) nodes.push_back(each.host.node);
+    }
+    return nodes;
+}
+
+response start_final_clients(fiber_context& self, const command&, const settings& parameters) {
+    for (const node_id each : cluster_of(parameters).nodes_with(process_role::final_client))
+        self.send(actor_id::named(each, actor_name), start_final{});
+    return response::ok();
+}
+
+/// Returns false if a program failed first.
+bool wait_for_exits(live_trial& trial, std::size_t count) {
+    constexpr int seconds_max = 600;
+    for (int second = 0; second < seconds_max; ++second) {
+        const auto exits = trial.trace().notes<program_exit>();
+        if (std::ranges::any_of(exits, [](const auto& it) { return it.value.is_failure; }))
+            return false;
+        if (exits.size() >= count) return true;
+        trial.take("wait 1s");
+    }
+    throw bound_reached{"a client did not exit within 10 minutes"};
+}
+
+void finish_clients(live_trial& trial, const settings& parameters) {
+    const cluster_file cluster = cluster_of(parameters);
+    const std::size_t clients = cluster.nodes_with(process_role::client).size();
+    const std::size_t final_clients = cluster.nodes_with(process_role::final_client).size();
+    if (trial.is_disturbed()) trial.take("fault resolve_all");
+    if (!wait_for_exits(trial, clients) || final_clients == 0) return;
+    // A deviation may have begun a fault in the meantime. Each can crash a node only once.
+    do {
+        if (trial.is_disturbed()) trial.take("fault resolve_all");
+    } while (trial.take("final").kind != response_kind::ok);
+    wait_for_exits(trial, clients + final_clients);
+}
+
+std::optional<finding> check_exits(const evidence& facts) {
+    for (const auto& each : facts.trace.notes<program_exit>()) {
+        if (!each.value.is_failure) continue;
+        const bool is_server = std::ranges::count(facts.nodes, each.node) != 0;
+        return finding{is_server ? "server exited" : "client failed", each.value.description};
+    }
+    return std::nullopt;
+}
+
+std::optional<finding> check_history(const evidence& facts) {
+    const history_checker* const checker = cluster_of(facts.settings).checker;
+    if (checker == nullptr) return std::nullopt;
+    std::string text;
+    for (const auto& each : facts.trace.notes<history_line>()) text += each.value.line + "\n";
+    const auto operations =
+        parse_history(text, "output of the clients", {.form = form_of(text), .line_order = true});
+    if (operations &&
+        std::ranges::count(*operations, response_kind::ok, &client_operation::outcome) == 0)
+        throw bound_reached{"no operation of a client succeeded"};
+    return finding_of(operations.and_then([&](const auto& it) { return checker->check(it, {}); }));
+}
+
+response sleep_for(fiber_context& self, const command& request) {
+    self.sleep(std::chrono::seconds(request.number(0, 0, 3600)));
+    return response::ok();
+}
+
+}  // namespace
+}  // namespace detail
+
+application process_cluster() {
+    using namespace detail;
+    application cluster =
+        define_application("processes")
+            .about("unchanged programs that use TCP, described by a cluster file")
+            .nodes({.least = 1, .most = 254, .usual = 3})
+            .options({{"cluster", "none", "the cluster file"},
+                      {"logs", "off", "show what the programs print", {"off", "on"}},
+                      {"calls", "off", "trace every system call", {"off", "on"}}})
+            .on_start(start_process)
+            .command({.usage = "sleep SECONDS",
+                      .about = "lets the clients work",
+                      .run = sleep_for,
+                      .arguments = one_integer(1, 8),
+                      .on_node = false})
+            .command({.usage = "final",
+                      .about = "starts the final clients; every trial ends with it",
+                      .run = start_final_clients,
+                      .on_node = false})
+            .workload({"sleep 5"})
+            .commands_most(3)
+            .clients_most(1)
+            .bounds({.command_max = std::chrono::hours(24),
+                     .settle_max = std::chrono::milliseconds(10)})
+            .always("exits", "no server exits, and clients exit with code 0", check_exits)
+            .always("history", "what the clients print passes the file's check", check_history)
+            .tells<program_start>([](const program_start& it) { return "starts " + it.name; })
+            .tells<program_output>(
+                [](const program_output& it) { return "prints " + escaped(it.line); })
+            .tells<program_limit>([](const program_limit& it) { return it.text; });
+    cluster.outside_nodes = client_nodes;
+    cluster.epilogue = finish_clients;
+    cluster.check_settings = check_cluster;
+    cluster.uncontrolled = uncontrolled_in_programs;
+    return cluster;
+}
+
+}  // namespace partita
