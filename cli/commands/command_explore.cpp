@@ -29,6 +29,7 @@ struct explore_arguments {
     std::optional<std::uint64_t> seed;
     std::uint64_t trials = 10'000;
     std::uint64_t commands = 0;
+    std::optional<std::chrono::nanoseconds> budget;
     bool no_shrink = false;
     bool no_save = false;
     bool all_occur = false;
@@ -43,6 +44,8 @@ void declare_all(declaration& parser, explore_arguments& args) {
     parser.number({"--seed", "S", "Seed that makes the search repeatable (random; printed)"}, {},
                   args.seed);
     parser.number({"--trials", "N", "At most N trials (10000)"}, {1, UINT64_MAX}, args.trials);
+    parser.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
+                    std::chrono::milliseconds(1), std::chrono::hours(24 * 365), args.budget);
     parser.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
                   args.commands);
     parser.toggle("--no-shrink", "Do not shrink further than RapidCheck does", args.no_shrink);
@@ -66,9 +69,14 @@ exploration search(const subject& target, const fault_plan& plan, const explore_
     options.found = [&](const schedule& failing, const trial_report& report) {
         (void)store.add(failing, report);
     };
-    return explore_isolated(
-        {target.app, target.base.application, plan, options, !args.no_shrink, args.progress},
-        isolation_of(args.workers));
+    return explore_isolated({.app = target.app,
+                             .reference = target.base.application,
+                             .plan = plan,
+                             .options = options,
+                             .shrinks = !args.no_shrink,
+                             .progress = args.progress,
+                             .budget = args.budget},
+                            isolation_of(args.workers));
 }
 
 /// The verdict of the whole search.

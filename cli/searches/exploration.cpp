@@ -11,6 +11,7 @@
 #include <cli/report/certificate_text.hpp>
 #include <cli/report/occurrences.hpp>
 #include <cli/report/progress_bar.hpp>
+#include <cli/searches/timed_runner.hpp>
 #include <partita/workers/interruptions.hpp>
 
 namespace partita::cli {
@@ -20,7 +21,16 @@ exploration explore_isolated(const exploration_request& request,
     process_runner trials(request.app, {}, isolation);
     progress_bar bar(request.progress);
     exploration result;
-    result.outcome = explore(request.app, request.reference, request.plan, request.options, trials,
+    timed_runner timed(trials, isolation.jobs, request.budget.value_or(duration::max()));
+    explore_options options = request.options;
+    options.found = [&](const schedule& failing, const trial_report& report) {
+        timed.stop();
+        if (request.options.found) request.options.found(failing, report);
+    };
+    // Only the trials of programs are slow enough to be worth ending a batch early.
+    const bool is_timed = request.budget || request.app.outside_nodes;
+    result.outcome = explore(request.app, request.reference, request.plan, options,
+                             is_timed ? static_cast<runner&>(timed) : trials,
                              [&](const progress& status) { bar.show(status); });
     result.seconds = bar.seconds();
     if (request.compares && !result.outcome.interrupted) trials.compare_with_twin();

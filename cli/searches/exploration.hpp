@@ -30,6 +30,8 @@ struct exploration_request {
     bool shrinks = true;
     std::string progress = progress_line_form;
     bool compares = true;  ///< check a sample in a twin (twin.hpp); takes up to a second
+    /// Real time after which no more trials begin; shrinking is not limited.
+    std::optional<std::chrono::nanoseconds> budget{};
 };
 
 /// Searches and shrinks in worker processes, with a progress bar. Returns a partial result if
