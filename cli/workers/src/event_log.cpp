@@ -13,6 +13,8 @@
 #include <string>
 #include <system_error>
 
+#include <partita/runtime/text_message.hpp>
+
 namespace partita::cli {
 namespace {
 
@@ -28,6 +30,7 @@ std::string_view interned_name(std::string_view name) {
 
 /// Interns a type that the worker received but no actor of this program sends or accepts.
 const message_type* interned_type(std::uint64_t hash, std::string_view name) {
+    if (hash == 0) return text_message_type(std::string(name));
     static std::map<std::uint64_t, message_type> types;
     const auto print = [](std::span<const std::byte> bytes) {
         return std::to_string(bytes.size()) + " bytes of an unknown type";
@@ -43,7 +46,7 @@ struct message_record {
     actor_id destination;
     /// A pointer to a constant of the image that parent and worker share, at the same address.
     std::uint64_t type = 0;
-    std::string foreign_type;  ///< name of any other type; `type` is then its hash
+    std::string foreign_type;  ///< of any other type; `type` is then its hash, or 0 for text
     std::string channel;
     std::uint64_t ordinal = 0;
     std::uint64_t correlation = 0;
@@ -66,10 +69,14 @@ PARTITA_MESSAGE(event_record, number, kind, at, node, actor, cause, message, tex
 
 message_record record_of(const envelope& message) {
     const auto bytes = message.payload.bytes();
-    const bool is_own = message.type == nullptr || find_message_type(message.type->hash) != nullptr;
+    const bool is_text = is_text_message(message.type);
+    const bool is_own =
+        message.type == nullptr || (!is_text && find_message_type(message.type->hash) != nullptr);
     return {message.source,
             message.destination,
-            is_own ? reinterpret_cast<std::uintptr_t>(message.type) : message.type->hash,
+            is_own    ? reinterpret_cast<std::uintptr_t>(message.type)
+            : is_text ? 0
+                      : message.type->hash,
             is_own ? std::string() : std::string(message.type->name),
             std::string(message.channel.name),
             message.ordinal,
