@@ -2,3 +2,4 @@
 partita_add_library(applications PRECOMPILED trials PUBLIC partita::trials partita::checkers
                     PRIVATE partita::sqlite SQLite::SQLite3)
 add_subdirectory(libraft)
+add_subdirectory(maelstrom)

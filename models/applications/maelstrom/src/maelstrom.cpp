@@ -1,0 +1,210 @@
+// What the applications of all workloads share: parameters, nodes, final reads and properties.
+
+#include <partita/applications/maelstrom.hpp>
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+
+#include <partita/runtime/node.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/trials/account.hpp>
+#include <partita/trials/live_trial.hpp>
+
+#include "actors.hpp"
+#include "workloads.hpp"
+
+namespace partita::maelstrom {
+namespace {
+
+using namespace std::chrono_literals;
+
+std::vector<std::string> words_of_list(const std::string& list) {
+    std::vector<std::string> all;
+    std::istringstream parts(list.empty() ? list : list + ",");
+    for (std::string each; std::getline(parts, each, ',');)
+        all.push_back(unescaped(each).value_or(each));
+    return all;
+}
+
+std::vector<program> programs_of(const settings& config) {
+    std::vector<program> programs;
+    for (const std::string& file : words_of_list(config.value("bin"))) {
+        program& each = programs.emplace_back();
+        each.command = words_of_list(config.value("args"));
+        each.command.insert(each.command.begin(), file);
+        each.traces_calls = config.is("calls", "on");
+    }
+    return programs;
+}
+
+std::optional<double> availability_of(const settings& config) {
+    return config.is("availability", "total")
+               ? 1.0
+               : parse_number<double>(config.value("availability"), 0, 1);
+}
+
+result<void> check_parameters(const settings& config) {
+    const auto invalid = [&](const std::string& name, const char* expected) {
+        return fail(error_code::bad_input,
+                    name + "=" + config.value(name) + ": expected " + expected);
+    };
+    if (config.is("bin", "")) return invalid("bin", "a program, such as --set bin=./node.py");
+    if (!config.is("overlay", "none")) return invalid("overlay", "none");
+    if (!availability_of(config)) return invalid("availability", "total, or a number from 0 to 1");
+    for (const char* name : {"pace", "recovery"}) {
+        const auto time = parse_duration(config.value(name));
+        if (!time || *time > 10min) return invalid(name, "a duration of at most 600s");
+    }
+    for (const program& each : programs_of(config)) {
+        if (auto status = check_program(each); !status) return status;
+    }
+    return {};
+}
+
+std::unique_ptr<behaviour> actor_of(const node& host, const settings& config, bool has_topology) {
+    const std::vector<node_id> nodes = nodes_of(config);
+    const auto index =
+        static_cast<std::size_t>(std::ranges::find(nodes, host.id()) - nodes.begin());
+    if (index == nodes.size()) return make_service(host.id(), nodes);
+    const std::vector<program> programs = programs_of(config);
+    return make_node({.program = programs[index % programs.size()],
+                      .nodes = nodes,
+                      .index = index,
+                      .incarnation = host.incarnation(),
+                      .first_id = config.number("first-id"),
+                      .topology = has_topology ? config.value("topology") : "",
+                      .logs_stderr = config.is("stderr", "on")});
+}
+
+bool has_succeeded(const operation& request) { return request.response.kind == response_kind::ok; }
+
+void restart_crashed_nodes(live_trial& trial) {
+    std::set<node_id> crashed;
+    for (const traced_event& each : trial.trace().events()) {
+        if (each.kind == event_kind::crash) crashed.insert(each.node);
+        if (each.kind == event_kind::restart) crashed.erase(each.node);
+    }
+    for (const node_id each : crashed) trial.take("fault restart " + each.name());
+}
+
+void run_final_reads(const workload& definition, live_trial& trial, const settings& config) {
+    const duration recovery = *parse_duration(config.value("recovery"));
+    const std::vector<std::string> reads = definition.final_reads(trial.history());
+    restart_crashed_nodes(trial);
+    trial.take("wait " + partita::to_text(recovery));
+    for (const node_id each : nodes_of(config)) {
+        const auto read_is_behind = [&] {
+            for (const std::string& line : reads) trial.take(each.name() + " " + line);
+            return definition.is_behind && definition.is_behind(trial.history(), each);
+        };
+        if (!read_is_behind()) continue;
+        // A deviation may have affected the recovery itself.
+        restart_crashed_nodes(trial);
+        trial.take("wait " + partita::to_text(2 * recovery));
+        if (read_is_behind() && has_succeeded(trial.history().back())) return;
+    }
+}
+
+/// A program that refuses all requests would satisfy every checker.
+void expect_success(live_trial& trial) {
+    const history& commands = trial.history();
+    if (trial.is_disturbed() || commands.empty() || std::ranges::any_of(commands, has_succeeded) ||
+        !trial.trace().notes<protocol_error>().empty())
+        return;
+    throw assertion_failed("no request succeeded",
+                           trial.trace().notes<initialised>().empty()
+                               ? "no node acknowledged init (and topology); a reply needs "
+                                 "in_reply_to, a newline and a flush of standard output"
+                               : "there was no fault, but '" + to_text(commands.back().command) +
+                                     "' ended with " + to_text(commands.back().response));
+}
+
+std::optional<finding> check_protocol(const evidence& facts) {
+    const auto errors = facts.trace.notes<protocol_error>();
+    if (errors.empty()) return std::nullopt;
+    return finding{errors[0].value.kind, errors[0].node.name() + " " + errors[0].value.text};
+}
+
+std::optional<finding> check_availability(const evidence& facts) {
+    const auto successes = std::ranges::count_if(facts.history, has_succeeded);
+    const std::size_t total = facts.history.size();
+    if (static_cast<double>(successes) >=
+        *availability_of(facts.settings) * static_cast<double>(total))
+        return std::nullopt;
+    return finding{"unavailable",
+                   std::to_string(successes) + " of " + counted(total, "request") + " succeeded"};
+}
+
+application application_of(const workload& definition) {
+    constexpr std::size_t logged_bytes_max = 1'000;
+    application app =
+        define_application(std::string(name_prefix) + definition.name)
+            .about("your program, which " + definition.about)
+            .nodes({.least = 1, .most = 100, .usual = 3})
+            .options({{"bin", "", "the programs, separated by commas; nodes take them in turn"},
+                      {"args", "", "their arguments, separated by commas"},
+                      {"first-id", "1", "0: programs know n1 as n0, n2 as n1, ...", {"0", "1"}},
+                      {"pace", "0s", "how long a client waits before each command"},
+                      {"recovery", "10s", "the time between the last fault and the final reads"},
+                      {"availability", "0", "the fraction of requests that must succeed, or total"},
+                      {"stderr", "off", "record standard error in the trace", {"off", "on"}},
+                      {"calls", "off", "record system calls in the trace", {"off", "on"}}})
+            .options(definition.parameters)
+            .on_start([has_topology = definition.name == "broadcast"](node& host,
+                                                                      const settings& config) {
+                host.spawn_behaviour(actor_name, actor_of(host, config, has_topology));
+            })
+            .model(written_values{})
+            .commands(definition.commands)
+            .workload(definition.steps)
+            .commands_most(16)
+            .clients_most(3)
+            .always("protocol", "programs keep running and print only valid messages",
+                    check_protocol)
+            .always({definition.safety})
+            .always("availability", "enough requests succeed", check_availability)
+            .tells<logged>([](const logged& it) {
+                return "stderr: " + without_controls(it.line, logged_bytes_max);
+            })
+            .tells<program_limit>([](const program_limit& it) { return it.text; })
+            // Programs with timers are never quiescent; `recovery` is their time to settle.
+            .bounds({.events_max = 200'000, .command_max = 20min, .settle_max = 1s});
+    app.outside_nodes = [](const settings&) {
+        std::vector<node_id> nodes(service_nodes.begin(), service_nodes.end());
+        nodes.push_back(client_relay);
+        return nodes;
+    };
+    app.epilogue = [definition](live_trial& trial, const settings& config) {
+        trial.settle();
+        if (definition.final_reads && trial.trace().notes<protocol_error>().empty())
+            run_final_reads(definition, trial, config);
+        expect_success(trial);
+    };
+    app.check_settings = check_parameters;
+    app.uncontrolled = uncontrolled_in_programs;
+    return app;
+}
+
+}  // namespace
+
+std::vector<application> applications() {
+    std::vector<application> all;
+    for (const workload& each : workloads()) all.push_back(application_of(each));
+    return all;
+}
+
+std::string word_list(const std::vector<std::string>& words) {
+    const auto encoded = [](const std::string& word) {
+        std::string text;
+        for (const char each : word)
+            text += each == ',' || each == '\\' ? hex_escape(each) : std::string(1, each);
+        return text;
+    };
+    return joined_names(words, encoded, ",");
+}
+
+}  // namespace partita::maelstrom

@@ -1,0 +1,290 @@
+#include "workloads.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include <partita/runtime/node.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::maelstrom {
+namespace {
+
+using words = std::vector<std::string>;
+
+/// Requires: that checker exists.
+result<check_outcome> check_as(std::string_view model, std::string_view consistency,
+                               const client_history& operations) {
+    return std::ranges::find_if(history_checkers(),
+                                [&](const history_checker& it) {
+                                    return it.model == model && it.consistency == consistency;
+                                })
+        ->check(operations, {});
+}
+
+property checked_as(const std::string& model, const std::string& consistency, const char* about) {
+    return {consistency, about, [=](const evidence& facts) {
+                return finding_of(check_as(model, consistency, operations_of(facts.history)));
+            }};
+}
+
+/// Sends the integer arguments of a command as `members`, and returns one member of the reply.
+command_function request_with(const words& members, const std::string& result = {}) {
+    return with_client([=](client& node, const command& request) {
+        json_object body;
+        for (std::size_t index = 0; index < members.size(); ++index)
+            body.signed_number(members[index], request.number(index));
+        const json_reader reply = node.call(request.name, body);
+        return result.empty() ? "" : json_text(reply[result].value());
+    });
+}
+
+command_definition with_unique(command_definition definition, words (*values_of)(const command&)) {
+    definition.precondition = when<written_values>([=](written_values all, const command& request) {
+        std::ranges::copy(values_of(request), std::back_inserter(all));
+        return std::set(all.begin(), all.end()).size() == all.size();
+    });
+    definition.next_state =
+        then<written_values>([=](written_values& all, const command& request, const response&) {
+            std::ranges::copy(values_of(request), std::back_inserter(all));
+        });
+    return definition;
+}
+
+workload echo() {
+    const auto run = [](client& node, const command& request) {
+        return json_text(
+            node.call("echo", json_object().text("echo", request.arguments[0]))["echo"].value());
+    };
+    const auto check = [](const evidence& facts) -> std::optional<finding> {
+        for (const operation& each : facts.history) {
+            if (each.response.kind == response_kind::ok &&
+                each.response.value != json_quoted(each.command.arguments[0]))
+                return finding{"wrong echo",
+                               "'" + to_text(each.command) + "' returned " + each.response.value};
+        }
+        return std::nullopt;
+    };
+    return {.name = "echo",
+            .about = "returns what it receives",
+            .commands = {{.usage = "echo TEXT",
+                          .run = with_client(run),
+                          .arguments = one_integer(1, 99)}},
+            .steps = {"n1 echo hello"},
+            .safety = {"echo", "each reply has the text of its request", check}};
+}
+
+workload unique_ids() {
+    return {.name = "unique-ids",
+            .about = "generates identifiers",
+            .commands = {{.usage = "generate",
+                          .run = request_with({}, "id"),
+                          .arguments = no_arguments()}},
+            .steps = {"n1 generate", "n2 generate", "n1 generate"},
+            .safety = checked_as("unique-ids", "unique", "no identifier is returned twice")};
+}
+
+// ---- eventually consistent objects ----
+
+/// Checks the reads of one node against all updates. Returns nullopt unless its last read succeeded.
+std::optional<result<check_outcome>> check_replica(const std::string& model,
+                                                   const history& commands, node_id replica) {
+    client_history operations;
+    bool has_read = false;
+    auto source = commands.begin();
+    for (client_operation& each : operations_of(commands)) {
+        const bool is_local = node_id((source++)->command.node) == replica;
+        if (each.function == "read" && !is_local) continue;
+        has_read = each.function == "read" && each.outcome == response_kind::ok;
+        each.process = 0;
+        each.argument = std::exchange(each.key, {});
+        operations.push_back(std::move(each));
+    }
+    return has_read ? std::optional(check_as(model, "eventual", operations)) : std::nullopt;
+}
+
+workload replicated(const std::string& name, const char* about, const command_definition& update) {
+    const std::string model = name == "g-set" ? "set-full" : name;
+    const auto check = [model](const evidence& facts) -> std::optional<finding> {
+        bool has_read = false;
+        for (const node_id each : facts.nodes) {
+            const auto outcome = check_replica(model, facts.history, each);
+            if (!outcome) continue;
+            if (auto failure = finding_of(*outcome)) return failure;
+            has_read = true;
+        }
+        if (!has_read && facts.crashed.size() < facts.nodes.size())
+            throw bound_reached{"no final read succeeded"};
+        return std::nullopt;
+    };
+    return {.name = name,
+            .about = about,
+            .commands = {update,
+                         {.usage = "read",
+                          .run = request_with({}, name == "broadcast" ? "messages" : "value"),
+                          .arguments = no_arguments()}},
+            .steps = {"n1 " + words_in(update.usage).front() + " 1"},
+            .safety = {"convergence", "each node ends with all acknowledged updates", check},
+            .final_reads = [](const history&) { return words{"read"}; },
+            .is_behind =
+                [model](const history& commands, node_id replica) {
+                    const auto outcome = check_replica(model, commands, replica);
+                    return !outcome || finding_of(*outcome);
+                }};
+}
+
+workload broadcast() {
+    workload definition = replicated("broadcast", "spreads values to all nodes",
+                                     with_unique_value({.usage = "broadcast NUMBER",
+                                                        .run = request_with({"message"}),
+                                                        .arguments = one_integer(1, 99)}));
+    definition.parameters = {
+        {.name = "topology",
+         .usual = "grid",
+         .about = "the neighbours that nodes are offered",
+         .choices = {"grid", "line", "total", "tree", "tree2", "tree3", "tree4"}}};
+    return definition;
+}
+
+workload grow_only_set() {
+    return replicated("g-set", "replicates a set that only grows",
+                      with_unique_value({.usage = "add NUMBER",
+                                         .run = request_with({"element"}),
+                                         .arguments = one_integer(1, 99)}));
+}
+
+workload counter(const std::string& name, const char* about, int delta_min) {
+    return replicated(name, about,
+                      {.usage = "add DELTA",
+                       .run = request_with({"delta"}),
+                       .arguments = one_integer(delta_min, 5)});
+}
+
+// ---- registers and transactions ----
+
+workload linearizable_keys() {
+    const auto read = [](client& node, const command& request) -> std::string {
+        try {
+            return json_text(
+                node.call("read", json_object().signed_number("key", request.number(0)))["value"]
+                    .value());
+        } catch (const request_error& error) {
+            if (error.code != key_does_not_exist) throw;
+            return "null";
+        }
+    };
+    const argument_generator key = one_of({"0", "0", "0", "1"});
+    const argument_generator value = one_of({"0", "1", "2", "3", "4"});
+    return {.name = "lin-kv",
+            .about = "is a linearizable key-value store",
+            .commands = {{.usage = "read KEY", .run = with_client(read), .arguments = key},
+                         {.usage = "write KEY VALUE",
+                          .run = request_with({"key", "value"}),
+                          .arguments = each_of(key, value)},
+                         {.usage = "cas KEY FROM TO",
+                          .run = request_with({"key", "from", "to"}),
+                          .arguments = each_of(key, value, value)}},
+            .steps = {"n1 write 0 1", "n2 cas 0 1 2"},
+            .safety = checked_as("cas-register", "linearizable", "each key is an atomic register"),
+            .final_reads = for_each_key("read")};
+}
+
+/// `txn r 1 w 1 6` is `[["r",1,null],["w",1,6]]`.
+std::string micro_operations(const command& request, const std::string& update) {
+    words all;
+    for (std::size_t index = 0; index < request.arguments.size();) {
+        const std::string& verb = request.arguments[index++];
+        if (verb != "r" && verb != update)
+            throw bad_argument("'" + to_text(request) + "': expected r KEY or " + update +
+                               " KEY VALUE");
+        const std::string key = std::to_string(request.number(index++));
+        all.push_back(json_array({json_quoted(verb), key,
+                                  verb == "r" ? "null" : std::to_string(request.number(index++))}));
+    }
+    return json_array(all);
+}
+
+words values_in_transaction(const command& request) {
+    words values;
+    for (std::size_t index = 2; index < request.arguments.size(); ++index) {
+        const std::string& verb = request.arguments[index - 2];
+        if (verb == "w" || verb == "append") values.push_back(request.arguments[index]);
+    }
+    return values;
+}
+
+/// One to four micro-operations on three keys.
+argument_generator random_transaction(const std::string& update) {
+    const argument_generator operands = each_of(one_of({"0", "1", "2"}), one_integer(1, 999));
+    const auto micro = [&](words verbs) {
+        return made_from(each_of(one_of(std::move(verbs)), operands), [](words all) {
+            if (all[0] == "r") all.pop_back();
+            return all[0].empty() ? words{} : all;
+        });
+    };
+    const argument_generator optional = micro({"r", update, "", ""});
+    return each_of(micro({"r", update}), optional, optional, optional);
+}
+
+workload transactions(const std::string& model, const char* about, const std::string& update) {
+    const auto run = [update](client& node, const command& request) {
+        return json_text(
+            node.call("txn", json_object().raw("txn", micro_operations(request, update)))["txn"]
+                .value());
+    };
+    const auto check = [=](const evidence& facts) {
+        client_history operations = operations_of(facts.history);
+        auto source = facts.history.begin();
+        for (client_operation& each : operations) {
+            each.key = {};
+            each.argument =
+                history_value_of(json_of(micro_operations((source++)->command, update)));
+        }
+        return finding_of(check_as(model, facts.settings.value("consistency"), operations));
+    };
+    parameter level{"consistency", "strict-serializable", "the isolation level"};
+    for (const history_checker& each : history_checkers()) {
+        if (each.model == model) level.choices.push_back(each.consistency);
+    }
+    return {.name = "txn-" + model,
+            .about = about,
+            .commands = {with_unique({.usage = "txn OPERATION ...",
+                                      .about = "each is r KEY, or " + update + " KEY VALUE",
+                                      .run = with_client(run),
+                                      .arguments = random_transaction(update)},
+                                     values_in_transaction)},
+            .steps = {"n1 txn " + update + " 0 1", "n2 txn r 0 " + update + " 0 2"},
+            .safety = {"isolation", "no anomaly that the isolation level forbids", check},
+            .final_reads = [](const history&) { return words{"txn r 0 r 1 r 2"}; },
+            .parameters = {level}};
+}
+
+}  // namespace
+
+command_definition with_unique_value(command_definition definition) {
+    return with_unique(std::move(definition),
+                       [](const command& it) { return words{it.arguments.back()}; });
+}
+
+std::function<words(const history&)> for_each_key(std::string verb) {
+    return [verb = std::move(verb)](const history& commands) {
+        std::set<std::string> lines;
+        for (const operation& each : commands) lines.insert(verb + " " + each.command.arguments[0]);
+        return words(lines.begin(), lines.end());
+    };
+}
+
+std::vector<workload> workloads() {
+    return {echo(),
+            unique_ids(),
+            broadcast(),
+            grow_only_set(),
+            counter("g-counter", "replicates a counter that only grows", 0),
+            counter("pn-counter", "replicates a counter", -5),
+            linearizable_keys(),
+            transactions("list-append", "runs transactions on lists", "append"),
+            transactions("rw-register", "runs transactions on registers", "w"),
+            kafka_workload()};
+}
+
+}  // namespace partita::maelstrom
