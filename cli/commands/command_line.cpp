@@ -61,6 +61,7 @@ void declare_all(CLI::App& root, session& invocation, const optional_parts& part
     root.footer("\nExample: " + invocation.program + " exhaust lampson-2pc --nodes 4");
     root.set_version_flag("--version", build_in_words());
     root.require_subcommand(1);
+    invocation.declared = &root;
     declaration parser(root);
     for (const auto add :
          {add_new,    add_list,   add_faults,  add_run,      add_explore, add_exhaust,   add_replay,
@@ -73,7 +74,6 @@ void declare_all(CLI::App& root, session& invocation, const optional_parts& part
         find_application(invocation, "lampson-2pc") && find_application(invocation, "kv");
     if (!is_stock && !invocation.applications.empty())
         adapt_help(root, invocation.program, invocation.applications.front());
-    invocation.declared = &root;
 }
 
 /// The sub-command being parsed: `partita corpus list`.
@@ -162,6 +162,15 @@ int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
 }
 
 }  // namespace
+
+int run_sub_command(session invocation, std::vector<std::string> words) {
+    std::vector<char*> arguments{invocation.program.data()};
+    for (std::string& each : words) arguments.push_back(each.data());
+    CLI::App root(program_about, invocation.program);
+    invocation.chosen = nullptr;
+    declare_all(root, invocation, {});
+    return parse_and_run(root, invocation, static_cast<int>(arguments.size()), arguments.data());
+}
 
 int run_command_line(int argc, char** argv, std::vector<application> applications,
                      const optional_parts& parts) {

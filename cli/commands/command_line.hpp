@@ -13,6 +13,9 @@ struct optional_parts {
     discovery_parser discovery = nullptr;
 };
 
+/// Runs a command line such as `explore raft`, for a command that translates to another.
+[[nodiscard]] int run_sub_command(session, std::vector<std::string> words);
+
 /// See run_program.
 [[nodiscard]] int run_command_line(int argc, char** argv, std::vector<application>,
                                    const optional_parts&);

@@ -27,6 +27,7 @@ struct replay_arguments {
     here_options here;
     bool trace = false;
     bool all = false;
+    bool log_stderr = false;
     bool json = false;
     bool no_color = false;
 };
@@ -70,7 +71,8 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
     }
     if (!answer.trial) return format_verdict(report.verdict, report.violation.value_or_null) + text;
     text = format_trial(*answer.replay.app, *answer.trial, report.schedule, text);
-    if (report.stored && report.stored->trace_hash != answer.trial->trace_hash) {
+    if (report.stored && !args.log_stderr &&
+        report.stored->trace_hash != answer.trial->trace_hash) {
         text += "the trace differs from the stored one (" + *report.stored_trace_hash +
                 "): the program changed\n";
     }
@@ -120,13 +122,19 @@ traced_replay replay_isolated(const session& invocation, const stored_schedule& 
 
 int replay_one(const session& invocation, const replay_arguments& args) {
     if (const auto text = recording_in(args.target)) {
+        if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
         if (args.here.wanted())
             throw failure("--here, --until: expected a schedule, not a recording");
         const auto watchdog = isolation_of(args.workers).watchdog;
         return replay_recording(invocation, *text, args.target,
                                 {watchdog, args.trace, args.json, args.no_color});
     }
-    const stored_schedule input = find_schedule(args.target, args.corpus);
+    stored_schedule input = find_schedule(args.target, args.corpus);
+    if (args.log_stderr) {
+        input.schedule.application.parameters["stderr"] = "on";
+        (void)value_or_throw(
+            settings_of(application_of(invocation, input), input.schedule.application));
+    }
     const traced_replay result =
         args.here.wanted() ? replay_here(invocation, input, args.here)
                            : replay_isolated(invocation, input, isolation_of(args.workers));
@@ -154,6 +162,8 @@ void add_replay(declaration& parser, session& invocation) {
     declare(command, args->here);
     command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
     declare_all_events(command, args->all);
+    command.toggle("--log-stderr", "Show the standard error of nodes that are programs",
+                   args->log_stderr);
     command.toggle("--json", "Print JSON", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
     command.runs(invocation, args, replay_one);

@@ -1,5 +1,5 @@
 # The program with the stock applications. A user's own program links partita::cli in the same way.
-add_executable(partita_program main.cpp)
+add_executable(partita_program main.cpp command_maelstrom.cpp)
 add_executable(partita::program ALIAS partita_program)
 set_target_properties(
     partita_program PROPERTIES OUTPUT_NAME partita EXPORT_NAME program
@@ -8,6 +8,7 @@ target_link_libraries(partita_program PRIVATE partita::cli partita::process_clus
 if(TARGET partita::libraft)
     target_link_libraries(partita_program PRIVATE partita::libraft)
 endif()
+target_link_libraries(partita_program PRIVATE partita::commands partita::maelstrom)
 partita_set_build_options(partita_program STRICT)
 add_dependencies(partita_product partita_program)
 if(PARTITA_INSTALL AND NOT CMAKE_CROSSCOMPILING)

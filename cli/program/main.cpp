@@ -1,5 +1,9 @@
+#include <cli/full/full_parts.hpp>
+#include <partita/applications/maelstrom.hpp>
 #include <partita/applications/processes.hpp>
 #include <partita/cli/program.hpp>
+
+#include "program_commands.hpp"
 
 #if __has_include(<partita/applications/libraft.hpp>)
 #include <partita/applications/libraft.hpp>
@@ -11,5 +15,8 @@ int main(int argc, char** argv) {
     applications.push_back(partita::libraft::replicated_list());
 #endif
     applications.push_back(partita::process_cluster());
-    return partita::run_program(argc, argv, applications);
+    for (auto& each : partita::maelstrom::applications()) applications.push_back(std::move(each));
+    auto parts = partita::cli::full_parts();
+    parts.commands.push_back(partita::cli::add_maelstrom);
+    return partita::cli::run_command_line(argc, argv, std::move(applications), parts);
 }

@@ -55,7 +55,7 @@ USES = {
     "cli/full": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
        "applications", "studies"},
-    "cli/program": {"applications", "cli"},
+    "cli/program": {"applications", "cli", "full", "commands", "options", "report"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 

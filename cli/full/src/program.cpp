@@ -1,6 +1,6 @@
 #include <partita/cli/program.hpp>
 
-#include <cli/commands/command_line.hpp>
+#include <cli/full/full_parts.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/discovery/discovery.hpp>
@@ -32,10 +32,12 @@ cli::discovery_starter prepare_discovery(const std::string& source) {
 
 }  // namespace
 
+cli::optional_parts cli::full_parts() {
+    return {{add_zoo, add_tables, add_overlay}, prepare_discovery};
+}
+
 int run_program(int argc, char** argv, std::vector<application> applications) {
-    return cli::run_command_line(
-        argc, argv, std::move(applications),
-        {{cli::add_zoo, cli::add_tables, cli::add_overlay}, prepare_discovery});
+    return cli::run_command_line(argc, argv, std::move(applications), cli::full_parts());
 }
 
 }  // namespace partita

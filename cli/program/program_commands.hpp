@@ -1,0 +1,11 @@
+#pragma once
+
+#include <cli/options/declaration.hpp>
+#include <cli/report/session.hpp>
+
+/// The sub-commands that only the `partita` program has, one per file.
+namespace partita::cli {
+
+void add_maelstrom(declaration&, session&);
+
+}  // namespace partita::cli
