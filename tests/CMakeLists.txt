@@ -111,6 +111,7 @@ add_subdirectory(docs)
 add_subdirectory(page)
 if(TARGET partita_program)
     add_subdirectory(deploy)
+    add_subdirectory(maelstrom)
 endif()
 
 # libFuzzer programs over every parser of outside bytes: the preset `fuzz` builds them, and

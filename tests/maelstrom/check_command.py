@@ -1,0 +1,180 @@
+"""Tests `partita maelstrom`: check_command.py PARTITA COMPILED_NODE [TEST ...]"""
+
+import json
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from typing import Any
+
+PARTITA, COMPILED_NODE = (Path(each).resolve() for each in sys.argv[1:3])
+
+
+class CommandTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(Path(__file__).parent / "nodes", self.folder, dirs_exist_ok=True)
+
+    def partita(self, line: str, code: int = 0) -> str:
+        done = subprocess.run([PARTITA, *shlex.split(line)], cwd=self.folder, text=True,
+                              capture_output=True, check=False)
+        self.assertEqual(done.returncode, code, f"{line}\n{done.stdout}{done.stderr}")
+        return done.stderr if code == 2 else done.stdout
+
+    def search(self, options: str, code: int = 0) -> Any:
+        return json.loads(self.partita(f"maelstrom --json --seed 1 {options}", code))
+
+    def trial(self, application: str, steps: str, code: int = 0, options: str = "--json") -> str:
+        """`steps` are separated by semicolons."""
+        lines = f"app maelstrom-{application}\n" + steps.replace("; ", "\n") + "\n"
+        (self.folder / "trial").write_text(lines)
+        return self.partita(f"run trial {options}", code)
+
+    def responses(self, application: str, steps: str) -> list[str]:
+        return [each["response"] for each in json.loads(self.trial(application, steps))["history"]]
+
+
+class Workloads(CommandTest):
+    KINDS = {"unique-ids": "duplicate identifier", "broadcast": "lost element",
+             "g-set": "lost element", "g-counter": "wrong final value",
+             "pn-counter": "wrong final value", "lin-kv": "no linearization",
+             "txn-list-append": "incompatible order", "txn-rw-register": "G-single-realtime",
+             "kafka": "inconsistent offsets"}
+
+    def test_nodes_that_share_a_linearizable_store_satisfy_each_workload(self) -> None:
+        for name in ["echo", *self.KINDS]:
+            with self.subTest(name):
+                report = self.search(f"-w {name} --bin stored.py --trials 15 {name} lin-kv")
+                self.assertEqual((report["verdict"], report["trials"]), ("holds", 15))
+
+    def test_nodes_that_share_nothing_violate_each_workload(self) -> None:
+        for name, kind in self.KINDS.items():
+            with self.subTest(name):
+                output = self.partita(f"run maelstrom-{name} --json --set bin=./stored.py "
+                                      f"--set args={name},memory", 1)
+                self.assertEqual(json.loads(output)["violation"]["kind"], kind)
+
+    def test_the_sequential_store_is_serializable_but_not_strictly(self) -> None:
+        options = "-w txn-list-append --bin stored.py --trials 20 --no-shrink txn"
+        weaker = "--consistency-models strong-session-serializable"
+        self.assertIn("realtime", self.search(f"{options} seq-kv", 1)["violation"]["kind"])
+        self.assertEqual(self.search(f"{options} seq-kv {weaker}")["verdict"], "holds")
+        self.assertEqual(self.search(f"{options} lww-kv {weaker}", 1)["verdict"], "violated")
+
+    def test_timestamps_increase(self) -> None:
+        self.assertEqual(self.responses("unique-ids bin=./stored.py args=ids,lin-tso",
+                                        "n1 generate; n2 generate"), ["ok 0", "ok 1"])
+
+
+class Findings(CommandTest):
+    @staticmethod
+    def scripted(workload: str, *replies: str) -> str:
+        words = ",".join(each.replace(",", r"\x2c") for each in replies)
+        return f"{workload} nodes=1 bin=./scripted.py args={json.dumps(words)}"
+
+    def kind(self, application: str, steps: str) -> str:
+        return json.loads(self.trial(application, steps, 1))["violation"]["kind"]
+
+    def test_mistakes_in_the_protocol_are_named(self) -> None:
+        for reply, kind in [("hello", "malformed output"), ("[]", "malformed output"),
+                            ('{"src":"n1","dest":"n9","body":{"type":"x"}}', "malformed output"),
+                            ('{"src":"n1","dest":"n1","body":7}', "malformed output"),
+                            ("exit", "program ended"), ('"echo":"b"', "wrong echo"),
+                            ('"text":"a"', "malformed reply"), ('"type":"ok"', "malformed reply"),
+                            ('"in_reply_to":99', "no request succeeded"),
+                            ('"type":"error","code":11', "no request succeeded")]:
+            with self.subTest(reply):
+                self.assertEqual(self.kind(self.scripted("echo", reply), "n1 echo a"), kind)
+
+    def test_only_definite_errors_fail(self) -> None:
+        errors = (f'"type":"error","code":{code}' for code in (14, 13, 1000, 11))
+        application = self.scripted("echo", *errors, '"echo":"a"')
+        self.assertEqual(self.responses(application, "n1 echo a; " * 4),
+                         ["fail abort", "unknown error 13", "unknown error 1000", 'ok "a"'])
+        self.assertEqual(self.kind(application + " availability=0.5", "n1 echo a; " * 4),
+                         "unavailable")
+
+    def test_anomalies_of_logs_are_named(self) -> None:
+        for second, start, polled, kind in [
+                (2, 0, [[2, 8]], "lost write"), (0, 0, [], "nonmonotonic send"),
+                (2, 0, [[2, 8], [1, 7]], "nonmonotonic poll"),
+                (2, 0, [[0, 7]], "duplicate message"), (2, 0, [[0, 9]], "unexpected message"),
+                (2, 2, [], "wrong committed offset")]:
+            application = self.scripted(
+                "kafka", '"offset":1', f'"offset":{second}', f'"offsets":{{"0":{start}}}',
+                f'"msgs":{{"0":{polled}}}', '"msgs":{}')
+            self.assertEqual(self.kind(application, "n1 send 0 7; n1 send 0 8; n1 resume 0"), kind)
+
+
+class Faults(CommandTest):
+    def test_a_cluster_of_four_languages_repeats_exactly(self) -> None:
+        shutil.copy(COMPILED_NODE, self.folder / "gossip")
+        options = ("-w broadcast --node-count 4 --bin gossip.py --bin gossip.rb --bin gossip.js "
+                   "--bin gossip --nemesis partition,omission,duplication,pause --trials 20")
+        self.assertEqual(self.search(options)["digest"], self.search(options)["digest"])
+
+    def test_a_lost_value_is_saved_and_replays_in_another_folder(self) -> None:
+        [name] = self.search("-w broadcast --bin gossip.py once", 1)["counterexamples"]
+        files = list(self.folder.iterdir())
+        self.folder /= "moved"
+        self.folder.mkdir()
+        for each in files:
+            each.rename(self.folder / each.name)
+        report = json.loads(self.partita(f"replay {name} --json", 1))
+        self.assertEqual((report["replay"], report["violation"]["kind"]), ("exact", "lost element"))
+        self.assertIn("n1 stderr: neighbours n2 n3", self.partita(f"replay {name} --log-stderr", 1))
+        self.assertIn("reproduces", self.partita("regress", 1))
+
+    def test_sites_have_the_type_of_the_body(self) -> None:
+        output = self.partita("maelstrom -w broadcast --bin gossip.py once --exhaust --json", 1)
+        self.assertCountEqual(json.loads(output)["minimal_failing"],
+                              [["omit n1 -> n2 broadcast #1"], ["omit n1 -> n3 broadcast #1"]])
+
+    def test_a_restarted_node_is_initialised_again(self) -> None:
+        self.assertEqual(self.responses("broadcast bin=./gossip.py",
+                                        "fault crash n1; fault restart n1; n1 broadcast 7"),
+                         ["ok", "ok [7]", "ok [7]", "ok [7]"])
+
+    def test_the_reply_to_a_forwarded_request_passes_a_partition(self) -> None:
+        self.assertEqual(self.responses("echo bin=./stored.py args=echo,n1",
+                                        "fault one_way {n1} {n2}; n2 echo a"), ['ok "a"'])
+
+
+class Options(CommandTest):
+    def test_options_of_maelstrom_become_parameters(self) -> None:
+        output = self.partita(
+            "maelstrom test -w broadcast --bin gossip.py --node-count 2 --time-limit 300 --rate 10 "
+            "--latency 20 --latency-dist exponential --topology line --concurrency 2n --log-stderr "
+            "--first-id 0 --nemesis partition --seed 1 -- once --a,b", 1)
+        for part in [r"args=once,--a\x2cb", "bin=./gossip.py", "latency=exponential:0ms+20ms",
+                     "pace=100ms", "topology=line", "n2 stderr: neighbours n0", "not controlled:"]:
+            self.assertIn(part, output)
+
+    def test_the_time_limit_ends_a_search_that_holds(self) -> None:
+        report = self.search("-w broadcast --bin gossip.py --time-limit 1 --trials 1000000000 "
+                             "--nemesis none")
+        self.assertEqual((report["verdict"], report["interrupted"]), ("holds", False))
+
+    def test_topologies(self) -> None:
+        for name, peers in [("grid", "n1 n3 n5"), ("line", "n1 n3"), ("tree", "n1 n4 n5"),
+                            ("tree3", "n1 n5"), ("total", "n1 n3 n4 n5")]:
+            application = f"broadcast nodes=5 bin=./gossip.py stderr=on topology={name}"
+            self.assertIn(f"n2 stderr: neighbours {peers}  (",
+                          self.trial(application, "n1 read", options=""))
+
+    def test_bad_input_gets_one_line(self) -> None:
+        options = ["-w chat", "--bin missing", "--bin gossip.cpp", "--rate 0", "--concurrency n",
+                   "--nemesis flood", "--topology line", "--availability 2", "--symmetry",
+                   "--latency-dist uniform", "--set recovery=soon", "--with 'fault crash lin-kv'",
+                   "--with 'n1 write x y'"]
+        for line in [*(f"maelstrom --bin gossip.py {each}" for each in options), "maelstrom",
+                     "run maelstrom-echo", "cluster maelstrom-echo --set bin=./gossip.py"]:
+            with self.subTest(line):
+                self.assertEqual(self.partita(line, 2).count("\n"), 1)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[3:])
