@@ -47,3 +47,11 @@ struct node_setup {
 [[nodiscard]] std::unique_ptr<behaviour> make_service(node_id, std::vector<node_id> nodes);
 
 }  // namespace partita::maelstrom
+
+/// Traces show the body as JSON, not as a quoted string.
+template <>
+inline std::string partita::detail::print_message<partita::maelstrom::client_message>(
+    std::span<const std::byte> bytes) {
+    maelstrom::client_message content;
+    return decode(bytes, content) ? "client " + content.body : undecodable("client", bytes.size());
+}
