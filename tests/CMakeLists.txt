@@ -112,6 +112,7 @@ add_subdirectory(page)
 if(TARGET partita_program)
     add_subdirectory(deploy)
     add_subdirectory(maelstrom)
+    add_subdirectory(processes)
 endif()
 
 # libFuzzer programs over every parser of outside bytes: the preset `fuzz` builds them, and

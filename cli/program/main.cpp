@@ -18,5 +18,6 @@ int main(int argc, char** argv) {
     for (auto& each : partita::maelstrom::applications()) applications.push_back(std::move(each));
     auto parts = partita::cli::full_parts();
     parts.commands.push_back(partita::cli::add_maelstrom);
+    parts.commands.push_back(partita::cli::add_doctor);
     return partita::cli::run_command_line(argc, argv, std::move(applications), parts);
 }

@@ -55,7 +55,8 @@ USES = {
     "cli/full": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",
        "applications", "studies"},
-    "cli/program": {"applications", "cli", "full", "commands", "options", "report"},
+    "cli/program": TRIALS
+    | {"processes", "workers", "applications", "cli", "full", "commands", "options", "report"},
 }
 LIBRARIES = {library.split("/")[-1] for library in USES} | {"cli"}
 

@@ -55,6 +55,8 @@ long map_memory(long address, long size, int protection, int flags, long file = 
                 long offset = 0);
 /// Unmaps all memory of the program.
 void clear_memory();
+/// Returns the address of the vDSO.
+long build_vdso();
 long execute(const char* path, const char* const* arguments, const char* const* environment);
 
 }  // namespace partita::guest

@@ -78,7 +78,11 @@ __libc_single_threaded: .byte 1
     .globl memcpy, memmove, memset, memcmp, bcmp, memchr, strlen
 memmove: mov %rdi, %rax; sub %rsi, %rax; cmp %rdx, %rax; jae memcpy
 1:  mov -1(%rsi,%rdx), %al; mov %al, -1(%rdi,%rdx); dec %rdx; jnz 1b
-memcpy: mov %rdi, %rax; mov %rdx, %rcx; rep movsb; ret
+memcpy: mov %rdi, %rax
+1:  cmp $16, %rdx; jb 2f; movups (%rsi), %xmm0; movups %xmm0, (%rdi)
+    add $16, %rsi; add $16, %rdi; sub $16, %rdx; jmp 1b
+2:  sub $1, %rdx; jc 3f; mov (%rsi), %cl; mov %cl, (%rdi); inc %rsi; inc %rdi; jmp 2b
+3:  ret
 memset: mov %rdi, %r8; mov %esi, %eax; mov %rdx, %rcx; rep stosb; mov %r8, %rax; ret
 bcmp:
 memcmp: xor %eax, %eax

@@ -77,7 +77,7 @@ void map_image(image& program) {
     }
 }
 
-/// Returns the stack pointer. The program gets no vDSO, so it reads clocks with system calls.
+/// Returns the stack pointer.
 long build_stack(const image& program, long interpreter_base, const strings& arguments,
                  const strings& environment, long text_bytes) {
     must_map(map_memory(stack_top - stack_bytes, stack_bytes, PROT_READ | PROT_WRITE,
@@ -110,6 +110,7 @@ long build_stack(const image& program, long interpreter_base, const strings& arg
         {AT_CLKTCK, 100},
         {AT_RANDOM, random},
         {AT_EXECFN, push(program.file->path)},
+        {AT_SYSINFO_EHDR, build_vdso()},
         {AT_NULL, 0}};
     for (const auto& [key, value] : auxiliary) words.insert(words.end(), {key, value});
     const long pointer = (random - std::ssize(words) * long{sizeof(long)}) & -16;

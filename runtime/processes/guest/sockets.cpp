@@ -39,7 +39,8 @@ struct socket_end final : description {
     [[nodiscard]] bool is_pipe() const { return S_ISFIFO(mode); }
     /// Only the buffers between local ends are limited.
     [[nodiscard]] bool is_full() const {
-        return peer != nullptr && peer->input_bytes >= 1 << 16 && this != state().input.get();
+        return peer != nullptr && peer->input_bytes >= peer->capacity &&
+               this != state().input.get();
     }
 
     int family;
@@ -52,6 +53,7 @@ struct socket_end final : description {
     std::deque<chunk> input;
     std::size_t input_offset = 0;  ///< in the first chunk
     std::size_t input_bytes = 0;
+    std::size_t capacity = 1 << 16;
     std::vector<std::shared_ptr<socket_end>> backlog;
     bool input_ended = false;
     bool output_ended = false;
@@ -387,8 +389,11 @@ long socket_end::take(std::span<char> buffer, int options) {
     const bool is_stream = type == SOCK_STREAM;
     const bool was_full = peer != nullptr && peer->is_full();
     if ((options & MSG_WAITALL) != 0 && is_stream && input_bytes < buffer.size() && !input_ended &&
-        !was_full && (flags & O_NONBLOCK) == 0)
+        (flags & O_NONBLOCK) == 0) {
+        capacity = std::max(capacity, buffer.size());
+        if (was_full) peer->notify();
         return -EAGAIN;
+    }
     std::size_t count = 0;
     std::size_t offset = input_offset;
     for (const chunk& each : input) {

@@ -157,6 +157,7 @@ std::optional<finding> check_history(const evidence& facts) {
     if (checker == nullptr) return std::nullopt;
     std::string text;
     for (const auto& each : facts.trace.notes<history_line>()) text += each.value.line + "\n";
+    if (text.empty()) throw bound_reached{"no client printed an operation"};
     const auto operations =
         parse_history(text, "output of the clients", {.form = form_of(text), .line_order = true});
     if (operations &&
