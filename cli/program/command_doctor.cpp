@@ -85,7 +85,7 @@ doctor_report report_of(const trace& events) {
 
 void print_report(const doctor_report& report) {
     const auto row = [](const std::string& label, const std::string& text) {
-        if (!text.empty()) print(hanging(label + ":", text, 16));
+        if (!text.empty()) print(hanging(label + ":", text, 17));
     };
     row("verdict", report.verdict);
     row("program", report.ending);

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`add` adds numbers to a set for 20 seconds; `read` reads the set once the cluster is stable."""
+"""`add` adds numbers to a set for 30 seconds; `read` reads the set once the cluster is stable."""
 import socket
 import sys
 import time
@@ -24,7 +24,7 @@ def ask_primary(command: str) -> list[str]:
 
 
 if sys.argv[1] == "add":
-    for number in range(1, 21):
+    for number in range(1, 31):
         time.sleep(1)
         attempt(number, "add", number, lambda: ask_primary(f"SADD numbers {number}"))
 else:

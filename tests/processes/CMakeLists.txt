@@ -13,5 +13,6 @@ foreach(group Kernel Isolation Network Disk Input Servers Fuzzing)
              COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/check_processes.py
                      $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/random_calls
                      ${group})
-    set_tests_properties(processes.${group} PROPERTIES LABELS processes TIMEOUT 600)
+    set_tests_properties(processes.${group} PROPERTIES LABELS processes TIMEOUT 600
+                                                       SKIP_REGULAR_EXPRESSION "OK \\(skipped")
 endforeach()

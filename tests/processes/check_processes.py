@@ -217,6 +217,7 @@ class Input(Case):
         self.partita("run", self.cluster("node: cat", "client: true", "check: register"), code=4)
 
 
+@unittest.skipUnless(all(map(shutil.which, ["etcd", "memcached", "redis-sentinel"])), "no servers")
 class Servers(Case):
     def setUp(self) -> None:
         super().setUp()
