@@ -235,7 +235,8 @@ class Servers(Case):
     def test_a_lost_write_of_memcached_is_found_and_replayed(self) -> None:
         text = self.partita("explore", "memcached.cluster", "--kinds=crash", "--seed=1", code=1)
         self.assertIn("no linearization", text)
-        self.assertIn("exact", self.partita("replay", re.findall(r"replay (\w+)", text)[-1], code=1))
+        entry = re.findall(r"replay (\w+)", text)[-1]
+        self.assertIn("exact", self.partita("replay", entry, code=1))
 
 
 class Fuzzing(Case):

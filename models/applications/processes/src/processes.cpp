@@ -166,7 +166,7 @@ std::optional<finding> check_history(const evidence& facts) {
     return finding_of(operations.and_then([&](const auto& it) { return checker->check(it, {}); }));
 }
 
-response sleep_for(fiber_context& self, const command& request) {
+response pass_time(fiber_context& self, const command& request) {
     self.sleep(std::chrono::seconds(request.number(0, 0, 3600)));
     return response::ok();
 }
@@ -186,7 +186,7 @@ application process_cluster() {
             .on_start(start_process)
             .command({.usage = "sleep SECONDS",
                       .about = "lets the clients work",
-                      .run = sleep_for,
+                      .run = pass_time,
                       .arguments = one_integer(1, 8),
                       .on_node = false})
             .command({.usage = "final",
