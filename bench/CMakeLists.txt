@@ -23,6 +23,16 @@ foreach(source IN LISTS suites)
 endforeach()
 target_link_libraries(storage_bench PRIVATE SQLite::SQLite3)
 
+file(COPY echo DESTINATION .)
+target_link_libraries(processes_bench PRIVATE partita::processes)
+target_compile_definitions(
+    processes_bench PRIVATE PARTITA_ECHO_DIRECTORY="${CMAKE_CURRENT_BINARY_DIR}/echo")
+find_program(PARTITA_GO go)
+if(PARTITA_GO)
+    add_custom_command(
+        TARGET processes_bench POST_BUILD COMMAND ${PARTITA_GO} build -o echo/echo echo/echo.go)
+endif()
+
 # The programs of tools/bench sockets.
 file(GLOB programs CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/sockets/*.cpp)
 foreach(source IN LISTS programs)
