@@ -41,7 +41,8 @@ class Workloads(CommandTest):
     KINDS = {"unique-ids": "duplicate identifier", "broadcast": "lost element",
              "g-set": "lost element", "g-counter": "wrong final value",
              "pn-counter": "wrong final value", "lin-kv": "no linearization",
-             "txn-list-append": "incompatible order", "txn-rw-register": "G-single-realtime",
+             "txn-list-append": "incompatible orders",
+             "txn-rw-register": "G-single-realtime",
              "kafka": "inconsistent offsets"}
 
     def test_nodes_that_share_a_linearizable_store_satisfy_each_workload(self) -> None:
@@ -88,6 +89,9 @@ class Findings(CommandTest):
                             ('"type":"error","code":11', "no request succeeded")]:
             with self.subTest(reply):
                 self.assertEqual(self.kind(self.scripted("echo", reply), "n1 echo a"), kind)
+
+    def test_a_program_that_prints_without_end_is_stopped(self) -> None:
+        self.assertEqual(self.kind(self.scripted("echo", "loop"), "n1 echo a"), "flood")
 
     def test_only_definite_errors_fail(self) -> None:
         errors = (f'"type":"error","code":{code}' for code in (14, 13, 1000, 11))

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Answers the requests after `init` with its arguments in turn, and then repeats the last one.
 
-An argument is members of a reply, `exit`, or a line to print.
+An argument is members of a reply, `exit`, `loop`, or a line to print.
 """
 
 import json
@@ -13,6 +13,8 @@ for line in sys.stdin:
     reply = replies.pop(0) if len(replies) > 1 else replies[0]
     if reply == "exit":
         sys.exit("out of replies")
+    while reply == "loop":
+        print("again", file=sys.stderr)
     if reply.startswith('"'):
         body = {"type": request["body"]["type"] + "_ok", "in_reply_to": request["body"]["msg_id"]}
         reply = json.dumps({"src": request["dest"], "dest": request["src"],

@@ -40,12 +40,37 @@ class program_node final : public process_actor {
                                       .done());
         if (!setup_.topology.empty())
             setup_requests_.push_back(body_of_type("topology").raw("topology", topology()).done());
-        process_actor::on_start(self);
-        write_requests(self);
+        take_turn(self, [&] { process_actor::on_start(self); });
     }
 
     handling on_envelope(context& self, const envelope& input) override {
         handling status = handling::handled;
+        take_turn(self, [&] { status = receive(self, input); });
+        return status;
+    }
+
+   private:
+    struct open_request {
+        std::int64_t id = 0;
+        caller command;  ///< null for a setup request
+    };
+    /// Keeps the reply to an earlier incarnation from matching a request.
+    static constexpr std::uint64_t ids_per_incarnation = 1'000'000;
+
+    /// Stops a program that prints in an endless loop, long before the watchdog would.
+    void take_turn(context& self, const std::function<void()>& action) {
+        if (is_stopped_) return;
+        lines_in_turn_ = {};
+        try {
+            action();
+            write_requests(self);
+        } catch (const protocol_error& error) {
+            is_stopped_ = true;
+            self.note(error);
+        }
+    }
+
+    handling receive(context& self, const envelope& input) {
         if (is_text_message(input.type)) {
             const auto content = message_in(input);
             if (!content) return handling::undecodable;
@@ -59,19 +84,10 @@ class program_node final : public process_actor {
             if (!decode(input.payload, request)) return handling::undecodable;
             requests_.emplace_back(self.caller(), std::move(request.body));
         } else {
-            status = process_actor::on_envelope(self, input);
+            return process_actor::on_envelope(self, input);
         }
-        write_requests(self);
-        return status;
+        return handling::handled;
     }
-
-   private:
-    struct open_request {
-        std::int64_t id = 0;
-        caller command;  ///< null for a setup request
-    };
-    /// Keeps the reply to an earlier incarnation from matching a request.
-    static constexpr std::uint64_t ids_per_incarnation = 1'000'000;
 
     [[nodiscard]] std::string topology() const {
         json_object all;
@@ -153,7 +169,14 @@ class program_node final : public process_actor {
     }
 
     void on_line(context& self, output_stream stream, std::string_view line) override {
-        if (stream == output_stream::standard_error) {
+        constexpr std::size_t bytes_max = 200;
+        const bool is_log = stream == output_stream::standard_error;
+        const std::size_t lines_max = is_log ? 20'000 : 1'000 + 100 * ids_.size();
+        if (++lines_in_turn_.at(is_log ? 1 : 0) > lines_max)
+            throw protocol_error{
+                "flood", "printed more than " + counted(lines_max, "line") +
+                             " without waiting; the last: " + without_controls(line, bytes_max)};
+        if (is_log) {
             if (setup_.logs_stderr) self.note(logged{std::string(line)});
             return;
         }
@@ -161,7 +184,6 @@ class program_node final : public process_actor {
             route(self, it);
             return true;
         });
-        constexpr std::size_t bytes_max = 200;
         if (!status)
             self.note(protocol_error{
                 "malformed output",
@@ -179,6 +201,8 @@ class program_node final : public process_actor {
     std::map<std::string, open_request> open_;              // by client
     std::uint64_t requests_written_ = 0;
     std::uint64_t lines_written_ = 0;
+    std::array<std::size_t, 2> lines_in_turn_{};  // of standard output and error
+    bool is_stopped_ = false;
 };
 
 }  // namespace
