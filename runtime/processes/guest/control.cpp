@@ -109,6 +109,12 @@ long fork_process(long flags) {
 
 void send(const record& header, std::string_view data) {
     append_record(state().outgoing, header, data);
+    // The simulator must see the output of an endless loop to be able to end it.
+    constexpr std::size_t buffered_bytes_max = 64 << 10;
+    if (state().is_snapshot || state().outgoing.size() < buffered_bytes_max) return;
+    write_all(state().outgoing);
+    state().bytes_flushed += state().outgoing.size();
+    state().outgoing.clear();
 }
 
 long receive() {
@@ -143,6 +149,7 @@ long ask(const record& header, std::string_view data) {
     send(header, data);
     write_all(state().outgoing);
     state().outgoing.clear();
+    state().bytes_flushed = 0;
     return receive();
 }
 

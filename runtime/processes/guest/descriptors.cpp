@@ -21,7 +21,7 @@ struct output_stream final : description {
     long write(std::string_view bytes) override {
         for (std::size_t done = 0; done < bytes.size(); done += record_bytes_max)
             send({record_kind::output, number}, std::string(bytes.substr(done, record_bytes_max)));
-        if (state().outgoing.size() > transfer_bytes_max)
+        if (state().bytes_flushed + state().outgoing.size() > transfer_bytes_max)
             refuse("it printed 64 MiB without waiting");
         if (number == 1) this_thread().polling = 0;
         return std::ssize(bytes);

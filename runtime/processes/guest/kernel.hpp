@@ -152,6 +152,7 @@ struct kernel {
     std::vector<timer_file*> timer_files;
 
     std::string outgoing;
+    std::size_t bytes_flushed = 0;  ///< from `outgoing`, since the program last waited
     std::string incoming;
     std::vector<std::string> limits;
     bool is_snapshot = false;  ///< has not yet been assigned to a trial
