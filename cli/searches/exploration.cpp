@@ -27,8 +27,9 @@ exploration explore_isolated(const exploration_request& request,
         timed.stop();
         if (request.options.found) request.options.found(failing, report);
     };
-    // Only the trials of programs are slow enough to be worth ending a batch early.
-    const bool is_timed = request.budget || request.app.outside_nodes;
+    // Trials of programs are too slow to finish a batch, or to try a thousand other worlds.
+    const bool is_slow = request.app.outside_nodes != nullptr;
+    const bool is_timed = request.budget || is_slow;
     result.outcome = explore(request.app, request.reference, request.plan, options,
                              is_timed ? static_cast<runner&>(timed) : trials,
                              [&](const progress& status) { bar.show(status); });
@@ -42,7 +43,7 @@ exploration explore_isolated(const exploration_request& request,
     const auto& problem = result.outcome.report->violation;
     if (!problem || problem->property != "no failures")
         shrink_config.weaken = weakenings(request.app, request.plan);
-    shrink_config.last_resort = less_in_other_worlds;
+    if (!is_slow) shrink_config.last_resort = less_in_other_worlds;
     try {
         const schedule plain = request.shrinks
                                    ? steadied(*result.outcome.found, trials, &request.plan)

@@ -149,7 +149,8 @@ application application_of(const workload& definition) {
                       {"args", "", "their arguments, separated by commas"},
                       {"first-id", "1", "0: programs know n1 as n0, n2 as n1, ...", {"0", "1"}},
                       {"pace", "0s", "how long a client waits before each command"},
-                      {"recovery", "10s", "the time between the last fault and the final reads"},
+                      {"recovery", definition.is_behind ? "10s" : "2s",
+                       "the time between the last fault and the final reads"},
                       {"availability", "0", "the fraction of requests that must succeed, or total"},
                       {"stderr", "off", "record standard error in the trace", {"off", "on"}},
                       {"calls", "off", "record system calls in the trace", {"off", "on"}}})
