@@ -21,7 +21,7 @@ import subprocess
 import sys
 
 BLOCK = re.compile(r"^```(?P<info>[^\n`]*)\n(?P<body>.*?)^```$", re.MULTILINE | re.DOTALL)
-LANGUAGES = {"cpp", "cmake", "text"}
+LANGUAGES = {"cpp", "cmake", "python", "text"}
 
 
 class Disagreement(Exception):
