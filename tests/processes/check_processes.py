@@ -169,6 +169,16 @@ print(result, int(time.monotonic()) - 1000)"""
         self.partita("exhaust", file, "--with=sleep 30", "--deviations=1",
                      "--kinds=omission,duplication,corruption,late_copy,reordering:50ms")
 
+    def test_late_copies_do_not_repeat_a_closed_connection(self) -> None:
+        server = """server = socket.create_server(('', 7))
+while True:
+    with server.accept()[0] as peer:
+        try: print(peer.recv(9))
+        except ConnectionResetError: pass"""
+        file = self.servers(server, "socket.create_connection(('n1', 7)).send(b'a')")
+        copies = (f"duplicate n2 -> n1 tcp_{it} #1 by 3s" for it in ("connect", "data"))
+        self.assertEqual(self.printed(file, *copies), ["b'a'"])
+
     def test_a_lost_datagram_stays_lost(self) -> None:
         start = "end = socket.socket(type=socket.SOCK_DGRAM)\nend.bind(('', 9))\n"
         file = self.servers(start + "while True: print(end.recvfrom(9))",
@@ -209,6 +219,15 @@ class Input(Case):
     def test_other_encodings_and_line_ends_are_read(self) -> None:
         pathlib.Path("a.cluster").write_text("# x\r\nApp Processes\r\nNode A: cat\r\n", "utf-16")
         self.assertIn("n1 starts a", self.partita("run", "a.cluster"))
+
+    def test_clients_are_checked_after_a_server_exits(self) -> None:
+        events = "echo 1 :invoke :read nil; echo 1 :ok :read 5"
+        file = self.cluster("node: true", f"final: sh -c '{events}'", "check: register")
+        self.assertIn("no linearization", self.partita("run", file, "--property=history", code=1))
+
+    def test_sleep_lasts_while_the_first_server_is_down(self) -> None:
+        text = self.partita("run", self.cluster("node: cat"), "--with=fault crash n1")
+        self.assertIn("n1 starts n1  (5000.000 ms)", text)
 
     def test_failing_programs_and_empty_histories_do_not_hold(self) -> None:
         self.assertIn("server exited", self.partita("run", self.cluster("node: true"), code=1))

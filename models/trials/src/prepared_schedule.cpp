@@ -91,8 +91,13 @@ result<prepared_step> prepare_command(const prepared_schedule& base, const comma
         return fail(error_code::bad_input, "expected " + definition->usage);
     const std::string& name =
         definition->node_argument ? request.arguments.at(*definition->node_argument) : request.node;
-    const node_id target = name.empty() ? base.nodes.front() : node_id(name);
+    node_id target = name.empty() ? base.nodes.front() : node_id(name);
     if (!has_node(base, target)) return unknown_node(base, name);
+    if (name.empty() && base.application->outside_nodes) {
+        // There, no fault interrupts a command of the whole cluster.
+        const std::vector<node_id> outside = base.application->outside_nodes(base.settings);
+        if (!outside.empty()) target = outside.front();
+    }
     return prepared_step{prepared_command{definition, request, target, to_text(request)}};
 }
 

@@ -176,7 +176,7 @@ extern "C" [[noreturn]] void start_kernel(char** stack) {
     const int id = state().running = state().last_id = 1000 + as<int>(next_random() % 8000);
     state().current = &state().threads[id];
     this_thread().owner = &state().processes[id];
-    this_thread().id = this_process().id = id;
+    this_thread().id = this_process().id = this_process().group = id;
     this_process().parent = 1;
     this_process().directory = state().home;
     open_standard_streams();

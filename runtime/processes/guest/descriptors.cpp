@@ -66,7 +66,7 @@ long open_pipe(int* numbers, int flags) {
 long write_to(description& target, std::string_view bytes) {
     const long result = target.write(bytes.substr(0, transfer_bytes_max));
     if (result == -EPIPE) raise_in(this_thread(), SIGPIPE);
-    return or_wait(target, traced(bytes.data(), result));
+    return or_wait(target, traced(bytes.data(), result), POLLOUT);
 }
 
 long duplicate(int from, int to, int flags) {
@@ -133,6 +133,7 @@ long control_device(int number, unsigned request, int* argument) {
     } else if (request == FIONREAD && target.kind == description::category::socket) {
         *argument = as<int>(readable_bytes(target));
     } else {
+        if (request == SIOCGIFCONF) report_limit("lists the network interfaces, which fails");
         return -ENOTTY;
     }
     return 0;
@@ -154,6 +155,8 @@ void description::notify() {
 }
 
 const std::shared_ptr<description>& description_of(int number) {
+    const thread& self = this_thread();
+    if (self.awaited_file && number == as<int>(self.registers[REG_RDI])) return self.awaited_file;
     const auto it = this_process().descriptors.find(number);
     if (it == this_process().descriptors.end()) fail_call(EBADF);
     return it->second.target;
@@ -164,16 +167,19 @@ long add_descriptor(std::shared_ptr<description> target, int flags, int least) {
     for (auto it = table.lower_bound(least); it != table.end() && it->first == least; ++it) ++least;
     if (least >= descriptors_max) refuse("it has more than 16,384 open descriptors");
     target->flags |= flags & O_NONBLOCK;
+    if (target->identity == 0) target->identity = ++state().last_identity;
     table[least] = {std::move(target), (flags & O_CLOEXEC) != 0};
     return least;
 }
 
-long or_wait(const description& target, long result, bool nonblocking) {
+long or_wait(const description& target, long result, int event, bool nonblocking) {
     if (result != -EAGAIN) return result;
     if (nonblocking || (target.flags & O_NONBLOCK) != 0) return wait_until(0, -EAGAIN);
-    const long timeout = receive_timeout(target);
-    this_thread().restartable = timeout == 0;
-    return watch_until(timeout == 0 ? never : state().now + timeout, -EAGAIN);
+    thread& self = this_thread();
+    const long deadline = deadline_of(target, event);
+    self.restartable = deadline == never;
+    self.awaited_file = description_of(as<int>(self.registers[REG_RDI]));
+    return watch_until(deadline, -EAGAIN);
 }
 
 long traced(const char* bytes, long result) {

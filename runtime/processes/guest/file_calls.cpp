@@ -45,6 +45,7 @@ long status_of_descriptor(int number, file_status* status) {
     const description& target = *description_of(number);
     *status = {};
     status->st_mode = target.mode;
+    status->st_ino = target.identity;
     status->st_blksize = page_bytes;
     if (target.kind == open_file::own_kind) *status = file_of(number).node->status;
     return 0;
@@ -53,7 +54,9 @@ long status_of_descriptor(int number, file_status* status) {
 long status_at(int directory, const char* name, file_status* status, int flags) {
     if ((flags & AT_EMPTY_PATH) != 0 && *name == '\0')
         return status_of_descriptor(directory, status);
-    return status_of(resolve(directory, name), *status, flags);
+    const std::string path = resolve(directory, name);
+    const int number = descriptor_in(path);
+    return number >= 0 ? status_of_descriptor(number, status) : status_of(path, *status, flags);
 }
 
 long access_at(int directory, const char* name, int mode) {
@@ -163,7 +166,7 @@ long send_file(int to, int from, long* offset, std::size_t count) {
     long result = source.read_at(buffer, position);
     if (result > 0) result = target.write({buffer.data(), as<std::size_t>(result)});
     position += std::max(result, 0L);
-    return or_wait(target, result);
+    return or_wait(target, result, POLLOUT);
 }
 
 void add_path_calls() {
@@ -175,7 +178,8 @@ void add_path_calls() {
         return open_at(AT_FDCWD, path, O_CREAT | O_WRONLY | O_TRUNC, mode);
     });
     on(SYS_newfstatat, status_at);
-    on(SYS_stat, [](name path, file_status* status) { return status_of(path_of(path), *status); });
+    on(SYS_stat,
+       [](name path, file_status* status) { return status_at(AT_FDCWD, path, status, 0); });
     on(SYS_lstat, [](name path, file_status* status) {
         return status_of(path_of(path), *status, AT_SYMLINK_NOFOLLOW);
     });

@@ -91,6 +91,24 @@ void forget_path(const std::string& path) {
     state().files[path] = nullptr;
 }
 
+/// Gives a file one path, even if a link such as /var/run leads to its directory.
+std::string with_real_parent(const std::string& path) {
+    std::string parent = parent_of(path);
+    while (parent != "/" && (is_hidden(parent) || real(SYS_access, parent.c_str(), 0) < 0))
+        parent = parent_of(parent);
+    return with_slash(real_path(parent)) + path.substr(with_slash(parent).size());
+}
+
+void rename_open_files(const inode& node, const std::string& path) {
+    for (auto& [id, owner] : state().processes) {
+        for (auto& [number, entry] : owner.descriptors) {
+            if (entry.target->kind != open_file::own_kind) continue;
+            auto& file = static_cast<open_file&>(*entry.target);
+            if (file.node.get() == &node) file.path = path;
+        }
+    }
+}
+
 long check_parent(const std::string& path) {
     struct stat status {};
     const long result = status_of(parent_of(path), status);
@@ -117,7 +135,7 @@ long inode::write(std::string_view bytes, long offset) {
 
 long inode::resize(long size) {
     if (size < 0 || size > file_bytes_max) return size < 0 ? -EINVAL : -EFBIG;
-    if (size == status.st_size) return 0;
+    if (size == 0 && status.st_size == 0) return 0;
     if (const long result = ask({record_kind::resize, number, size}); result < 0) return result;
     status.st_size = size;
     touch(*this);
@@ -151,7 +169,7 @@ std::string resolve(int directory, const char* name) {
         }
     }
     if (state().traces_calls) state().call_path = disk_name(path, false);
-    return path;
+    return with_real_parent(path);
 }
 
 long status_of(const std::string& path, struct stat& status, int flags) {
@@ -268,6 +286,7 @@ long rename_path(const std::string& from, const std::string& to) {
                      name + disk_name(new_path, node->is_directory()));
         if (result < 0) return result;
         state().files[new_path] = node;
+        rename_open_files(*node, new_path);
         forget_path(path);
     }
     return 0;

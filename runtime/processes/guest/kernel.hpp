@@ -69,6 +69,7 @@ struct description {
     unsigned mode = 0600;
     int flags = O_RDWR;
     long edges = 0;
+    ino_t identity = 0;
 };
 struct descriptor {
     std::shared_ptr<description> target;
@@ -80,6 +81,7 @@ struct timer {
     long interval = 0;
     int clock = CLOCK_MONOTONIC;
     int signal = SIGALRM;
+    sigval signal_value{};
     /// Returns the number of expirations since the last call.
     long expire();
     long set(int flags, const itimerspec* value, itimerspec* old_value);
@@ -95,7 +97,10 @@ struct signal_action {
 struct process {
     int id = 0;
     int parent = 0;
-    std::optional<int> status;  ///< set once it has exited
+    int group = 0;
+    std::uint64_t pending = 0;                ///< signals that all threads block
+    std::map<int, siginfo_t> signal_details;  ///< of pending signals
+    std::optional<int> status;                ///< set once it has exited
     std::string directory;
     std::string executable;
     std::map<int, descriptor> descriptors;
@@ -119,7 +124,10 @@ struct thread {
     bool restartable = false;  ///< SA_RESTART applies to the current call
     long deadline = never;
     const void* futex = nullptr;
-    long polling = 0;  ///< the weight of its recent calls that found nothing to do
+    /// What a blocked call waits for; another thread may reuse its number.
+    std::shared_ptr<description> awaited_file;
+    bool has_polled = false;  ///< since its last pause
+    long polling = 0;         ///< the weight of its recent calls that found nothing to do
     long pause = millisecond;
 
     std::uint64_t mask = 0;
@@ -143,7 +151,8 @@ struct kernel {
     std::map<int, thread> threads;
     thread* current = nullptr;
     int last_id = 0;
-    long calls = 0;  ///< since the node was last quiescent
+    ino_t last_identity = 1UL << 31;  ///< above the numbers of files
+    long calls = 0;                   ///< since the node was last quiescent
 
     long now = 0;  ///< monotonic; slightly ahead of `simulator_time`
     long simulator_time = 0;
@@ -251,7 +260,10 @@ long fire_timers();
 
 // ---- signals.cpp, processes.cpp ----
 void raise_in(thread&, int signal);
-void raise_in(process&, int signal);
+/// Returns the signal's details, for the caller to complete.
+siginfo_t& raise_in(process&, int signal);
+/// Removes a pending signal.
+siginfo_t take_signal(thread&, int signal);
 /// Sets the signal mask until the current call ends, unless `mask` is null.
 void mask_during_call(const std::uint64_t* mask);
 /// Returns the signal that the thread must handle next, or 0.
@@ -278,7 +290,7 @@ Kind& description_of(int number, int error_if_other) {
 /// Returns the lowest free number. Applies O_CLOEXEC and O_NONBLOCK.
 long add_descriptor(std::shared_ptr<description>, int flags, int least = 0);
 /// Turns -EAGAIN into a wait if the description blocks.
-long or_wait(const description&, long result, bool nonblocking = false);
+long or_wait(const description&, long result, int event = POLLIN, bool nonblocking = false);
 std::string gather(const iovec*, std::size_t count);
 std::string buffer_for(const iovec*, std::size_t count);
 long scatter(std::string_view bytes, long result, const iovec*);
@@ -290,6 +302,7 @@ void open_standard_streams();
 std::array<std::shared_ptr<description>, 2> make_pipe();
 void receive_packet(const record&, std::string_view data);
 long readable_bytes(description&);
-long receive_timeout(const description&);
+/// Of a wait for POLLIN or POLLOUT that starts now.
+long deadline_of(const description&, int event);
 
 }  // namespace partita::guest

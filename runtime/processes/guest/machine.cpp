@@ -135,7 +135,7 @@ void add_machine_calls() {
         SYS_sched_get_priority_min,
         SYS_sched_get_priority_max,
         SYS_setpriority,
-        SYS_setpgid,
+
         SYS_getgroups,
         SYS_mlock,
         SYS_munlock,
@@ -161,10 +161,11 @@ void add_machine_calls() {
         SYS_pkey_alloc,      SYS_get_mempolicy, SYS_mbind,
         SYS_inotify_init,    SYS_inotify_init1, SYS_memfd_create,
         SYS_mincore,         SYS_sendmmsg,      SYS_recvmmsg,
-        SYS_preadv2,         SYS_pwritev2,      SYS_getxattr,
-        SYS_lgetxattr,       SYS_fgetxattr,     SYS_listxattr,
-        SYS_llistxattr,      SYS_flistxattr,    SYS_fsetxattr},
+        SYS_preadv2,         SYS_pwritev2},
        [] { return -ENOSYS; });
+    on({SYS_getxattr, SYS_setxattr, SYS_lgetxattr, SYS_fgetxattr, SYS_listxattr, SYS_llistxattr,
+        SYS_flistxattr, SYS_fsetxattr},
+       [] { return -ENOTSUP; });
 }
 
 }  // namespace partita::guest

@@ -22,8 +22,8 @@ struct interest {
     [[nodiscard]] unsigned events() const {
         const auto source = target.lock();
         if (!source || !is_armed) return 0;
-        if ((request.events & EPOLLET) != 0 && edges == source->edges) return 0;
-        return source->events() & (request.events | always_reported);
+        const unsigned bits = source->events() & (request.events | always_reported);
+        return (request.events & EPOLLET) != 0 && edges == source->edges ? 0 : bits;
     }
 };
 
@@ -35,6 +35,10 @@ struct epoll_set final : description {
         is_polled = true;
         const bool is_ready =
             std::ranges::any_of(interests, [](const auto& it) { return it.second.events() != 0; });
+        edges = 0;
+        for (const auto& [number, each] : interests) {
+            if (const auto source = each.target.lock()) edges += source->edges + 1;
+        }
         is_polled = false;
         return is_ready ? POLLIN : 0;
     }

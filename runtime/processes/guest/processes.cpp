@@ -23,10 +23,10 @@ long wake(const void* word, int count, bool is_private) {
         if (it == threads.end()) it = threads.begin();
         thread& each = it->second;
         const bool is_own = each.owner == &this_process();
-        if (each.futex == nullptr || each.futex != word || (is_private && !is_own)) continue;
+        if (each.futex == nullptr || (is_own ? each.futex != word : is_private)) continue;
         each.futex = nullptr;
         each.waits = false;
-        // In another process the address may be another word; a spurious wake-up is harmless.
+        // Another process may map the word at any address; a spurious wake-up is harmless.
         if (is_own) ++total;
     }
     return total;
@@ -57,6 +57,8 @@ void start_process(thread& first, int* id_in_child) {
     first.owner->id = id;
     first.owner->parent = this_process().id;
     first.owner->timers.clear();
+    first.owner->pending = 0;
+    send({record_kind::forked});
     share_heap(true);
     const long child = fork_process(CLONE_FILES);
     if (child < 0) refuse("this machine cannot start another process");
@@ -126,15 +128,24 @@ long wait_for_child(int wanted_id, int* status, int options, rusage* usage) {
     return has_child ? watch_until((options & WNOHANG) != 0 ? 0 : never, 0) : -ECHILD;
 }
 
+process& process_of(int id) {
+    if (id != 0 && !state().processes.contains(id)) fail_call(ESRCH);
+    return id == 0 ? this_process() : state().processes[id];
+}
+
+void describe_exit(siginfo_t& details, int id, int status) {
+    details.si_pid = id;
+    details.si_code = WIFEXITED(status) ? CLD_EXITED : CLD_KILLED;
+    details.si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+}
+
 long wait_with_details(int kind, int id, siginfo_t* details, int options, rusage* usage) {
     int status = 0;
     const long child = wait_for_child(kind == P_PID ? id : -1, &status, options, usage);
     if (child < 0 || details == nullptr) return std::min(child, 0L);
     *details = {};
     details->si_signo = child != 0 ? SIGCHLD : 0;
-    details->si_pid = as<int>(child);
-    details->si_code = WIFEXITED(status) ? CLD_EXITED : CLD_KILLED;
-    details->si_status = WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status);
+    describe_exit(*details, as<int>(child), status);
     return 0;
 }
 
@@ -157,7 +168,11 @@ void end_process(int status) {
     });
     self.status = status;
     for (auto& [id, each] : state().threads) each.exited |= each.owner == &self;
-    if (processes.contains(self.parent)) raise_in(processes[self.parent], SIGCHLD);
+    if (processes.contains(self.parent))
+        describe_exit(raise_in(processes[self.parent], SIGCHLD), self.id, status);
+    for (auto& [id, each] : processes) {
+        if (each.parent == self.id) each.parent = 1;
+    }
     wake_watchers();
 }
 
@@ -169,8 +184,15 @@ void add_process_calls() {
     on(SYS_exit_group, exit_process);
     on(SYS_wait4, wait_for_child);
     on(SYS_waitid, wait_with_details);
-    on({SYS_getpid, SYS_setsid}, [] { return this_process().id; });
-    on({SYS_getpgrp, SYS_getpgid, SYS_getsid}, [] { return state().processes.begin()->first; });
+    on(SYS_getpid, [] { return this_process().id; });
+    on(SYS_setsid, [] { return this_process().group = this_process().id; });
+    on(SYS_getpgrp, [] { return this_process().group; });
+    on(SYS_getpgid, [](int id) { return process_of(id).group; });
+    on(SYS_setpgid, [](int id, int group) {
+        process_of(id).group = group != 0 ? group : process_of(id).id;
+        return 0;
+    });
+    on(SYS_getsid, [] { return state().processes.begin()->first; });
     on(SYS_getppid, [] { return this_process().parent; });
     on(SYS_gettid, [] { return this_thread().id; });
     on(SYS_set_tid_address, [](int* address) {

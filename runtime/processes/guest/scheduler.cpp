@@ -97,6 +97,7 @@ void finish_call(thread& self, long number, long result) {
     self.in_call = false;
     self.futex = nullptr;
     self.awaited = 0;
+    self.awaited_file.reset();
     if (!state().traces_calls) return;
     send({.kind = record_kind::call,
           .number = number,
@@ -137,7 +138,7 @@ void pause_if_polling(thread& self) {
     if (self.polling < polling_max) return;
     if (self.pause == pause_max)
         report_limit("polls without waiting, so it is paused for up to 64 ms at a time");
-    self.polling -= 2 * empty_poll_weight;
+    self.polling -= std::exchange(self.has_polled, false) ? 2 * empty_poll_weight : polling_max;
     self.waits = self.watches = true;
     self.deadline = state().now + self.pause;
     self.pause = std::min(2 * self.pause, pause_max);
@@ -152,13 +153,7 @@ void pause_if_polling(thread& self) {
         if (self.in_call) attempt_call(self);
         if (!self.in_call) pause_if_polling(self);
         if (self.waits || self.exited) continue;
-        if (const int signal = next_signal(self)) {
-            siginfo_t details{};
-            details.si_signo = signal;
-            details.si_code = SI_TKILL;
-            details.si_pid = self.owner->id;
-            deliver_signal(self, details);
-        }
+        if (const int signal = next_signal(self)) deliver_signal(self, take_signal(self, signal));
         if (self.mask_after_call) self.mask = *std::exchange(self.mask_after_call, {});
         if (!self.exited) return;
     }
@@ -235,7 +230,10 @@ long watch_until(long deadline, long timeout_result) {
     return wait_until(deadline, timeout_result);
 }
 
-void count_empty_poll() { this_thread().polling += empty_poll_weight; }
+void count_empty_poll() {
+    this_thread().polling += empty_poll_weight;
+    this_thread().has_polled = true;
+}
 
 void wake_watchers() {
     for (auto& [id, each] : state().threads) {

@@ -26,6 +26,12 @@ bool is_on_signal_stack(const thread& self) {
            self.signal_stack.ss_size;
 }
 
+/// Moves pending signals from the process to the thread.
+void claim_signals(thread& self, std::uint64_t signals) {
+    self.pending |= self.owner->pending & signals;
+    self.owner->pending &= ~signals;
+}
+
 long return_from_handler() {
     thread& self = this_thread();
     const auto& context = *as<const ucontext_t*>(self.registers[REG_RSP]);
@@ -71,23 +77,37 @@ long set_signal_stack(const stack_t* stack, stack_t* old_stack) {
 long wait_for_signal(const std::uint64_t* signals, siginfo_t* details, const timespec* timeout) {
     thread& self = this_thread();
     self.awaited = *signals;
+    claim_signals(self, self.awaited);
     if ((self.pending & self.awaited) == 0) return wait_until(deadline_after(timeout), -EAGAIN);
     const int signal = std::countr_zero(self.pending & self.awaited) + 1;
-    self.pending &= ~bit_of(signal);
-    if (details != nullptr) {
-        *details = {};
-        details->si_signo = signal;
-    }
+    const siginfo_t result = take_signal(self, signal);
+    if (details != nullptr) *details = result;
     return signal;
 }
 
-template <typename Targets>
-long send_signal(Targets& targets, int id, int signal) {
-    if (signal < 0 || signal > 64) return -EINVAL;
+void check_signal(int signal) {
+    if (signal < 0 || signal > 64) fail_call(EINVAL);
     if (signal == SIGSTOP) refuse("is not simulated with SIGSTOP", SYS_kill);
-    if (!targets.contains(id)) return -ESRCH;
-    if (signal != 0) raise_in(targets[id], signal);
+}
+
+long signal_thread(int id, int signal) {
+    check_signal(signal);
+    if (!state().threads.contains(id)) return -ESRCH;
+    if (signal != 0) raise_in(state().threads[id], signal);
     return 0;
+}
+
+long signal_processes(int target, int signal) {
+    check_signal(signal);
+    if (target == 0) target = -this_process().group;
+    long result = -ESRCH;
+    for (auto& [id, each] : state().processes) {
+        if (target == -1 ? id == this_process().id : id != target && -each.group != target)
+            continue;
+        if (signal != 0) raise_in(each, signal).si_pid = this_process().id;
+        result = 0;
+    }
+    return result;
 }
 
 }  // namespace
@@ -97,14 +117,28 @@ void raise_in(thread& target, int signal) {
     target.waits = false;
 }
 
-void raise_in(process& target, int signal) {
-    thread* first = nullptr;
-    for (auto& [id, each] : state().threads) {
-        if (each.owner != &target || each.exited) continue;
-        if (((~each.mask | each.awaited) & bit_of(signal)) != 0) return raise_in(each, signal);
-        if (first == nullptr) first = &each;
+siginfo_t& raise_in(process& target, int signal) {
+    const auto receiver = std::ranges::find_if(state().threads, [&](const auto& it) {
+        const thread& each = it.second;
+        return each.owner == &target && !each.exited &&
+               ((~each.mask | bit_of(SIGKILL) | each.awaited) & bit_of(signal)) != 0;
+    });
+    if (receiver != state().threads.end()) {
+        raise_in(receiver->second, signal);
+    } else {
+        target.pending |= bit_of(signal);
     }
-    if (first != nullptr) raise_in(*first, signal);
+    return target.signal_details[signal] = {};
+}
+
+siginfo_t take_signal(thread& self, int signal) {
+    self.pending &= ~bit_of(signal);
+    siginfo_t details{};
+    details.si_code = SI_TKILL;
+    details.si_pid = self.owner->id;
+    if (const auto entry = self.owner->signal_details.extract(signal)) details = entry.mapped();
+    details.si_signo = signal;
+    return details;
 }
 
 void mask_during_call(const std::uint64_t* mask) {
@@ -114,6 +148,7 @@ void mask_during_call(const std::uint64_t* mask) {
 
 int next_signal(thread& self) {
     self.mask &= ~bit_of(SIGKILL);
+    claim_signals(self, ~self.mask);
     while ((self.pending & ~self.mask) != 0) {
         const int signal = std::countr_zero(self.pending & ~self.mask) + 1;
         const long handler = self.owner->actions[as<std::size_t>(signal)].handler;
@@ -128,7 +163,6 @@ int next_signal(thread& self) {
 void deliver_signal(thread& self, const siginfo_t& details) {
     const int signal = details.si_signo;
     signal_action& action = self.owner->actions[as<std::size_t>(signal)];
-    self.pending &= ~bit_of(signal);
     if (action.handler == default_handler || action.handler == ignoring_handler ||
         (self.mask & bit_of(signal)) != 0)
         return end_process(signal);
@@ -163,7 +197,7 @@ void add_signal_calls() {
     on(SYS_rt_sigtimedwait, wait_for_signal);
     on(SYS_sigaltstack, set_signal_stack);
     on(SYS_rt_sigpending, [](std::uint64_t* signals) {
-        *signals = this_thread().pending;
+        *signals = this_thread().pending | this_process().pending;
         return 0;
     });
     on(SYS_rt_sigsuspend, [](const std::uint64_t* mask) {
@@ -171,13 +205,9 @@ void add_signal_calls() {
         return wait_until(never, 0);
     });
     on(SYS_pause, [] { return wait_until(never, 0); });
-    on(SYS_kill, [](int id, int signal) {
-        if (id <= 0) refuse("is not simulated for process groups", SYS_kill);
-        return send_signal(state().processes, id, signal);
-    });
-    on(SYS_tkill, [](int id, int signal) { return send_signal(state().threads, id, signal); });
-    on(SYS_tgkill,
-       [](int, int id, int signal) { return send_signal(state().threads, id, signal); });
+    on(SYS_kill, signal_processes);
+    on(SYS_tkill, signal_thread);
+    on(SYS_tgkill, [](int, int id, int signal) { return signal_thread(id, signal); });
 }
 
 }  // namespace partita::guest

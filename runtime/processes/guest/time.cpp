@@ -76,6 +76,7 @@ long create_timer(int clock, const sigevent* event, int* id) {
     auto& timers = this_process().timers;
     *id = timers.empty() ? 1 : timers.rbegin()->first + 1;
     timers[*id] = {.clock = clock, .signal = signal};
+    if (event != nullptr) timers[*id].signal_value = event->sigev_value;
     return 0;
 }
 
@@ -144,7 +145,11 @@ long fire_timers() {
     }
     for (auto& [id, owner] : state().processes) {
         for (auto& [number, each] : owner.timers) {
-            if (each.expire() != 0) raise_in(owner, each.signal);
+            if (each.expire() != 0) {
+                siginfo_t& details = raise_in(owner, each.signal);
+                details.si_code = SI_TIMER;
+                details.si_value = each.signal_value;
+            }
             next = std::min(next, each.deadline);
         }
     }

@@ -18,12 +18,12 @@ class guest_disk {
     void restore(file_port& disk, guest_process& process) {
         for (const std::string& name : disk.names()) {
             const long number = keep(disk.open(name, false));
-            if (number < 0) continue;
+            if (number < 0) cannot_simulate("unreadable file: " + name);
             process.send({guest::record_kind::file, number}, path_of(name));
             std::string part(1 << 15, '\0');
             for (std::uint64_t offset = 0; part.size() == 1 << 15; offset += part.size()) {
                 part.resize(
-                    files_.back()->read(offset, as_writable_bytes(std::span(part))).value_or(0));
+                    files_.back()->read(offset, as_writable_bytes(std::span(part))).value());
                 process.send({guest::record_kind::content, 0, static_cast<long>(offset)}, part);
             }
         }

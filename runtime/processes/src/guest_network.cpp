@@ -166,7 +166,20 @@ handling guest_network::receive(context& self, const envelope& message,
         return handling::handled;
     }
 
+    if (!connections_.contains(route)) {
+        // As in TCP, the first sequence number grows with time, which exposes old packets.
+        connection& fresh = connections_[route];
+        fresh.first = fresh.acknowledged =
+            static_cast<std::uint64_t>(steady_time(self).time_since_epoch().count()) + 1;
+    }
     connection& link = connections_[route];
+    if (content.acknowledged != 0 && content.acknowledged <= link.first) {
+        arrival.header.kind = record_kind::reset;
+        send(self, arrival);
+        arrivals.push_back(std::move(arrival));
+        return handling::handled;
+    }
+    if (kind == record_kind::accept && link.received == 0) link.received = content.sequence;
     if (content.acknowledged > link.acknowledged) {
         for (; link.acknowledged < content.acknowledged && !link.unacknowledged.empty();
              ++link.acknowledged)

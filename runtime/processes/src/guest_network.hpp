@@ -27,6 +27,7 @@ class guest_network {
 
    private:
     struct connection {
+        std::uint64_t first = 0;         ///< the first sequence number
         std::uint64_t acknowledged = 0;  ///< the sequence number of unacknowledged.front()
         std::deque<guest_packet> unacknowledged;
         std::uint64_t received = 0;

@@ -128,6 +128,10 @@ guest_process::~guest_process() {
     close(socket_);
 }
 
+void guest_process::reap() const {
+    while (waitpid(-group_, nullptr, WNOHANG) > 0) continue;
+}
+
 int guest_process::open_socket() {
     std::array<int, 2> ends{};
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) lose_process();

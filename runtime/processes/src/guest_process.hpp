@@ -40,6 +40,9 @@ class guest_process {
     void send_encoded(std::string_view records) { outgoing_ += records; }
     [[nodiscard]] guest::record receive(std::string& data);
 
+    /// Collects the node's child processes that have exited.
+    void reap() const;
+
    private:
     guest_process();
     [[nodiscard]] std::unique_ptr<guest_process> fork() const;

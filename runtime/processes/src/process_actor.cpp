@@ -115,6 +115,8 @@ class process_actor::session {
             finish(self, static_cast<int>(header.number));
         } else if (kind == record_kind::output) {
             print(self, header.number == 2, data);
+        } else if (kind == record_kind::forked) {
+            process_->reap();
         } else if (kind == record_kind::limit) {
             self.note(program_limit{data});
         } else if (kind == record_kind::call) {

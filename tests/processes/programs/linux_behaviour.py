@@ -3,8 +3,10 @@ import errno
 import mmap
 import os
 import select
+import shutil
 import signal
 import socket
+import struct
 import subprocess
 import threading
 from typing import Any, Callable
@@ -83,5 +85,29 @@ def processes() -> None:
     os.kill(os.getpid(), signal.SIGUSR1)
 
 
-for part in files, pipes, sockets, processes:
+def unix_sockets() -> None:
+    server, client = socket.socket(socket.AF_UNIX), socket.socket(socket.AF_UNIX)
+    server.bind("socket")
+    server.listen()
+    show(os.chmod, "socket", 0o600)
+    show(client.connect, os.path.abspath("socket"))
+    client.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", 0, 1000))
+    show(lambda: [client.send(bytes(9999)) for _ in range(999)])
+
+
+def tools() -> None:
+    show(subprocess.call, ["bash", "-c", "cmp -s <(echo a) <(echo b)"])
+    show(subprocess.call, ["timeout", ".01", "sleep", "100"])
+    show(shutil.copy2, "out", "copy")
+
+
+def signal_thread() -> None:
+    signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGCHLD])
+    subprocess.call(["sh", "-c", "exit 3"])
+    waiter = threading.Thread(target=lambda: print(signal.sigwaitinfo([signal.SIGCHLD]).si_status))
+    waiter.start()
+    waiter.join()
+
+
+for part in files, pipes, sockets, processes, unix_sockets, tools, signal_thread:
     part()

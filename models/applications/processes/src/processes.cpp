@@ -108,6 +108,7 @@ std::vector<node_id> client_nodes(const settings& parameters) {
     for (const cluster_process& each : cluster_of(parameters).processes) {
         if (each.role != process_role::server) nodes.push_back(each.host.node);
     }
+    if (nodes.empty()) nodes.emplace_back("c1");  // runs the commands
     return nodes;
 }
 
@@ -117,30 +118,32 @@ response start_final_clients(fiber_context& self, const command&, const settings
     return response::ok();
 }
 
-/// Returns false if a program failed first.
-bool wait_for_exits(live_trial& trial, std::size_t count) {
+void wait_for_clients(live_trial& trial, const cluster_file& cluster, process_role role) {
     constexpr int seconds_max = 600;
+    std::vector<node_id> running = cluster.nodes_with(role);
+    std::string failure;
     for (int second = 0; second < seconds_max; ++second) {
-        const auto exits = trial.trace().notes<program_exit>();
-        if (std::ranges::any_of(exits, [](const auto& it) { return it.value.is_failure; }))
-            return false;
-        if (exits.size() >= count) return true;
         trial.take("wait 1s");
+        for (const auto& each : trial.trace().notes<program_exit>()) {
+            std::erase(running, each.node);
+            if (each.value.is_failure && failure.empty()) failure = each.value.description;
+        }
+        if (running.empty()) return;
     }
+    if (!failure.empty())
+        throw assertion_failed("client stuck", "a client did not exit after " + failure);
     throw bound_reached{"a client did not exit within 10 minutes"};
 }
 
 void finish_clients(live_trial& trial, const settings& parameters) {
     const cluster_file cluster = cluster_of(parameters);
-    const std::size_t clients = cluster.nodes_with(process_role::client).size();
-    const std::size_t final_clients = cluster.nodes_with(process_role::final_client).size();
     if (trial.is_disturbed()) trial.take("fault resolve_all");
-    if (!wait_for_exits(trial, clients) || final_clients == 0) return;
-    // A deviation may have begun a fault in the meantime. Each can crash a node only once.
-    do {
-        if (trial.is_disturbed()) trial.take("fault resolve_all");
-    } while (trial.take("final").kind != response_kind::ok);
-    wait_for_exits(trial, clients + final_clients);
+    wait_for_clients(trial, cluster, process_role::client);
+    if (cluster.nodes_with(process_role::final_client).empty()) return;
+    // A deviation may have begun a fault in the meantime.
+    if (trial.is_disturbed()) trial.take("fault resolve_all");
+    trial.take("final");
+    wait_for_clients(trial, cluster, process_role::final_client);
 }
 
 std::optional<finding> check_exits(const evidence& facts) {
