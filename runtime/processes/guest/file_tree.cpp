@@ -320,6 +320,7 @@ std::vector<std::pair<std::string, unsigned char>> entries_of(const std::string&
 void restore_file(const record& header, std::string_view data) {
     static inode* file = nullptr;
     if (header.kind == record_kind::content) {
+        if (file == nullptr) return;
         real(SYS_pwrite64, file->content, data.data(), data.size(), header.value);
         file->status.st_size = header.value + std::ssize(data);
         return;

@@ -152,6 +152,7 @@ struct kernel {
     thread* current = nullptr;
     int last_id = 0;
     ino_t last_identity = 1UL << 31;  ///< above the numbers of files
+    long slice = 0;                   ///< calls since the last switch of threads
     long calls = 0;                   ///< since the node was last quiescent
 
     long now = 0;  ///< monotonic; slightly ahead of `simulator_time`

@@ -59,6 +59,7 @@ void wait_for_turn() {
 void switch_to(thread& next) {
     const bool has_exited = state().processes[own_id].status.has_value();
     state().current = &next;
+    state().slice = 0;
     next.waits = false;
     if (next.owner->id == own_id) return;
     __atomic_store_n(&state().running, next.owner->id, __ATOMIC_RELEASE);
@@ -191,7 +192,11 @@ void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
         deliver_signal(self, *details);
     }
     if (++state().calls > calls_max) refuse("it made 1,000,000 system calls without waiting");
-    if (state().calls % calls_per_slice == 0) switch_thread();
+    // The search for libraries depends on the processor, so its calls do not count.
+    const long number = self.registers[REG_RAX];
+    if (number != SYS_openat && number != SYS_newfstatat) ++state().slice;
+    if (state().slice >= calls_per_slice || state().calls % (1000 * calls_per_slice) == 0)
+        switch_thread();
     run_threads();
 
     const thread& next = this_thread();

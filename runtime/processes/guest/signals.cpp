@@ -8,7 +8,7 @@
 namespace partita::guest {
 namespace {
 
-constexpr std::uint64_t bit_of(int signal) { return std::uint64_t{1} << (signal - 1); }
+constexpr std::uint64_t bit_of(int signal) { return std::uint64_t{1} << ((signal - 1) & 63); }
 constexpr long default_handler = 0;
 constexpr long ignoring_handler = 1;
 constexpr std::uint64_t harmless =
