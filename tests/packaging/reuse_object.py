@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""Stands before the compiler in a build that takes Partita in by add_subdirectory, and copies each
-object that our own build has made by the same command. Any other command is run.
+"""A compiler launcher for a project that uses Partita through add_subdirectory. If our own build
+compiled an object with the same command, copies that object. Otherwise runs the compiler.
 
 usage: reuse_object.py OUR-BUILD THEIR-BUILD COMPILER ARGUMENT...
 
-A compiler cache does not do here: joined units are written by CMake into either build, so that
-they have other paths.
+A compiler cache would miss: CMake generates the unity sources at different paths in each build.
 """
 
 import json
@@ -17,7 +16,7 @@ from pathlib import Path
 
 
 def as_ours(command, ours, theirs):
-    """The command as our build would have it: without the folder `partita` and dependency files."""
+    """Rewrites a command for our build: removes the folder `partita` and dependency files."""
     words = []
     left_out = 0
     for word in command:
@@ -28,15 +27,21 @@ def as_ours(command, ours, theirs):
     return words
 
 
+def comparable(words):
+    """Removes -O1, which only a top-level build adds to COLD libraries."""
+    return [word for word in words if word != "-O1"]
+
+
 def object_of(words, ours):
-    """The object that our build made by the same command; None."""
+    """Returns the object that our build compiled with the same command, or None."""
     commands = Path(ours, "compile_commands.json")
     if "-o" not in words or not commands.exists():
         return None
-    made = words[words.index("-o") + 1]
+    output = words[words.index("-o") + 1]
     for entry in json.loads(commands.read_text()):
-        if f" -o {made} " in entry["command"] and shlex.split(entry["command"]) == words:
-            return Path(ours, made)
+        command = entry["command"]
+        if f" -o {output} " in command and comparable(shlex.split(command)) == comparable(words):
+            return Path(ours, output)
     return None
 
 
