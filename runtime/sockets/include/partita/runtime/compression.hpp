@@ -7,7 +7,7 @@
 namespace partita {
 
 [[nodiscard]] std::vector<std::byte> compress_block(std::span<const std::byte>);
-/// Requires: compress_block() made these bytes.
+/// Reverses compress_block(). Both throw std::runtime_error if zstd reports an error.
 [[nodiscard]] std::vector<std::byte> decompress_block(std::span<const std::byte>);
 
 }  // namespace partita
