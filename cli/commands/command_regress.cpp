@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <utility>
 
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
@@ -91,10 +92,14 @@ std::string replay_line(session invocation, const regression& regression,
     return replay_line(invocation, regression.name, corpus_file);
 }
 
+std::string test_name_of(const regression& regression) {
+    return regression.name + (regression.program.empty() ? "" : " in " + regression.program);
+}
+
 junit_case test_case_of(const session& invocation, const regression& regression,
                         const std::string& corpus_file) {
     junit_case entry;
-    entry.name = regression.name + (regression.program.empty() ? "" : " in " + regression.program);
+    entry.name = test_name_of(regression);
     entry.application = regression.input.schedule.application.name;
     entry.seconds = regression.seconds;
     if (regression.replay.is_stale()) {
@@ -134,20 +139,25 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
     return out;
 }
 
-/// Replays all entries in each program.
-void replay_all_in(const std::vector<std::string>& programs, std::vector<regression>& all) {
+/// Replaces each entry with one per program, and replays them. Removes and returns those of the
+/// programs that did not finish before an interruption.
+std::vector<regression> replay_all_in(const std::vector<std::string>& programs,
+                                      std::vector<regression>& all) {
+    std::vector<regression> entries = std::exchange(all, {});
     std::vector<stored_schedule> inputs;
-    for (const regression& each : all) inputs.push_back(each.input);
-    std::vector<regression> replay;
+    for (const regression& each : entries) inputs.push_back(each.input);
+    std::vector<regression> left_out;
     for (const std::string& program : programs) {
-        std::vector<replayed> replays = replay_in(program, inputs);
-        for (std::size_t index = 0; index < all.size(); ++index) {
-            replay.push_back(all[index]);
-            replay.back().program = program;
-            replay.back().replay = std::move(replays[index]);
+        for (regression& each : entries) each.program = program;
+        try {
+            std::vector<replayed> replays = replay_in(program, inputs);
+            for (std::size_t index = 0; index < entries.size(); ++index)
+                all.emplace_back(entries[index]).replay = std::move(replays[index]);
+        } catch (const interrupted&) {
+            left_out.insert(left_out.end(), entries.begin(), entries.end());
         }
     }
-    all = std::move(replay);
+    return left_out;
 }
 
 int entry_code(const regression& entry) { return exit_code_of(entry.replay); }
@@ -204,15 +214,14 @@ int regress(const session& invocation, const regress_arguments& args) {
     if (args.target) all.push_back({find_schedule(*args.target, corpus_file), *args.target});
     if (!args.target) all = store ? read_corpus(*store, damaged) : read_directory(*args.directory);
     const interruptions signal_guard;
-    std::vector<regression> left_out;
-    if (elsewhere) replay_all_in(args.programs, all);
-    if (!elsewhere) left_out = replay_all(invocation, all, args);
+    const std::vector<regression> left_out =
+        elsewhere ? replay_all_in(args.programs, all) : replay_all(invocation, all, args);
     if (args.junit) {
         std::vector<junit_case> cases;
         for (const regression& each : all)
             cases.push_back(test_case_of(invocation, each, corpus_file));
         for (const regression& each : left_out) {
-            cases.push_back({each.name, each.input.schedule.application.name,
+            cases.push_back({test_name_of(each), each.input.schedule.application.name,
                              junit_case::result::skipped, "interrupted", "", 0});
         }
         write_file(*args.junit, junit_report(cases));
@@ -236,7 +245,9 @@ int regress(const session& invocation, const regress_arguments& args) {
         }
     }
     if (!left_out.empty()) {
-        complain("interrupted: " + counted(left_out.size(), "counterexample") + " not replayed");
+        complain("interrupted: " +
+                 (elsewhere ? counted(left_out.size(), "replay") + " skipped"
+                            : counted(left_out.size(), "counterexample") + " not replayed"));
         return exit_code::inconclusive;
     }
     const int code = exit_code_for(all);

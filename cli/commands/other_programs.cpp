@@ -47,6 +47,7 @@ std::string output_of(const std::string& command) {
 
 std::vector<replayed> replay_in(const std::string& program,
                                 const std::vector<stored_schedule>& inputs) {
+    if (interruptions::came() != 0) throw interrupted{};
     const temporary_directory place;
     std::vector<std::string> files;
     for (std::size_t index = 0; index < inputs.size(); ++index) {

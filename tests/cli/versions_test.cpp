@@ -44,6 +44,19 @@ TEST_F(versions, regress_tells_what_each_makes_of_a_counterexample) {
     EXPECT_EQ(call("regress --programs ./v3 ./v4").code, 0);
 }
 
+TEST_F(versions, an_interrupted_regress_reports_the_programs_that_finished) {
+    here.write("v2", "#!/bin/sh\nkill -TERM \"$REGRESS_PID\"\n");
+    here.write("v3", "#!/bin/sh\ntouch started\n");
+    const auto run =
+        here.call_program("/bin/sh", {"-c", "export REGRESS_PID=$$; exec ./v1 regress " + id +
+                                                " --junit report.xml --programs ./v1 ./v2 ./v3"});
+    EXPECT_EQ(run.code, 4) << run;
+    EXPECT_TRUE(contains(run.out, "./v1  " + id + "  exact, reproduces")) << run;
+    EXPECT_TRUE(contains(run.err, "interrupted: 2 replays skipped")) << run;
+    EXPECT_TRUE(contains(text_of(here / "report.xml"), id + " in ./v3"));
+    EXPECT_FALSE(std::filesystem::exists(here / "started"));
+}
+
 TEST_F(versions, bisect_names_the_first_that_fixes_it) {
     const auto told = call("bisect " + id + " --programs ./v1 ./v2 ./v2 ./v3 ./v4 ./v4");
     EXPECT_EQ(told.code, 0) << told;
