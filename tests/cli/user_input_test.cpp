@@ -37,6 +37,7 @@ response run_slowly(fiber_context& self, const command&) {
 std::optional<finding> is_below_the_limit(const evidence& trial) {
     for (const auto& each : trial.trace.notes<payment>()) {
         if (each.value.amount == 1000) return finding{"limit", "1000 was paid"};
+        if (each.value.amount > 1000) return finding{"limit", "too much:\n\nsee the log "};
     }
     return std::nullopt;
 }
@@ -120,6 +121,13 @@ TEST_F(user_input, a_scenario_can_expect_notes) {
     EXPECT_EQ(shop(words("run s --rewrite")).code, 0);
     EXPECT_EQ(text_of(here / "s"),
               steps + "----\nNO NOTES\nn2 pay 5 : 5\nn2 pays 5\nn3 pay 6 : 6\nn3 pays 6\n");
+}
+
+TEST_F(user_input, a_rewrite_escapes_the_explanation_of_a_verdict) {
+    here.write("s", "app shop bug=twice\nn1 pay 600\n");
+    EXPECT_EQ(shop(words("run s --rewrite")).code, 0);
+    EXPECT_EQ(last_line(text_of(here / "s")), R"(because too much:\n\nsee the log)");
+    EXPECT_EQ(shop(words("run s")).code, 0);
 }
 
 TEST_F(user_input, a_search_draws_the_upper_limit_of_an_integer) {
