@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include <partita/corpus/corpus.hpp>
+#include <partita/corpus/located_counterexample.hpp>
 #include <partita/schedules/codec.hpp>
 
 #include <cli/options/files.hpp>
@@ -32,9 +33,9 @@ std::size_t line_in(const scenario& story, const error& cause) {
     return story.app_line;
 }
 
-/// parse_counterexample keeps no lines and sorts the deviations, so its text is parsed again.
+/// The same for an exported counterexample, whose deviations were sorted after parsing.
 std::size_t line_in_export(const stored_schedule& read, const error& cause) {
-    const located_schedule file = value_or_throw(locate_schedule(read.text, read.name));
+    const located_schedule& file = read.exported;
     if (cause.part == schedule_part::app_line) return file.app_line;
     if (cause.part == schedule_part::steps) return file.step_lines.at(cause.index);
     const auto& deviations = file.schedule.deviations;
@@ -44,7 +45,7 @@ std::size_t line_in_export(const stored_schedule& read, const error& cause) {
 
 /// Throws with the position of the offending word, or else of the first word of its line.
 [[noreturn]] void refuse(const stored_schedule& read, const error& cause) {
-    if (cause.part == schedule_part::none || is_json(read.text))
+    if (cause.part == schedule_part::none || read.text.empty() || is_json(read.text))
         throw failure(read.name + ": " + cause.message);
     const std::size_t number =
         read.story ? line_in(*read.story, cause) : line_in_export(read, cause);
@@ -66,7 +67,9 @@ stored_schedule read_schedule(const fs::path& file) {
     if (is_json(read.text)) {
         read.schedule = value_or_throw(parse_schedule_json(read.text, read.name));
     } else if (read.text.starts_with("# id:")) {
-        read.finding = value_or_throw(parse_counterexample(read.text, read.name));
+        auto [finding, exported] = value_or_throw(locate_counterexample(read.text, read.name));
+        read.finding = std::move(finding);
+        read.exported = std::move(exported);
         read.schedule = read.finding->schedule;
     } else {
         read.story = value_or_throw(parse_scenario(read.text, read.name));

@@ -5,7 +5,7 @@
 #include <string>
 
 #include <partita/corpus/counterexample.hpp>
-#include <partita/schedules/schedule.hpp>
+#include <partita/schedules/codec.hpp>
 #include <partita/trials/scenario.hpp>
 
 #include <cli/report/session.hpp>
@@ -18,7 +18,8 @@ struct stored_schedule {
     std::optional<counterexample> finding;  ///< set for a counterexample; has the same schedule
     std::optional<scenario> story;          ///< set for hand-written text
     std::string name;                       ///< the path or id prefix that the user gave
-    std::string text{};                     ///< of the file
+    std::string text{};                     ///< of the file; empty for a corpus entry
+    located_schedule exported{};            ///< set for `corpus export` output
 };
 
 /// Throws failure with file, line and column.

@@ -10,6 +10,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
 
+#include <partita/corpus/located_counterexample.hpp>
 #include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
@@ -109,7 +110,7 @@ bool set_field(std::string_view key, const std::string& text, counterexample& fi
     return true;
 }
 
-// Parses the header. parse_schedule handles the rest.
+// Parses the header. locate_schedule handles the rest.
 class header_parser {
    public:
     header_parser(std::string_view text, std::string_view source)
@@ -287,21 +288,24 @@ std::string to_text(const counterexample& finding) {
     return text + to_text(finding.schedule);
 }
 
-result<counterexample> parse_counterexample(std::string_view text, std::string_view source) {
+result<located_counterexample> locate_counterexample(std::string_view text,
+                                                     std::string_view source) {
     detail::store::header_parser parser(text, source);
     auto finding = parser.read();
-    if (!finding) {
-        return finding;
-    }
-    auto plan = parse_schedule(text, source);
-    if (!plan) {
-        return tl::unexpected(std::move(plan.error()));
-    }
-    finding->schedule = canonical(std::move(*plan));
+    if (!finding) return tl::unexpected(finding.error());
+    auto file = locate_schedule(text, source);
+    if (!file) return tl::unexpected(file.error());
+    finding->schedule = canonical(file->schedule);
     if (const auto status = detail::store::check_content(*finding); !status) {
         return parser.fail_at_id(status.error().message);
     }
-    return finding;
+    return located_counterexample{std::move(*finding), std::move(*file)};
+}
+
+result<counterexample> parse_counterexample(std::string_view text, std::string_view source) {
+    return locate_counterexample(text, source).map([](located_counterexample it) {
+        return std::move(it.finding);
+    });
 }
 
 std::string to_json(const counterexample& finding) {

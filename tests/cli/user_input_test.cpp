@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 
 #include <partita/cli/program.hpp>
+#include <partita/corpus/counterexample.hpp>
 #include <partita/partita.hpp>
+#include <partita/schedules/codec.hpp>
 #include <partita/text/decimal.hpp>
 
 #include "background_program.hpp"
@@ -92,6 +94,12 @@ TEST_F(user_input, an_error_in_a_fault_has_the_column_of_its_word) {
     expect_refusal(shop({"run", "s"}), "s:2:7: ");
     here.write("s", "app shop\nfault crash n1 twice\n");
     expect_refusal(shop({"run", "s"}), "s:2:16: ");
+}
+
+TEST_F(user_input, an_error_in_an_exported_counterexample_has_its_line) {
+    const auto input = parse_schedule("app shop\nn1 pay 1\nomit n1 -> n9 payment #1\n");
+    here.write("s", to_text(make_counterexample(*input, verdict::violated, {}, 0, {})));
+    expect_refusal(shop({"run", "s"}), "s:16:12: ");
 }
 
 TEST_F(user_input, an_error_unpacks_into_code_and_message) {
