@@ -24,10 +24,7 @@ bool has_node(const std::vector<node_id>& nodes, node_id id) {
 
 std::size_t group_of(const node_groups& groups, node_id node) {
     std::size_t index = 0;
-    while (index < groups.size() &&
-           std::find(groups[index].begin(), groups[index].end(), node) == groups[index].end()) {
-        ++index;
-    }
+    while (index < groups.size() && !has_node(groups[index], node)) ++index;
     return index;
 }
 

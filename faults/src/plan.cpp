@@ -4,6 +4,7 @@
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/text/duration.hpp>
+#include <partita/text/list.hpp>
 
 namespace partita {
 namespace {
@@ -78,8 +79,7 @@ std::string details_of(const fault_plan& plan, fault_kind kind) {
         sizes = kind == fault_kind::order ? "after any later message of the node"
                                           : "after any later event of the node";
     } else {
-        for (const duration each : plan.sizes_of(kind))
-            sizes += (sizes.empty() ? "" : ", ") + in_words(each);
+        sizes = joined_names(plan.sizes_of(kind), [](duration it) { return in_words(it); });
     }
     const std::string scope(row_of(kind).scope);
     const std::string separator = scope.empty() || sizes.empty() ? "" : "; ";

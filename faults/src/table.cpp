@@ -197,8 +197,7 @@ std::string_view to_text(fault_kind kind) { return names[static_cast<std::size_t
 result<fault_kind> parse_fault_kind(std::string_view text) {
     const auto match = std::find(names.begin(), names.end(), text);
     if (match != names.end()) return static_cast<fault_kind>(match - names.begin());
-    return fail(error_code::unknown_name,
-                "unknown fault kind '" + std::string(text) + "': expected one of " + joined(names));
+    return fail_unknown("unknown fault kind '" + std::string(text) + "'", names);
 }
 
 const std::vector<fault_kind>& all_fault_kinds() {
@@ -449,7 +448,7 @@ result<site_action> parse_action(const deviation& words) {
         action.arguments.words.assign(words.arguments.begin() + 1, words.arguments.end());
         return action;
     }
-    if (words.arguments.size() != 2 || words.arguments[0] != form.keyword) {
+    if (!has_keyword || words.arguments.size() != 2) {
         return complain(
             words, "expected '" + std::string(form.keyword) + "' and one word after the ordinal");
     }
@@ -507,8 +506,7 @@ action_id action_table::add(const site_action& action) {
 }
 
 const site_action* action_table::find(action_id id) const {
-    const auto match = std::find_if(actions_.begin(), actions_.end(),
-                                    [id](const auto& each) { return each.first == id; });
+    const auto match = std::ranges::find(actions_, id, &std::pair<action_id, site_action>::first);
     return match == actions_.end() ? nullptr : &match->second;
 }
 

@@ -36,8 +36,7 @@ bool loses_messages(const read_fault& fault) {
 }
 
 bool has_deviation_at(const schedule& base, const site_label& site) {
-    return std::any_of(base.deviations.begin(), base.deviations.end(),
-                       [&](const deviation& each) { return each.site == site; });
+    return std::ranges::count(base.deviations, site, &deviation::site) != 0;
 }
 
 /// Adds schedules that replace the step with a deviation on a single message.
@@ -64,9 +63,7 @@ void add_weaker_steps(const schedule& base, std::size_t index, const std::vector
         add_single_messages(base, index, late, {"delay", {}, {"by", time}}, all);
     }
     for (fault_step& each : fault->form->weaker(fault->arguments, nodes_in(base))) {
-        schedule candidate = base;
-        candidate.steps[index] = std::move(each);
-        all.push_back(std::move(candidate));
+        all.emplace_back(base).steps[index] = std::move(each);
     }
 }
 
@@ -78,9 +75,7 @@ void add_weaker_deviations(const schedule& base, std::size_t index, std::vector<
          action->form->weaker(action->arguments, original.site, message_of(original.site))) {
         if (each.site != original.site && has_deviation_at(base, each.site)) continue;
         if (!parse_action(each)) continue;  // at a disk, there is no message to omit
-        schedule candidate = base;
-        candidate.deviations[index] = std::move(each);
-        all.push_back(std::move(candidate));
+        all.emplace_back(base).deviations[index] = std::move(each);
     }
 }
 

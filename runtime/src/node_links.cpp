@@ -21,9 +21,7 @@ std::string over_a_link(std::string_view reason) {
 void node_links::link(const actor_cell& self, actor_id other, std::string_view reason,
                       const send_options& options) {
     auto& ends = links_[self.id];
-    for (const end& each : ends) {
-        if (each.other == other) return;
-    }
+    if (std::ranges::count(ends, other, &end::other) != 0) return;
     ends.push_back({other, self.id, options.reliable.value_or(false)});
     if (other.node == home_.id && home_.outside.tasks->threads() == 1) {
         // Link immediately, so that a parent sees the exit of a child that never waits.
@@ -119,11 +117,9 @@ void node_links::signal(actor_cell& cell, actor_id sender, std::string_view reas
 void node_links::ended(actor_id actor, std::string_view reason) {
     trapping_.erase(actor);
     tolerant_.erase(actor);
-    const auto row = links_.find(actor);
-    if (row == links_.end()) return;
-    const std::vector<end> ends = std::move(row->second);
-    links_.erase(row);
-    for (const end& each : ends) {
+    const auto row = links_.extract(actor);
+    if (!row) return;
+    for (const end& each : row.mapped()) {
         send_options options;
         if (each.reliable) options.reliable = true;
         home_.send_plain(each.self, each.other, actor_exit_signal{std::string(reason), false},

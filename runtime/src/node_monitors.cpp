@@ -107,11 +107,9 @@ void node_monitors::tell(const monitor& entry, actor_id watched, std::string_vie
 }
 
 void node_monitors::gone(actor_id address, std::string_view reason, actor_id last) {
-    const auto row = watchers_.find(address);
-    if (row == watchers_.end()) return;
-    const std::vector<monitor> entries = std::move(row->second);
-    watchers_.erase(row);
-    for (const monitor& each : entries) tell(each, address, reason, last.local);
+    const auto row = watchers_.extract(address);
+    if (!row) return;
+    for (const monitor& each : row.mapped()) tell(each, address, reason, last.local);
 }
 
 bool node_monitors::concern(node_id other) const {

@@ -143,11 +143,7 @@ class rehearsal::sandbox final : private clock_port,
     reaction take(state before, const envelope& message) {
         if (before == 0) return {};
         const auto slot = reactions_.insert(mix_bits(before ^ digest_of_content(message)));
-        if (slot.fresh) {
-            const reaction result = react(*states_.find(before), message);
-            *reactions_.find(mix_bits(before ^ digest_of_content(message))) = result;
-            return result;
-        }
+        if (slot.fresh) slot.value = react(*states_.find(before), message);
         return slot.value;
     }
 

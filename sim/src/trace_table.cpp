@@ -120,6 +120,17 @@ bool is_housekeeping(const traced_event& event) {
            (!target.is_named() && target.ordinal() == 0);
 }
 
+/// Whether the event is the effect of a fault on a message.
+bool alters_message(event_kind kind) {
+    return kind == event_kind::drop || kind == event_kind::delay || kind == event_kind::duplicate ||
+           kind == event_kind::rewrite;
+}
+
+/// Whether the event is shown across all columns.
+bool spans_columns(event_kind kind) {
+    return kind == event_kind::fault || kind == event_kind::failure || kind == event_kind::bound;
+}
+
 /// Turns events into rows.
 class row_maker {
    public:
@@ -141,9 +152,7 @@ class row_maker {
    private:
     /// Merges a fault at the sender, or a disk fault, into the row of its operation.
     bool joins_its_send(const traced_event& event) {
-        const bool is_effect = event.kind == event_kind::drop || event.kind == event_kind::delay ||
-                               event.kind == event_kind::duplicate ||
-                               event.kind == event_kind::rewrite;
+        const bool is_effect = alters_message(event.kind);
         const bool of_disk = event.kind == event_kind::disk_fault;
         const auto send = sends_.find(event.cause.value);
         if (send == sends_.end() || !(of_disk || (is_effect && event.node == event.source.node)))
@@ -202,31 +211,14 @@ class row_maker {
 
     [[nodiscard]] std::optional<std::size_t> column_of(const traced_event& event) const {
         const auto match = columns_.find(event.node);
-        const bool whole_line = event.kind == event_kind::fault ||
-                                event.kind == event_kind::failure ||
-                                event.kind == event_kind::bound;
-        if (whole_line || match == columns_.end()) return std::nullopt;
+        if (spans_columns(event.kind) || match == columns_.end()) return std::nullopt;
         return match->second;
     }
 
     [[nodiscard]] static bool is_marked(event_kind kind) {
-        switch (kind) {
-            case event_kind::drop:
-            case event_kind::delay:
-            case event_kind::duplicate:
-            case event_kind::rewrite:
-            case event_kind::crash:
-            case event_kind::restart:
-            case event_kind::pause:
-            case event_kind::resume:
-            case event_kind::fault:
-            case event_kind::failure:
-            case event_kind::bound:
-            case event_kind::disk_fault:
-                return true;
-            default:
-                return false;
-        }
+        return alters_message(kind) || spans_columns(kind) || kind == event_kind::disk_fault ||
+               kind == event_kind::crash || kind == event_kind::restart ||
+               kind == event_kind::pause || kind == event_kind::resume;
     }
 
     [[nodiscard]] std::string name_of(const traced_event& event) const {
@@ -244,10 +236,7 @@ class row_maker {
 
     /// Only for faults at the receiver; see joins_its_send().
     [[nodiscard]] std::string mark_of(const traced_event& event) const {
-        const bool of_message = event.kind == event_kind::drop || event.kind == event_kind::delay ||
-                                event.kind == event_kind::duplicate ||
-                                event.kind == event_kind::rewrite;
-        return of_message ? reason_of(event) : "";
+        return alters_message(event.kind) ? reason_of(event) : "";
     }
 
     [[nodiscard]] std::string text_of(const traced_event& event) const {

@@ -93,10 +93,7 @@ void world::resume(node_id id) {
 }
 
 void world::schedule_catch_up(const host& machine) {
-    pending event;
-    event.kind = pending_kind::catch_up;
-    event.host = host_index(machine.id);
-    push(now_, std::move(event));
+    push_for(host_index(machine.id), pending_kind::catch_up, now_, nullptr);
 }
 
 }  // namespace partita

@@ -7,6 +7,8 @@
 #include <array>
 #include <utility>
 
+#include <partita/text/encoding.hpp>
+
 namespace partita::detail {
 namespace {
 
@@ -41,13 +43,10 @@ class cursor {
                                static_cast<int>(message_.size()), &text, &length) == ARES_SUCCESS;
         if (!ok_) return {};
         offset_ += static_cast<std::size_t>(length);
-        std::string lower(text);
+        std::string lower = lower_case(text);
         ares_free_string(text);
         ok_ = lower.size() <= name_length_max;
         if (!ok_) return {};
-        for (char& c : lower) {
-            if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-        }
         return lower;
     }
     void fail() { ok_ = false; }
@@ -111,8 +110,7 @@ std::string_view dns_message::canonical_name() const {
     std::string_view name = question;
     // The bound breaks cycles.
     for (std::size_t depth = 0; depth < aliases_max; ++depth) {
-        const auto next = std::find_if(aliases.begin(), aliases.end(),
-                                       [&](const alias& one) { return one.owner == name; });
+        const auto next = std::ranges::find(aliases, name, &alias::owner);
         if (next == aliases.end()) break;
         name = next->target;
     }
