@@ -268,10 +268,11 @@ void nemesis::inject_after(duration delay, fault_step words) {
 
 void nemesis::end_after(duration time, const fault_step& words) {
     // Faults of whole nodes, and those that a recording supplies, are not in the list.
-    if (active_.empty() || active_.back().words != words)
-        return inject_after(time, partita::end(words));
-    active_.back().until = later(outside_.now(), time);
-    outside_.after(time, [this, fault = active_.back().ending()] { apply(fault); });
+    const bool is_active = !active_.empty() && active_.back().words == words;
+    if (is_active) active_.back().until = later(outside_.now(), time);
+    const result<read_fault> fault = is_active ? active_.back() : parse_fault(words);
+    if (!fault) return note(fault.error().message);
+    outside_.after(time, [this, ending = fault->ending()] { apply(ending); });
 }
 
 void nemesis::resume_after(node_id id, duration time) {
