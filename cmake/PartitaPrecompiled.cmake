@@ -23,6 +23,9 @@ function(partita_precompile target group)
         target_link_libraries(${owner} PRIVATE ${arg_LINK})
         target_precompile_headers(${owner} PRIVATE ${arg_HEADERS})
         partita_set_build_options(${owner})
+        # With timestamps, the file differs in each build and its users miss the compiler cache.
+        target_compile_options(
+            ${owner} PRIVATE "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
         set_target_properties(${owner} PROPERTIES CXX_CLANG_TIDY "")
     endif()
     target_precompile_headers(${target} REUSE_FROM ${owner})
