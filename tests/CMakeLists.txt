@@ -7,8 +7,8 @@ include(GoogleTest)
 set(CMAKE_UNITY_BUILD OFF)
 set(PARTITA_PRECOMPILE ON)
 
-# The tests themselves need less optimisation, and then compile in half the time.
-string(REPLACE "-O2" "-O1" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
+# Tests need little optimisation. g++ compiles them fastest with -Og, which clang treats as -O1.
+string(REPLACE "-O2" "-Og" CMAKE_CXX_FLAGS_RELEASE "${CMAKE_CXX_FLAGS_RELEASE}")
 # Lines for stack traces are enough here: the names of all locals take a quarter of the time.
 string(REPLACE "-g " "-g1 " CMAKE_CXX_FLAGS_DEBUG "${CMAKE_CXX_FLAGS_DEBUG}")
 
