@@ -8,6 +8,8 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 
+#include "inject_or_note.hpp"
+
 namespace partita {
 namespace {
 
@@ -116,33 +118,33 @@ constexpr std::array clock_windows{window_form{
                     : std::vector<fault_step>{};
     }}};
 
-constexpr std::array clock_sites{
-    site_form{.verb = "skew",
-              .place = site_place::node,
-              .keyword = "by",
-              .argument = fault_word::own,
-              .required = true,
-              .own = &clock_word,
-              .about = "the node's clock is off from just before",
-              .offered =
-                  [](const site_offer& offer) {
-                      std::vector<fault_arguments> both(2);
-                      both[0].text = "+" + to_text(offer.plan.size_of(fault_kind::clock));
-                      both[1].text = "-" + to_text(offer.plan.size_of(fault_kind::clock));
-                      return both;
-                  },
-              .fits = fits_every_message,
-              .act =
-                  [](const fault_arguments& words, const passing& context, nemesis& injector) {
-                      (void)injector.inject(fault_step{"clock", {context.here.name(), words.text}});
-                      return disposition::pass();
-                  },
-              .weaker =
-                  [](const fault_arguments& words, const site_label& site, const site_label&) {
-                      const auto half = half_of(words.text);
-                      return half ? std::vector{deviation{"skew", site, {"by", *half}}}
-                                  : std::vector<deviation>{};
-                  }}};
+constexpr std::array clock_sites{site_form{
+    .verb = "skew",
+    .place = site_place::node,
+    .keyword = "by",
+    .argument = fault_word::own,
+    .required = true,
+    .own = &clock_word,
+    .about = "the node's clock is off from just before",
+    .offered =
+        [](const site_offer& offer) {
+            std::vector<fault_arguments> both(2);
+            both[0].text = "+" + to_text(offer.plan.size_of(fault_kind::clock));
+            both[1].text = "-" + to_text(offer.plan.size_of(fault_kind::clock));
+            return both;
+        },
+    .fits = fits_every_message,
+    .act =
+        [](const fault_arguments& words, const passing& context, nemesis& injector) {
+            inject_or_note(injector, fault_step{"clock", {context.here.name(), words.text}});
+            return disposition::pass();
+        },
+    .weaker =
+        [](const fault_arguments& words, const site_label& site, const site_label&) {
+            const auto half = half_of(words.text);
+            return half ? std::vector{deviation{"skew", site, {"by", *half}}}
+                        : std::vector<deviation>{};
+        }}};
 
 constexpr std::array clock_sizes{duration(std::chrono::seconds(3))};
 

@@ -1,6 +1,8 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 
+#include "inject_or_note.hpp"
+
 namespace partita {
 namespace {
 
@@ -51,7 +53,7 @@ constexpr std::array custom_sites{site_form{
                 fault.arguments.node = context.here;
                 fault.words.arguments.insert(fault.words.arguments.begin(), context.here.name());
             }
-            (void)injector.inject(fault);
+            inject_or_note(injector, fault);
             return disposition::pass();
         },
     .weaker = nothing_weaker}};

@@ -5,6 +5,8 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 
+#include "inject_or_note.hpp"
+
 namespace partita {
 namespace {
 
@@ -26,7 +28,7 @@ constexpr std::array heal_sites{site_form{
         },
     .act =
         [](const fault_arguments&, const passing&, nemesis& injector) {
-            (void)injector.inject(heal());
+            inject_or_note(injector, heal());
             return disposition::pass();
         },
     .weaker = nothing_weaker}};

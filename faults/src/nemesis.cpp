@@ -13,6 +13,7 @@
 #include <partita/schedules/codec.hpp>
 
 #include "event_label.hpp"
+#include "inject_or_note.hpp"
 
 namespace partita {
 namespace {
@@ -256,9 +257,7 @@ void nemesis::fit(const read_fault& fault, node& target, bool enabled) {
     if (effect != nullptr) effect->fit(fault.arguments, target, enabled);
 }
 
-void nemesis::apply(const read_fault& fault) {
-    if (const auto status = inject(fault); !status) note(status.error().message);
-}
+void nemesis::apply(const read_fault& fault) { inject_or_note(*this, fault); }
 
 void nemesis::inject_after(duration delay, fault_step words) {
     auto fault = parse_fault(words);
@@ -297,7 +296,8 @@ void nemesis::lift(fault_kind kind) {
     for (read_fault& each : faults) {
         fit(each, false);
         each.ends = true;
-        if (each.acts<by_application>()) (void)outside_.custom(each);
+        if (!each.acts<by_application>()) continue;
+        if (const auto status = outside_.custom(each); !status) note(status.error().message);
     }
     if (!faults.empty()) changed(kind);
 }

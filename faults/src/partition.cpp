@@ -3,6 +3,8 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 
+#include "inject_or_note.hpp"
+
 namespace partita {
 namespace {
 
@@ -80,7 +82,7 @@ node_groups sides(const passing& context, const fault_arguments& words,
 disposition begin_cut(const fault_arguments& words, nemesis& injector, const fault_step& fault) {
     // In the settle phase, drop this message but do not begin a partition.
     if (!injector.is_settling()) {
-        (void)injector.inject(fault);
+        inject_or_note(injector, fault);
         if (words.time > duration{0}) injector.end_after(words.time, fault);
     }
     return disposition::drop("partition");

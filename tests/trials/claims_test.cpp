@@ -128,6 +128,23 @@ TEST(claims, a_fault_between_two_nodes_strikes_what_another_one_relays) {
     EXPECT_EQ(answer("fault partition { n3 } { n1 }\n"), "TIMEOUT") << "this is the link";
 }
 
+TEST(claims, the_trace_shows_errors_of_a_custom_fault) {
+    const application relay = relay_application().custom_fault(
+        {.usage = "broken NODE WHEN",
+         .strike = [](node&, const auto& words, bool ends) -> result<void> {
+             if (ends != (words.at(0) == "ending")) return {};
+             return fail(error_code::bad_input, "out of order");
+         }});
+    for (const std::string line :
+         {"strike n2 at receive n1 -> n2 put #1 with broken beginning", "fault broken n2 ending"}) {
+        const outcome trial = run(relay, schedule_of("app relay\nn1 put 7\n" + line));
+        const auto is_error = [&](const auto& it) {
+            return trial.trace.text(it) == "out of order";
+        };
+        EXPECT_EQ(std::ranges::count_if(trial.trace.events(), is_error), 1) << line;
+    }
+}
+
 TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
     const application of = relay_application().custom_fault(
         {.usage = "deaf NODE HOW",
