@@ -310,7 +310,10 @@ void live_node::lose_waiting() {
 /// Sends the queued messages that now have a route.
 void live_node::move_on() {
     for (envelope_ptr& each : trees().take_movable()) {
-        if (stopping) return lose(*each);
+        if (stopping) {
+            lose(*each);
+            continue;
+        }
         if (each->source.node != id) {
             each->link_from = id;
             pass_on(std::move(each));

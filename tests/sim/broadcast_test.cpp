@@ -1,9 +1,11 @@
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <vector>
 
+#include <partita/runtime/interposition.hpp>
 #include <partita/runtime/overlay.hpp>
 #include <small_world.hpp>
 
@@ -159,6 +161,18 @@ TEST(way, to_nobody_is_given_up) {
     send_numbers(it, "n1", "n3", {1});
     it->run_for(10s);
     EXPECT_EQ(it.texts(event_kind::drop).back(), "no route");
+}
+
+TEST(way, a_crash_records_the_loss_of_all_messages_that_waited_for_it) {
+    small_world it(3, records, line_of(3));
+    it->run_for(1s);
+    it->find(node_id("n1"))->hooks().install("crash", [&](direction, const envelope& message) {
+        if (message.type == &message_type_of<number>) it.crash("n1");
+        return disposition::pass();
+    });
+    send_numbers(it, "n1", "n3", {1, 2, 3, 4});
+    it->run_for(1s);
+    EXPECT_EQ(std::ranges::count(it.texts(event_kind::drop), "node crashed"), 4);
 }
 
 TEST(way, carries_reliable_messages_calls_and_monitors) {
