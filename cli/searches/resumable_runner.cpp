@@ -34,7 +34,7 @@ struct block_header {
 };
 
 struct record_header {
-    std::uint32_t request = 0;  ///< the low half of its digest
+    std::uint32_t request = 0;  ///< the low 32 bits of the request's digest
     std::uint32_t bytes = 0;
 };
 

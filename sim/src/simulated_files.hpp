@@ -36,12 +36,12 @@ class simulated_files final : public file_port {
     using file_number = std::uint64_t;
     struct change {
         disk_verb verb = disk_verb::write;
-        std::string name;  ///< of the file, when it was opened
+        std::string name;  ///< the file's name when it was opened
         file_number file = 0;
         std::uint64_t offset = 0;  ///< resize: the new size
         std::string bytes;         ///< rename: the new name
         std::uint64_t ordinal = 0;
-        std::uint64_t number = 0;  ///< of all changes
+        std::uint64_t number = 0;  ///< position among all changes of the disk
     };
     struct contents {
         std::map<file_number, std::string> files;

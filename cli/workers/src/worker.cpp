@@ -42,7 +42,7 @@ heartbeat* map_heartbeat() {
 
 void reset_signals() {
     for (int number = 1; number < NSIG; ++number) signal(number, SIG_DFL);
-    // Output into a closed pipe is no failure of the application.
+    // A write to a closed pipe must not count as a failure of the application.
     signal(SIGPIPE, SIG_IGN);
     // A terminal signals the whole process group, but the parent decides when workers end.
     signal(SIGINT, SIG_IGN);
@@ -68,8 +68,8 @@ void dump_no_core() {
     prctl(PR_SET_DUMPABLE, 0);
 }
 
-/// An exit() of the application must not run what the parent registered with atexit(), nor the
-/// destructors of the parent's globals. Registered last, this runs first.
+/// If the application calls exit(), skips the parent's atexit() handlers and global destructors.
+/// This handler is registered last, so it runs first.
 void exit_immediately(int status, void*) {
     std::fflush(nullptr);
     _exit(status);
