@@ -1,4 +1,4 @@
-"""What a figure means nothing without: where, when and with what it was measured."""
+"""Describes the machine, date and tools of a measurement."""
 
 import os
 import platform
@@ -12,7 +12,7 @@ ROOT = Path(__file__).resolve().parents[1]
 
 
 def first_line(*command):
-    """Of what a command prints; "unknown" when it cannot say."""
+    """Returns the first line of a command's output, or "unknown"."""
     try:
         ran = subprocess.run(
             command, capture_output=True, text=True, timeout=10, cwd=ROOT, stdin=subprocess.DEVNULL
@@ -35,7 +35,7 @@ def cpu_model():
 
 
 def commit():
-    """With a mark when the tree held changes that are in no commit."""
+    """Returns the commit, with a mark if the tree has uncommitted changes."""
     revision = first_line("git", "rev-parse", "HEAD")
     changed = first_line("git", "--no-optional-locks", "status", "--porcelain") != "unknown"
     return f"{revision}, changed" if changed else revision

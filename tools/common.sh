@@ -23,7 +23,7 @@ missing_packages() {
             sed -n 's/^ii *//p' | sort -u)
 }
 
-# apt ARGUMENT...: apt-get as root, asking nothing, waiting for another apt that holds the lock.
+# apt ARGUMENT...: runs apt-get as root without prompts, and waits for its lock.
 apt() {
     local as_root=()
     if [ "$(id -u)" -ne 0 ]; then
@@ -57,7 +57,7 @@ install_packages() {
     rm -f "$log"
 }
 
-# with_build_lock PRESET COMMAND...: one at a time in build/PRESET, also between processes.
+# with_build_lock PRESET COMMAND...: runs the command with an exclusive lock on build/PRESET.
 with_build_lock() {
     local preset=$1
     shift
@@ -68,8 +68,8 @@ with_build_lock() {
     ) 9>"$root/build/.$preset.lock"
 }
 
-# configured PRESET: whether build/PRESET can be handed to ninja, which configures again by itself
-# when a CMake file changed.
+# configured PRESET: whether build/PRESET is configured. Ninja reconfigures it when a CMake file
+# changes.
 configured() {
     [ -f "$root/build/$1/build.ninja" ]
 }
@@ -82,7 +82,7 @@ build_target() {
     cmake --build "$root/build/$preset" --target "$@"
 }
 
-# quietly COMMAND...: nothing on success, everything on failure, on stderr.
+# quietly COMMAND...: prints the command's output, to stderr, only if it fails.
 quietly() {
     local said status=0
     said=$("$@" 2>&1) || status=$?

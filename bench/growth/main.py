@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""How time and memory grow with the nodes of an overlay: a table, and a plot by gnuplot.
+"""Measures how time and memory grow with the size of an overlay. Prints a table and can plot it.
 
 usage: main.py --program FILE [--quick] [--rounds N] [--plot FILE.svg] [--overlay NAME]
                [--cycles N] [--nodes N]
@@ -21,7 +21,7 @@ WHAT_WAS_MEASURED = ("date", "commit", "cpu", "load average before")
 
 
 def measure(program, nodes, overlay, cycles, rounds):
-    """Medians of processes that did the same."""
+    """Runs one configuration several times and returns the medians."""
     runs = []
     for _ in range(rounds):
         done = subprocess.run(
@@ -66,7 +66,7 @@ def main():
     if given.nodes is not None and given.nodes < 2:
         parser.error("--nodes: expected 2 or more")
     if given.program is None:
-        return  # tools/bench asks whether the options are right before it builds
+        return  # tools/bench validates the options before it builds
     about = machine.describe(given.rounds, pin=False)
     for key in WHAT_WAS_MEASURED:
         print(f"{key}: {about[key]}")

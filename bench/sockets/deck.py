@@ -1,4 +1,4 @@
-"""The experiments of the talk that Partita carries on, beside today's figures."""
+"""Compares the experiments of the Partisan talk with current measurements."""
 
 from dataclasses import dataclass
 
@@ -21,9 +21,8 @@ NOTES = {
 
 @dataclass(frozen=True)
 class Experiment:
-    """`rows` names the workloads that can stand for it, the best one first; `partisan` is what
-    Partisan 5.0.3 reached beside OTP 25 in bare echoes; `deck_gain` what `deck` says as a number,
-    where it is a quotient."""
+    """`rows` names the matching workloads, best match first. `partisan` is the result of Partisan
+    5.0.3 against OTP 25 in plain echoes. `deck_gain` is `deck` as a number, if it is a ratio."""
 
     title: str
     deck: str
@@ -33,7 +32,7 @@ class Experiment:
     why: tuple  # keys of NOTES
 
     def row_in(self, by_name):
-        """The first of its rows that a report has."""
+        """Returns the first matching row of the report."""
         return next((by_name[name] for name in self.rows if name in by_name), None)
 
 
@@ -145,14 +144,14 @@ EXPERIMENTS = (
 )
 
 
-# What a row is judged by where it is not messages a second. Three nodes and their link on two
-# processors that others use too: there only processor time can be compared on different days.
+# Rows whose metric is not messages per second. Three nodes and their link share two busy
+# processors, so only processor time is comparable between runs.
 JUDGED_BY = {"hol": "p99_us"}
 
 
 def gain(row):
-    """How many times better Partita is than Distributed Erlang in what the row is about; nothing
-    when one of them was not measured."""
+    """Returns Partita's gain over Distributed Erlang in the row's main metric, or None if either
+    was not measured."""
     by_peer = {peer: row["cells"][label]["medians"] for peer, label in row["best"].items() if label}
     if not {"partita", "disterl"} <= by_peer.keys():
         return None
@@ -163,7 +162,7 @@ def gain(row):
 
 
 def baseline(row):
-    """What Distributed Erlang does in the row today."""
+    """Describes the measured result of Distributed Erlang."""
     label = row["best"]["disterl"]
     if label is None:
         return "not measured"

@@ -18,7 +18,7 @@ def number_or_text(value):
 
 
 def repetitions_of(output, expected):
-    """What a client printed, without the first repetition, which paid for the connection."""
+    """Parses a client's output. Skips the first repetition, which includes connection setup."""
     lines = [parse(line) for line in output.splitlines() if line.startswith("mode=")]
     if len(lines) != expected:
         raise ValueError(f"{len(lines)} lines of figures, expected {expected}")
@@ -30,7 +30,7 @@ def repetitions_of(output, expected):
 
 @dataclass
 class Cell:
-    """One peer in one row: what it measured in all rounds, and why it did not."""
+    """The measurements of one peer in one row over all rounds, or the reason for its failure."""
 
     samples: list = field(default_factory=list)
     failures: list = field(default_factory=list)

@@ -1,5 +1,4 @@
-"""Where the nodes of a run live: on this machine's loopback, or at the ends of a link with a delay,
-in a network namespace each."""
+"""Places the nodes of a run on loopback, or in network namespaces joined by a link with a delay."""
 
 import socket
 from contextlib import contextmanager
@@ -11,7 +10,7 @@ SIDES = ("client", "server", "second")  # the second server is only there for ri
 
 
 class Site:
-    """The sides, which may be one machine; `local` is none of them."""
+    """The sides of a run, which may share a machine."""
 
     def __init__(self, addresses, *, link=None, namespaces=None, pin=False):
         self.addresses = addresses
@@ -20,7 +19,7 @@ class Site:
         self._pin = pin
 
     def machines_of(self, sides):
-        """One side for each machine that these are on."""
+        """Returns one side for each distinct machine."""
         return sides if self._namespaces else sides[:1]
 
     def address(self, side):
@@ -35,7 +34,7 @@ class Site:
         return Child(arguments, cpu=self.cpu(side), **how)
 
     def free_port(self):
-        """Free a moment ago; in a namespace of our own any is."""
+        """Returns a port that was just free. In a private namespace, all ports are free."""
         with socket.socket() as probe:
             probe.bind(("127.0.0.1", 0))
             return probe.getsockname()[1]
@@ -43,8 +42,8 @@ class Site:
 
 @contextmanager
 def site_with(rtt_ms, programs, pin):
-    """The site of rows with this round trip time; it ends with the context, the namespaces and
-    their devices with the process that holds them."""
+    """Creates the site for this round-trip time. Leaving the context stops the process that owns
+    the namespaces and their devices."""
     if rtt_ms == 0:
         yield Site(dict.fromkeys(SIDES, "127.0.0.1"), pin=pin)
         return

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures Partita on sockets beside Distributed Erlang, CAF and a bare epoll loop.
+"""Compares Partita on sockets with Distributed Erlang, CAF and a bare epoll loop.
 
 tools/bench sockets builds what this runs, and calls it.
 """

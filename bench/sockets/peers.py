@@ -1,4 +1,4 @@
-"""Who is measured in a row, and how each is started."""
+"""The peers that each row measures, and how to start them."""
 
 import shutil
 import signal
@@ -13,7 +13,7 @@ from processes import Failed
 from workloads import KB
 
 READY_WITHIN_S = 60  # an emulator takes seconds to start on a busy machine
-# Connections a channel, by round trip time: what one window carries decides how many are of use.
+# Connections per channel, by round-trip time. The window size determines how many are useful.
 PARALLELISM = {0: ("1",), 1: ("1", "8", "16"), 20: ("8", "16")}
 RUN_WITHIN_S = 120
 
@@ -31,12 +31,12 @@ def columns_of(row):
     if row.mode == "pingpong":
         return [Column("disterl", "disterl"), Column("caf", "caf"), Column("partita", "partita")]
     if row.waiting:
-        # The floor knows no middle: it sleeps or spins.
+        # The floor either sleeps or spins; it has no adaptive mode.
         floor = ("--spin",) if row.waiting == "spin" else ()
         partita = (f"--{row.waiting}",)
         return [Column("floor", "floor", floor), Column("partita", "partita", partita)]
     if row.on_ring:
-        # More connections help where windows are the bound, and cost where they are not.
+        # More connections help if the window is the bottleneck, and add overhead otherwise.
         by_window = row.rtt_ms == 20 and row.payload_bytes > KB
         return [Column("disterl", "disterl"), *partita_with(("16",) if by_window else ("1",))]
     columns = [Column("disterl", "disterl"), Column("caf", "caf")]
@@ -56,14 +56,14 @@ def partita_with(parallelisms):
 
 
 def load_of(row):
-    """The words that say what to do, the same for every peer."""
+    """Returns the workload arguments, which are the same for every peer."""
     words = (row.mode, row.actors, row.payload_bytes, row.count, row.repetitions)
     return [str(word) for word in words]
 
 
 def output_of(client, servers, site):
-    """What the client prints; to each line the processor time since the last one is added, of all
-    nodes and the link. When the client fails, the reason may lie with a server."""
+    """Returns the client's output. Adds to each line the processor time that all nodes and the link
+    used since the previous line. A client failure may be caused by a server."""
     working = [client, *servers, *([site.link] if site.link else [])]
     lines = []
     before_s = 0.0
@@ -115,9 +115,9 @@ def named(node):
 
 
 class DistributedErlang:
-    """BEAM nodes with default flags; with an epmd of their own on each side, on a port of its
-    own, a cookie drawn for the run, and no user's home folder. They are killed: an emulator takes a
-    second to end at SIGTERM, and has nothing to put in order."""
+    """BEAM nodes with default flags, a private epmd and port on each side, a random cookie, and
+    a separate home folder. They are killed, because SIGTERM takes a second and they have
+    no state to save."""
 
     def __init__(self, programs):
         self._programs = programs
@@ -168,7 +168,7 @@ class DistributedErlang:
 
     @staticmethod
     def _start_epmd(started, site, side, port, how):
-        """Returns when it answers."""
+        """Waits until epmd responds."""
         command = ["epmd", "-port", str(port), "-address", site.address(side)]
         daemon = started.enter_context(site.start(side, command, **how))
         deadline = time.monotonic() + READY_WITHIN_S

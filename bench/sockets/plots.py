@@ -26,7 +26,7 @@ TWO_LINES = f"{LOGARITHMIC}; set bmargin 4"  # below a cluster
 
 
 def figure(row, peer, key):
-    """The median of the variant that stands for the peer; nothing when it was not measured."""
+    """Returns the median of the peer's best variant, or None if it was not measured."""
     label = row["best"][peer]
     return None if label is None else row["cells"][label]["medians"].get(key)
 
@@ -36,7 +36,7 @@ def peers_in(rows, key):
 
 
 def block(name, rows, first, peers, key, scale=1.0):
-    """A table for gnuplot: what `first` says of a row, then one column a peer."""
+    """Returns a table for gnuplot: `first` applied to the row, then one column per peer."""
     yield f"${name} << END"
     for row in rows:
         values = [figure(row, peer, key) for peer in peers]
@@ -51,7 +51,7 @@ def line_style(peer):
 
 
 def legend(peers):
-    """In the panel that is left over."""
+    """Draws the legend in the unused panel."""
     yield "unset border; unset tics; unset grid; unset title; unset xlabel; unset ylabel"
     yield "set key center center"
     yield "set yrange [1:2]"
@@ -59,7 +59,7 @@ def legend(peers):
 
 
 def lines_over_actors(rows):
-    """One panel a payload, the number of actors to the right."""
+    """Draws one panel per payload, with the number of actors on the x axis."""
     panels = sorted({row["payload_bytes"] for row in rows})
     yield "set multiplot layout 2,3"
     yield "set logscale xy"
@@ -87,7 +87,7 @@ def lines_over_actors(rows):
 
 
 def clustered_bars(rows, first, key, unit, scale=1.0, axis="set yrange [0:*]"):
-    """One cluster a row, one bar a peer."""
+    """Draws one cluster per row and one bar per peer."""
     peers = peers_in(rows, key)
     yield from block("bars", rows, first, peers, key, scale)
     yield "set style data histogram"
@@ -124,7 +124,7 @@ def shape_of(row):
 
 
 def beside_the_talk(rows):
-    """One cluster an experiment that has a quotient in the talk."""
+    """Draws one cluster per experiment for which the talk gives a ratio."""
     by_name = {row["name"]: row for row in rows}
     yield "$talk << END"
     for each in deck.EXPERIMENTS:

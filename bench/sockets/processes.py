@@ -15,11 +15,11 @@ libc = ctypes.CDLL(None, use_errno=True)
 
 
 class Failed(Exception):
-    """A program did not do what it should; the text says what happened, in one line."""
+    """A program failed. The message is one line."""
 
 
 def dies_with_parent(cpu):
-    """Runs in the child before exec: even a harness that was killed leaves nothing behind."""
+    """Runs in the child before exec, so that the child exits even if the harness is killed."""
 
     def prepare():
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
@@ -65,7 +65,7 @@ class Child:
         self.stop()
 
     def line(self, starts_with, timeout_s):
-        """Waits for the first line of output, which must start so."""
+        """Waits for the first line of output and checks its prefix."""
         deadline = time.monotonic() + timeout_s
         seen = b""
         while b"\n" not in seen:
@@ -82,7 +82,7 @@ class Child:
         return line
 
     def lines(self, timeout_s):
-        """Each line that it prints, as it comes, until it ends by itself, with success."""
+        """Yields each line of output until the process exits, which it must do successfully."""
         if self._process.stdin is not None:
             self._process.stdin.close()
         deadline = time.monotonic() + timeout_s
@@ -102,11 +102,11 @@ class Child:
             raise Failed(self._why())
 
     def output(self, timeout_s):
-        """All of these lines."""
+        """Returns all lines of output."""
         return "\n".join(self.lines(timeout_s))
 
     def processor_s(self):
-        """Processor time until now, of all its threads."""
+        """Returns the processor time that all its threads have used."""
         with open(f"/proc/{self._process.pid}/stat", encoding="ascii") as file:
             after_name = file.read().rpartition(")")[2].split()
         ticks = int(after_name[11]) + int(after_name[12])
@@ -116,7 +116,7 @@ class Child:
         return self._process.poll() is None
 
     def ended(self):
-        """Why it is no longer running; nothing when it is."""
+        """Returns why the process exited, or None if it is running."""
         return None if self.running() else self._why()
 
     def stop(self):
@@ -127,7 +127,7 @@ class Child:
             except subprocess.TimeoutExpired:
                 self._process.kill()
         try:
-            os.killpg(self._process.pid, signal.SIGKILL)  # what it may have started
+            os.killpg(self._process.pid, signal.SIGKILL)  # its child processes
         except ProcessLookupError:
             pass
         self._process.wait()
@@ -136,7 +136,7 @@ class Child:
                 stream.close()
 
     def _why(self):
-        """The last thing that it complained of, else how it ended."""
+        """Returns the last error message, or else the exit status."""
         status = self._process.wait()
         said = self._complaints()
         return said[-1] if said else f"ended with status {status}"

@@ -1,4 +1,4 @@
-"""What was measured, beside the bars: as a table and as JSON."""
+"""Reports measurements and their targets, as a table and as JSON."""
 
 from dataclasses import dataclass
 
@@ -11,7 +11,7 @@ HOW_BOTH_WAIT = {"": "", "spin": ", both sides spinning", "sleep": ", both sides
 
 @dataclass(frozen=True)
 class Judged:
-    """A bar and what was measured for it; nothing when a peer is missing."""
+    """A target and its measured value, which is None if a peer is missing."""
 
     bar: object
     measured: float | None
@@ -29,8 +29,8 @@ class Judged:
 
 
 class Comparison:
-    """One row of measurements: figures, quotients, bars. Where a peer has variants, the one that is
-    best in the row's first metric stands for it in all of them."""
+    """One row of figures, ratios and targets. A peer with variants is represented in all metrics by
+    the variant that is best in the first metric."""
 
     def __init__(self, row, measurements):
         self.row = row
@@ -49,7 +49,7 @@ class Comparison:
         return None if median is None else median * metric.scale
 
     def best(self, peer):
-        """The label of the variant that stands for the peer."""
+        """Returns the label of the peer's best variant."""
         first = self.row.metrics[0]
         ranked = [
             (value if first.higher_is_better else -value, label)
@@ -73,7 +73,7 @@ class Comparison:
 
 
 def shown(value):
-    """Three digits, and no more than are known."""
+    """Formats a number with fewer decimals the larger it is."""
     if value is None:
         return "-"
     if value >= 100:
@@ -101,7 +101,7 @@ def label_of(row):
 
 
 def aligned(lines):
-    """Columns as wide as they must be: the first two to the left, the last, too, the rest right."""
+    """Aligns the first two columns and the last one to the left, and the others to the right."""
     widths = [max(len(cell) for cell in column) for column in zip(*lines)]
     for line in lines:
         cells = [

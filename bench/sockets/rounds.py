@@ -1,5 +1,5 @@
-"""The order of measuring: peers take turns within a row, rows within a round, so that a busy minute
-of the machine falls on all of them."""
+"""Interleaves peers within a row and rows within a round, so that load affects all of them
+alike."""
 
 import sys
 import time
@@ -27,7 +27,7 @@ class Measurements:
         return self._cells.get((row, label), Cell())
 
     def failures(self):
-        """One line each."""
+        """Returns one line per failure."""
         for name, reason in self._absent.items():
             yield f"{name}: left out, {reason}"
         for (row, label), cell in self._cells.items():

@@ -1,4 +1,4 @@
-"""The rows of the comparison: what is asked of every peer, and the bars that Partita must meet."""
+"""The rows of the comparison: the workloads, and the targets that Partita must meet."""
 
 from dataclasses import dataclass, replace
 
@@ -34,8 +34,8 @@ MESSAGE_COST = Metric("ns_per_message", "ns/msg", higher_is_better=False)
 
 @dataclass(frozen=True)
 class Bar:
-    """`metric` of Partita, divided by that of the peer `against` (or not at all), must be
-    `relation` `required`."""
+    """A target: compares Partita's `metric` with `required` using `relation`. If `against` names a
+    peer, the metric is first divided by that peer's."""
 
     metric: Metric
     against: str | None
@@ -50,7 +50,7 @@ class Bar:
 
 @dataclass(frozen=True)
 class Workload:
-    """`count` is requests an actor (echo, ring, kvs), milliseconds of pinging (hol) or messages
+    """`count` is requests per actor (echo, ring, kvs), milliseconds of pinging (hol) or messages
     (pingpong)."""
 
     mode: str
@@ -79,7 +79,7 @@ class Workload:
 
     @property
     def metrics(self):
-        """The first one is what the row is about."""
+        """Returns the metrics, the main one first."""
         if self.on_ring:
             return [REQUESTS, REQUEST_P50, PROCESSOR]
         if self.mode == "pingpong":
@@ -104,7 +104,7 @@ def size_of(payload_bytes):
 
 
 def special_bars(row):
-    """The bars that hold for one row or a few."""
+    """Returns the targets that apply only to specific rows."""
     if row.mode == "pingpong":
         return [Bar(MESSAGE_COST, None, "<=", 100)]
     shape = (row.actors, row.payload_bytes)
@@ -129,7 +129,7 @@ def special_bars(row):
 
 
 def caf_bars(row):
-    """Twice as good as CAF in what the row is about, everywhere."""
+    """The target for all rows: twice as good as CAF in the main metric."""
     if row.waiting or row.on_ring:
         return []
     metric = row.metrics[0]

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Runs a campaign by deploy/campaign/on_kubernetes, with the stand-in beside this file for kubectl,
-and compares what comes home with what one run makes.
+"""Runs a campaign through deploy/campaign/on_kubernetes with a fake kubectl, and compares the
+result with that of a single run.
 
-    check_kubernetes.py ROOT PROGRAM      exit 77: this machine cannot say
+    check_kubernetes.py ROOT PROGRAM      exit 77: the test cannot run here
 """
 
 import importlib.util

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# check_package.sh SOURCE BUILD FOLDER: the Debian package of the program, installed into a clean
-# Debian, works there. Exits with 77 where that cannot be tried.
+# check_package.sh SOURCE BUILD FOLDER: checks that the program's package works in a clean Debian.
+# Exits with 77 if the test cannot run here.
 set -euo pipefail
 source=$1 build=$2 folder=$3
 if ! command -v mmdebstrap dpkg-shlibdeps >/dev/null || [ "$(id -u)" -ne 0 ]; then

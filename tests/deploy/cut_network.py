@@ -1,4 +1,4 @@
-"""A network of this process alone, whose machines are network namespaces, and which nftables cuts.
+"""A private network of namespaces that nftables can partition.
 
 Everything in it ends when the process ends, for any reason."""
 
@@ -8,12 +8,12 @@ import subprocess
 import sys
 
 INSIDE = "PARTITA_CUT_NETWORK"
-NOT_ALLOWED = 77  # what a test exits with that could not run
+NOT_ALLOWED = 77  # the exit code of a skipped test
 
 
 def enter():
-    """Begins this program again where it may make networks: as root, or as root of a namespace of
-    its own. Exits with NOT_ALLOWED where neither is possible."""
+    """Restarts this program with permission to create networks, as root or in a user namespace.
+    Exits with NOT_ALLOWED if neither is possible."""
     if os.environ.get(INSIDE):
         return
     missing = [each for each in ("unshare", "nsenter", "ip", "nft") if not shutil.which(each)]
@@ -29,7 +29,7 @@ def enter():
 
 
 class Network:
-    """Machines around a router, which is this process: each reaches each over it."""
+    """Machines that reach each other through a router, which is this process."""
 
     def __init__(self, machines):
         self.numbers = {name: number for number, name in enumerate(machines)}
@@ -41,7 +41,7 @@ class Network:
             self.connect(name, number)
 
     def connect(self, name, number):
-        # It says something once it has the namespace, and ends when its input does: with us.
+        # The child prints a line once it has the namespace, and exits when its input closes.
         holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"],
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         holder.stdout.readline()
@@ -61,11 +61,11 @@ class Network:
         return f"10.77.{self.numbers[name]}.2"
 
     def inside(self, name):
-        """The command that runs another one on that machine."""
+        """Returns the command prefix that runs a program on that machine."""
         return ["nsenter", f"--net=/proc/{self.holders[name].pid}/ns/net"]
 
     def cut(self, some):
-        """What these and the others send each other is lost from now on; the router hears all."""
+        """Partitions these machines from the others. All can still reach the router."""
         ours = ", ".join(self.address(name) for name in some)
         run("nft", "-f", "-", given=f"""
 table ip partita {{

@@ -2,12 +2,12 @@
 
     hardship.py PARTITA FOLDER SECONDS [PARAM=VALUE...]
 
-Every ten seconds one node is killed and started again, and for half of the time nftables cuts two
-off from the other three. The first node is never killed: it would show what leaks. What the clients
-saw has to be linearizable, by `partita check`; what was acknowledged has to be there after all were
-killed at once, asked of each node; and neither memory nor open files may have grown. Exits 0 if all
-of that is so, 1 if not, and 77 where network namespaces cannot be made. FOLDER keeps the history
-and what the nodes said.
+One node is killed and restarted every ten seconds. For half of the time, nftables partitions two
+nodes from the other three. The first node is never killed, so that leaks accumulate there.
+
+The history must be linearizable, each node must return all acknowledged writes after all nodes were
+killed together, and memory use and open files must not grow. Exits with 0 on success, 1 on failure,
+and 77 if network namespaces are unavailable. FOLDER receives the history and the logs.
 """
 
 import pathlib
@@ -25,10 +25,10 @@ from recorded_clients import Client, History, missing_at
 NODES = [f"kv-{number}" for number in range(5)]
 CLIENTS = 32
 TURN_S = 10
-# What the store promises most with: see partita/applications/kv.hpp.
+# The settings with the strongest guarantees; see partita/applications/kv.hpp.
 PARAMETERS = ["atomic=on", "timeout=2s", "nodes=" + ",".join(NODES)]
-MEMORY_SLACK_MB = 8  # for what it keeps, and what waited for nodes that were away
-SANITIZED_SLACK_MB = 300  # sanitizers hold on to what was freed
+MEMORY_SLACK_MB = 8  # for stored data and messages queued for unreachable nodes
+SANITIZED_SLACK_MB = 300  # sanitizers retain freed memory
 FILES_SLACK = len(NODES) - 1  # a connection to each peer that was not needed before
 
 began = time.monotonic()
@@ -58,7 +58,7 @@ def size_of(node):
 
 
 def trouble(nodes, network, seconds):
-    """Ends with all of them up and connected. Gives the size of the first node after each turn."""
+    """Returns the first node's size after each round. Leaves all nodes up and connected."""
     dice, sizes = random.Random(0), []
     for turn in range(max(2, seconds // TURN_S)):
         if turn % 3 == 1:
@@ -103,7 +103,7 @@ def memory_slack(partita):
 
 
 def growth(node, before, sizes):
-    """What grew, in words. Files are counted once all clients have disconnected."""
+    """Describes any resource growth. Files are counted once all clients have disconnected."""
     for _ in range(60):
         memory, files = size_of(node)
         if files <= before[1] + FILES_SLACK:

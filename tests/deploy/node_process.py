@@ -1,4 +1,4 @@
-"""A node of `kv` as people run it: a process that can be stopped, killed and started again."""
+"""A `kv` node in a process that can be stopped, killed and restarted."""
 
 import atexit
 import subprocess
@@ -7,7 +7,7 @@ import subprocess
 class Node:
     """One process at a time, with the same name, storage and (after the first start) address.
 
-    `inside` is a command that runs another one where the node is to live, `contacts` are addresses
+    `inside` is a command prefix that selects the namespace of the node, `contacts` are addresses
     or nodes to join, `words` are further arguments of `partita node`."""
 
     def __init__(self, partita, folder, name, words, *, listen="127.0.0.1:0", inside=(),
@@ -31,12 +31,12 @@ class Node:
         assert self.process.wait(timeout=30) == 0, self.name
 
     def kill(self):
-        """As a machine that loses its power, but for what the disk was given."""
+        """Kills the process. Unlike a power failure, this keeps unsynced writes."""
         self.process.kill()
         self.process.wait()
 
     def ask(self, *words, seconds=20):
-        """Until it answers; for what may be done twice."""
+        """Retries until the node responds. Use it only for idempotent commands."""
         done = subprocess.run([self.partita, "ask", "--retry", "--timeout", f"{seconds}s",
                                self.address, *words], capture_output=True, text=True, check=False)
         assert done.returncode == 0, f"{self.name}: {' '.join(words)}: {done.stdout}{done.stderr}"

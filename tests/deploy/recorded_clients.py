@@ -1,4 +1,4 @@
-"""Clients of a running `kv` that write down what they did and saw, for `partita check`."""
+"""Clients of a running `kv` that record their history for `partita check`."""
 
 import itertools
 import json
@@ -9,7 +9,7 @@ import time
 
 
 class History:
-    """What clients did and saw, in the order in which it happened."""
+    """The invocations and responses of all clients, in order."""
 
     def __init__(self):
         self.events = []  # appending is atomic
@@ -29,8 +29,8 @@ class History:
 
 
 class Asker:
-    """One client: `partita ask` at one node after the other. After an unknown outcome it
-    is another process of the history, for the old one may not be done yet."""
+    """A client that runs `partita ask` against each node in turn. After an unknown outcome it takes
+    a new process number, because the old operation may still take effect."""
 
     def __init__(self, partita, history):
         self.partita, self.history = partita, history
@@ -51,11 +51,11 @@ class Asker:
         return self.do("read", key, None, f"read {key}")
 
     def write(self, key, value):
-        """None deletes."""
+        """Writes a value, or deletes the key if the value is None."""
         return self.do("write", key, value, f"write {key} {value}" if value else f"delete {key}")
 
     def do(self, function, key, value, command):
-        """Whether it was done for sure, and the value written or read."""
+        """Returns whether the operation is known to have succeeded, and its value."""
         self.history.note(self.process, "invoke", function, key, value)
         kind, answer = self.answer(command)
         if function == "read" and kind == "ok" and answer != "NOT FOUND":
@@ -79,8 +79,8 @@ class Asker:
 
 
 class Client(threading.Thread):
-    """Reads, writes and deletes what all others do, too, and now and then writes a key of its own,
-    which are not written again: `kept` has those that were acknowledged."""
+    """Reads, writes and deletes shared keys. Sometimes writes a unique key once; `kept` holds the
+    acknowledged ones."""
 
     SHARED = [f"shared{number}" for number in range(16)]
 
@@ -98,7 +98,7 @@ class Client(threading.Thread):
                 if self.ends:
                     break
                 if not self.do_one():
-                    time.sleep(0.1)  # a node that is down is no reason to hurry
+                    time.sleep(0.1)  # back off while a node is down
                     break
         self.asker.leave()
 
@@ -118,7 +118,7 @@ class Client(threading.Thread):
 
 
 def missing_at(node, partita, history, wanted):
-    """Reads these keys there; those that do not have the value they should, where there is one."""
+    """Reads the keys from the node and returns those that lack their expected value."""
     asker, missing = Asker(partita, history), []
     asker.turn_to(node)
     for key, expected in wanted:

@@ -23,7 +23,7 @@ members = "nodes=" + ",".join(names[:3])
 
 
 def change_ring(node, *words):
-    """Until it is done everywhere: a node slow to hand its keys over makes it time out."""
+    """Retries until all nodes are done. A slow key hand-off can cause a timeout."""
     for _ in range(10):
         done = subprocess.run([partita, "ask", node.address, *words], capture_output=True,
                               text=True, check=False)
@@ -34,7 +34,7 @@ def change_ring(node, *words):
 
 
 class Client(threading.Thread):
-    """Writes keys of its own, one after the other, to whichever node is up."""
+    """Writes a series of unique keys to any node that is up."""
 
     def __init__(self, number, nodes):
         super().__init__()

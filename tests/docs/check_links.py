@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Fails when a link of a site leads to no file of it, or to no place in that file.
+"""Fails if a link in the site points to a missing file or anchor.
 
     check_links.py FOLDER
 """

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Does what a tutorial says, in an empty folder, and compares what it shows.
+"""Runs the steps of a tutorial in an empty folder and checks their output.
 
     run_tutorial.py TUTORIAL.md FOLDER [NAME=VALUE ...]
 
@@ -9,7 +9,7 @@ Blocks are taken in order. A block whose info string is
     diff FILE           is a change of it, as `patch` reads it
     console             has lines `$ COMMAND`, run by bash, each with all that it prints below it;
                         a line `...` stands for any lines, and `...` in a line for any text; a
-                        command that ends otherwise than with 0 says so: `# exit 1`
+                        command with a nonzero exit code must state it: `# exit 1`
 
 NAME=VALUE pairs are put into the environment of the commands.
 """
@@ -29,7 +29,7 @@ class Disagreement(Exception):
 
 
 def pattern_of(expected):
-    """Lines as a regular expression, `...` being anything."""
+    """Converts lines to a regular expression in which `...` matches anything."""
     lines = []
     for line in expected:
         if line == "...":
@@ -40,7 +40,7 @@ def pattern_of(expected):
 
 
 def apply_diff(path, diff):
-    """A diff without line numbers: each hunk, `@@` and lines, must fit in one place."""
+    """Applies a diff without line numbers. Each hunk must match exactly once."""
     text = path.read_text()
     for hunk in diff.split("@@\n")[1:]:
         lines = hunk.splitlines()
@@ -53,7 +53,7 @@ def apply_diff(path, diff):
 
 
 def commands_of(body):
-    """Pairs of a command and the lines expected of it. A command goes on behind a backslash."""
+    """Returns each command with its expected lines. A trailing backslash continues a command."""
     found = []
     for line in body.splitlines():
         if found and found[-1][0].endswith("\\") and not found[-1][1]:

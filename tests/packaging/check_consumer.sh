@@ -10,7 +10,7 @@ arguments=("$@")
 user=$work/user
 rm -rf "$work"
 mkdir -p "$user"
-# Copies, so that nothing beside the examples is found by accident.
+# Use copies, so that the examples cannot find other files of the checkout.
 cp -R "$source"/examples/{consumer,checker,simulation} "$user"
 
 must_not_configure() {
@@ -20,7 +20,7 @@ must_not_configure() {
         echo "configured although it must not: $why"
         exit 1
     fi
-    # CMake breaks lines where it likes.
+    # CMake wraps its messages.
     tr -s '[:space:]' ' ' <"$user/refused.log" | grep -q "$said" || {
         echo "refused without '$said': $why"
         cat "$user/refused.log"
@@ -57,7 +57,7 @@ find_package)
         --corpus "$user/my-app/regressions" || [ $? -eq 1 ]
     report=$(ctest --test-dir "$work/my-app" -R regressions --output-on-failure 2>&1) && exit 1
     [[ $report == *reproduces* && $report != *"CMake Error"* ]] || exit 1
-    # One library looks for nothing that only others need.
+    # A component must not require the dependencies of other components.
     unneeded=()
     for package in Boost OpenSSL PkgConfig SQLite3 Threads rapidcheck; do
         unneeded+=("-DCMAKE_DISABLE_FIND_PACKAGE_$package=ON")

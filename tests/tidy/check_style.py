@@ -70,11 +70,11 @@ def library_of(path):
     return None
 
 
-# Where clocks, threads and the environment may be.
+# Paths that may use clocks, threads and the environment.
 OUTSIDE = ("runtime/sockets/src/", "runtime/discovery/", "runtime/processes/guest/",
            "runtime/processes/src/guest_process.cpp")
 
-# Where a third party may be included: prefixes of paths.
+# The path prefixes that may include each third-party library.
 THIRD_PARTIES = {
     "nlohmann/": ("text/src/",),
     "pugixml.hpp": ("cli/report/",),
@@ -180,7 +180,7 @@ BANS = (
     ),
 )
 
-# What one of the two compilers does not have; everywhere.
+# Features that one of the two compilers lacks. They are banned everywhere.
 PORTABILITY = (
     Ban(r"#\s*include\s*<format>", "to_text() or string concatenation", "#include <format>", "<x>"),
     Ban(r"#\s*include\s*<expected>", "partita::result", "#include <expected>", "<x>"),
@@ -194,7 +194,7 @@ PORTABILITY = (
 )
 
 
-# What is not code, longest reading first: comments, raw literals, literals.
+# Matches comments, raw literals and other literals, in that order.
 NOT_CODE = re.compile(
     r"//[^\n]*|/\*.*?\*/|R\"(?P<tag>[^(\s]*)\(.*?\)(?P=tag)\""
     r"|\"(?:\\.|[^\"\\\n])*\"|(?<![0-9a-fA-F])'(?:\\.|[^'\\\n])+'",
@@ -214,12 +214,12 @@ def blanked(text, only_raw_literals=False):
 
 
 def lines_of(text):
-    """As an editor counts them: only a newline ends a line."""
+    """Splits at newlines only, as an editor does."""
     return text.removesuffix("\n").split("\n")
 
 
 def in_deterministic_code(path):
-    """Where the bans hold: the libraries and the examples, but not the shells around them."""
+    """Whether the bans on nondeterminism apply to the file."""
     top = path.split("/")[0]
     if top in ("cli", "tests", "bench") or path.startswith(OUTSIDE):
         return False
@@ -244,7 +244,7 @@ def include_findings(path, raw_lines):
             continue
         name = match.group(1)
         foreign = re.match(r"(?:\.\./)*(?:(\w+)/)?src/", name)
-        # Tests look inside their folder, and benchmarks measure what the program is made of.
+        # Tests and benchmarks may include private headers.
         if foreign and top != "bench" and not path.startswith(f"tests/{foreign.group(1)}/"):
             yield number, f"{name} is another folder's own; include a public header"
         library = library_of(path)
@@ -302,7 +302,7 @@ def function_findings(code_lines):
 
 
 def shape_findings(path, raw_lines, lines):
-    """`lines` are those of the file without raw literals: their shape is what a test is about."""
+    """`lines` excludes raw literals, whose layout may be the subject of a test."""
     for number, line in enumerate(lines, 1):
         columns = len(line.rstrip())
         if columns > COLUMNS_MAX:
