@@ -145,6 +145,7 @@ std::vector<regression> replay_all_in(const std::vector<std::string>& programs,
                                       std::vector<regression>& all) {
     std::vector<regression> entries = std::exchange(all, {});
     std::vector<stored_schedule> inputs;
+    inputs.reserve(entries.size());
     for (const regression& each : entries) inputs.push_back(each.input);
     std::vector<regression> left_out;
     for (const std::string& program : programs) {
@@ -218,6 +219,7 @@ int regress(const session& invocation, const regress_arguments& args) {
         elsewhere ? replay_all_in(args.programs, all) : replay_all(invocation, all, args);
     if (args.junit) {
         std::vector<junit_case> cases;
+        cases.reserve(all.size() + left_out.size());
         for (const regression& each : all)
             cases.push_back(test_case_of(invocation, each, corpus_file));
         for (const regression& each : left_out) {
@@ -228,6 +230,7 @@ int regress(const session& invocation, const regress_arguments& args) {
     }
     if (args.json) {
         std::vector<regression_report> reports;
+        reports.reserve(all.size());
         for (const regression& each : all) reports.push_back({{each.replay.outcome}, each});
         print_json(reports);
     } else {

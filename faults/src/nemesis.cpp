@@ -259,6 +259,7 @@ void nemesis::fit(const read_fault& fault, node& target, bool enabled) {
 
 void nemesis::apply(const read_fault& fault) { inject_or_note(*this, fault); }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): a released signature
 void nemesis::inject_after(duration delay, fault_step words) {
     auto fault = parse_fault(words);
     if (!fault) return note(fault.error().message);

@@ -426,20 +426,18 @@ bool live_node::runtime_message(envelope& message) {
 
 void live_node::receive_stamped(envelope_ptr&& message) {
     if (!message->delivery->tree) return reliable().receive(std::move(message));
-    std::vector<actor_id> recipients = trees().receive(*message);
-    while (!recipients.empty()) {
-        envelope_ptr each =
-            recipients.size() == 1 ? std::move(message) : outside.envelopes->copy(*message);
-        each->destination = recipients.back();
-        recipients.pop_back();
-        if (outside.tasks->threads() == 1) {
-            hand_over(std::move(each));
-            continue;
-        }
+    const std::vector<actor_id> recipients = trees().receive(*message);
+    if (recipients.empty()) return;
+    const auto deliver_to = [this](actor_id recipient, envelope_ptr each) {
+        each->destination = recipient;
+        if (outside.tasks->threads() == 1) return hand_over(std::move(each));
         each->source = origin_of(*each);
         each->delivery.reset();
         outside.tasks->post(std::move(each));
-    }
+    };
+    for (std::size_t index = recipients.size() - 1; index > 0; --index)
+        deliver_to(recipients[index], outside.envelopes->copy(*message));
+    deliver_to(recipients.front(), std::move(message));
 }
 
 /// Delivers a message released by the delivery or broadcast layer.

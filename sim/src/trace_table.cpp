@@ -230,7 +230,7 @@ class row_maker {
     [[nodiscard]] std::string words_of(const traced_event& event) const {
         return printable(trace_.text(event));
     }
-    [[nodiscard]] std::string with_words(std::string text, const traced_event& event) const {
+    [[nodiscard]] std::string with_words(const std::string& text, const traced_event& event) const {
         return event.text_size == 0 ? text : text + " " + words_of(event);
     }
 
@@ -313,6 +313,7 @@ class table_writer {
           number_width_(std::to_string(rows.empty() ? 0 : rows.back().number).size()),
           time_width_(time_title.size()) {
         std::vector<std::size_t> widths;
+        widths.reserve(nodes.size());
         for (const node_id node : nodes) widths.push_back(width_of(node.name()));
         for (const row& each : rows) {
             time_width_ = std::max(time_width_, each.time.size());

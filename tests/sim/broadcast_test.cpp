@@ -33,7 +33,7 @@ void ask(small_world& it, std::string_view id) {
     });
 }
 
-world_options over(overlay_kind kind, std::vector<peer_spec> contacts) {
+world_options over(overlay_kind kind, const std::vector<peer_spec>& contacts) {
     world_options options;
     options.overlay = [=](const peer_spec& self, std::uint64_t incarnation) {
         return make_overlay({.kind = kind, .contacts = contacts}, self, incarnation);
@@ -119,7 +119,8 @@ TEST(broadcast, reaches_all_though_each_node_lost_the_first_copy) {
 
 void records(node& here) { here.spawn<recorder>("recorder"); }
 
-void send_numbers(small_world& it, std::string_view from, std::string_view to, numbers values) {
+void send_numbers(small_world& it, std::string_view from, std::string_view to,
+                  const numbers& values) {
     on(it, from, [to = at(to, "recorder"), values](fiber_context& self) {
         for (const std::int64_t each : values) self.send(to, number{each});
     });
