@@ -374,12 +374,12 @@ result<settings> settings_of(const application& application,
     }
     for (const auto& [name, value] : reference.parameters) {
         const auto match = std::ranges::find(definitions, name, &parameter::name);
-        if (match == definitions.end()) {
-            return fail_unknown(
-                "application " + application.name + " has no parameter '" + name + "'", names);
-        }
-        if (auto status = check_parameter(application, *match, value); !status)
-            return tl::unexpected(status.error());
+        const result<void> status = match != definitions.end()
+                                        ? check_parameter(application, *match, value)
+                                        : fail_unknown("application " + application.name +
+                                                           " has no parameter '" + name + "'",
+                                                       names);
+        if (!status) return fail(status.error().code, status.error().message, name + "=");
         values[name] = value;
     }
     settings config(std::move(values));

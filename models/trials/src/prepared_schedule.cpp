@@ -203,8 +203,9 @@ result<prepared_schedule> prepare(const application& application, const schedule
             return fail_in(schedule_part::deviations, index,
                            with_context("deviation '" + to_text(each) + "'", status.error()));
         if (entry->kind == fault_kind::crash && !crash_sites.insert(each.site.text()).second) {
-            return fail(error_code::bad_input,
-                        "deviation '" + to_text(each) + "': the node already crashes at this site");
+            return fail_in(schedule_part::deviations, index,
+                           {error_code::bad_input, "deviation '" + to_text(each) +
+                                                       "': the node already crashes at this site"});
         }
         if (entry->form->at_node() && row_of(entry->kind).makes_faulty)
             output.faulty.emplace_back(node_of_site(each.site));
