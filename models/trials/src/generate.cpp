@@ -160,8 +160,13 @@ schedule schedule_generator::draw() {
     clients_ = draw_clients();
     // Undeclared overlap is tested without faults until enough trials have held.
     const bool is_test = clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
-    schedule draft =
-        lasting_only && !is_test ? draw_with_faults(kinds) : draw_any_shape(kinds, is_test);
+    // A search of programs has too few trials to come across a long split by chance.
+    const bool splits = application_.outside_nodes && lasting_only && !is_test &&
+                        !commands_.empty() && plan_.allows(fault_kind::partition) &&
+                        nodes_.size() > 1 && random_.chance(1, 2);
+    schedule draft = splits                     ? draw_split()
+                     : lasting_only && !is_test ? draw_with_faults(kinds)
+                                                : draw_any_shape(kinds, is_test);
     draft = restrict_to_plan(application_, plan_, {commands_max_, clients_}, std::move(draft));
     const bool has_command = std::ranges::any_of(
         draft.steps, [](const step& each) { return std::holds_alternative<command>(each); });

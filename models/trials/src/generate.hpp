@@ -98,6 +98,7 @@ class schedule_generator {
     [[nodiscard]] schedule draw_fault_free();
     [[nodiscard]] schedule draw_between_events();
     [[nodiscard]] schedule draw_concurrent();
+    [[nodiscard]] schedule draw_split();
     [[nodiscard]] schedule draw_network_faults(const tried_schedule& origin);
     [[nodiscard]] schedule draw_around_base();
     void add_lasting_fault(const kind_list&, schedule&);

@@ -50,6 +50,28 @@ schedule schedule_generator::draw_concurrent() {
     return result;
 }
 
+/// After the default workload, cuts off half of the nodes, with commands, until the others have had
+/// time to fail over.
+schedule schedule_generator::draw_split() {
+    schedule result = undisturbed(application_, reference_.parameters);
+    std::vector<node_id> nodes = nodes_;
+    random_.shuffle(nodes);
+    const std::size_t half = nodes.size() / 2;
+    std::string groups = "{";
+    for (std::size_t index = 0; index < nodes.size(); ++index)
+        groups += (index == half ? " } { " : " ") + nodes[index].name();
+    const fault_step split{"partition", words_in(groups + " }")};
+    result.steps.emplace_back(split);
+    for (int left = 3; left > 0; --left)
+        result.steps.emplace_back(draw_command_at(nodes[random_.below(half)]));
+    const std::int64_t election_ms = latencies_ms_.at(0);
+    result.steps.emplace_back(
+        wait_step{std::chrono::milliseconds(random_.between(2 * election_ms, 4 * election_ms))});
+    if (random_.chance(1, 2)) result.steps.emplace_back(draw_command_at(nodes.back()));
+    result.steps.emplace_back(end(split));
+    return result;
+}
+
 /// A contest in which most messages for several nodes reach one of them late or never. A quorum
 /// hides each of these faults alone.
 schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {

@@ -86,7 +86,7 @@ workload unique_ids() {
 
 // ---- eventually consistent objects ----
 
-/// Checks the reads of one node against all updates. Returns nullopt unless its last read succeeded.
+/// Checks the reads of one node against all updates. Returns nullopt if its last read failed.
 std::optional<result<check_outcome>> check_replica(const std::string& model,
                                                    const history& commands, node_id replica) {
     client_history operations;
