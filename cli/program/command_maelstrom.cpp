@@ -104,7 +104,7 @@ std::string latency_of(std::uint64_t mean_ms, const std::string& distribution) {
 
 void translate_parameters(maelstrom_arguments& args) {
     for (std::string& each : args.programs) {
-        if (each.find('/') == std::string::npos && is_file(each)) each = "./" + each;
+        if (each.find('/') == std::string::npos && is_file(each)) each.insert(0, "./");
     }
     args.parameters["bin"] = maelstrom::word_list(args.programs);
     if (args.first_word && *args.first_word != "test")
