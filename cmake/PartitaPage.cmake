@@ -1,36 +1,46 @@
-# partita_inline_page(FOLDER HEADER)
+# partita_inline_page(TARGET NAME)
 #
-# Makes one HTML page without outside references of FOLDER/page.html, page.css, page.js and the d3
-# library, and puts it into a C++ header. All of it is read again when one of the files changes.
-function(partita_inline_page folder header)
+# Makes one HTML page without outside references from the folder `page` (page.html, page.css,
+# page.js, optionally shapes.svg) and the d3 library. TARGET can then include <NAME_page.hpp>, which
+# defines the text before and after the page's data as NAME_page_head and NAME_page_tail, and
+# NAME_page_shapes. Each is an array of pieces that are short enough for every compiler.
+function(partita_inline_page target name)
     find_file(PARTITA_D3 d3.min.js PATHS /usr/share/nodejs/d3/dist
-              DOC "d3, which the page of `partita overlay` draws with")
+              DOC "d3, which the HTML pages draw with")
     if(NOT PARTITA_D3)
         message(FATAL_ERROR "d3.min.js was not found: install the package node-d3, or set "
                             "PARTITA_D3 to the file")
     endif()
+    set(folder ${CMAKE_CURRENT_SOURCE_DIR}/page)
+    set(shapes "")
     file(READ ${folder}/page.html page)
-    foreach(part IN ITEMS "d3=${PARTITA_D3}" "licence=${folder}/d3-licence.txt"
-                          "css=${folder}/page.css" "js=${folder}/page.js")
+    foreach(part IN ITEMS "d3=${PARTITA_D3}" "css=${folder}/page.css" "js=${folder}/page.js"
+                          "licence=${CMAKE_CURRENT_FUNCTION_LIST_DIR}/d3-licence.txt"
+                          "shapes=${folder}/shapes.svg")
         string(REGEX MATCH "^([^=]*)=(.*)$" part "${part}")
-        set(name ${CMAKE_MATCH_1})
+        set(key ${CMAKE_MATCH_1})
         set(file ${CMAKE_MATCH_2})
-        file(READ ${file} text)
-        string(REPLACE "@${name}@" "${text}" page "${page}")
-        set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+        if(page MATCHES "@${key}@")
+            file(READ ${file} ${key})
+            string(REPLACE "@${key}@" "${${key}}" page "${page}")
+            set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+        endif()
     endforeach()
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${folder}/page.html)
     string(FIND "${page}" "@data@" middle)
     string(SUBSTRING "${page}" 0 ${middle} head)
     math(EXPR middle "${middle} + 6")
     string(SUBSTRING "${page}" ${middle} -1 tail)
-    foreach(part IN ITEMS head tail)
-        set(overlay_page_${part} "")
+    set(code "#pragma once\n#include <array>\n#include <string_view>\nnamespace partita::cli {\n")
+    foreach(part IN ITEMS head tail shapes)
+        string(APPEND code "inline constexpr std::array ${name}_page_${part}{\n")
         string(LENGTH "${${part}}" length)
         foreach(at RANGE 0 ${length} 16000)
             string(SUBSTRING "${${part}}" ${at} 16000 piece)
-            string(APPEND overlay_page_${part} "    std::string_view{R\"~~~(${piece})~~~\"},\n")
+            string(APPEND code "    std::string_view{R\"~~~(${piece})~~~\"},\n")
         endforeach()
+        string(APPEND code "};\n")
     endforeach()
-    configure_file(${CMAKE_CURRENT_SOURCE_DIR}/src/overlay_page.hpp.in ${header} @ONLY)
+    file(CONFIGURE OUTPUT generated/${name}_page.hpp CONTENT "@code@}\n" @ONLY)
+    target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 endfunction()

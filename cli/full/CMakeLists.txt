@@ -7,6 +7,4 @@ target_include_directories(
     partita_cli PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/cli/main/include>)
 
 include(PartitaPage)
-partita_inline_page(${CMAKE_CURRENT_SOURCE_DIR}/page
-                    ${CMAKE_CURRENT_BINARY_DIR}/generated/overlay_page.hpp)
-target_include_directories(partita_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+partita_inline_page(partita_cli overlay)
