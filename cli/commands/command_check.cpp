@@ -9,6 +9,7 @@
 
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/memory_limit.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/decimal.hpp>
@@ -17,7 +18,6 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include "commands.hpp"
-#include "memory_limit.hpp"
 
 namespace partita::cli {
 namespace {

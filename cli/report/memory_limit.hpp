@@ -36,16 +36,16 @@ class memory_limit {
     memory_limit(const memory_limit&) = delete;
     memory_limit& operator=(const memory_limit&) = delete;
 
-    static void set_report(std::string text) { report_ = std::move(text); }
+    static void set_report(std::string text) { last_report = std::move(text); }
 
    private:
     static void stop() {
-        std::fputs(report_.c_str(), stdout);
+        std::fputs(last_report.c_str(), stdout);
         std::fflush(stdout);
         ::_exit(exit_code::inconclusive);
     }
 
-    static inline std::string report_;
+    static inline std::string last_report;
     std::new_handler previous_handler_;
     rlimit previous_limit_{};
 };
