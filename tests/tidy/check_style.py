@@ -46,11 +46,12 @@ USES = {
     "cli/options": TRIALS | {"corpus", "workers", "report"},
     "cli/searches": TRIALS | {"corpus", "workers", "report", "options"},
     "cli/campaign": TRIALS | {"corpus", "workers", "report", "options", "searches"},
-    "cli/cluster": TRIALS | {"corpus", "workers", "report", "options"},
+    "cli/why": TRIALS | {"corpus", "workers", "report", "options"},
+    "cli/cluster": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/nodes": TRIALS | {"workers", "report", "options"},
-    "cli/testing": TRIALS | {"corpus", "workers", "report", "options"},
+    "cli/testing": TRIALS | {"corpus", "workers", "report", "options", "why"},
     "cli/commands": TRIALS
-    | {"corpus", "workers", "report", "options", "searches", "campaign", "cluster", "nodes"},
+    | {"corpus", "workers", "report", "options", "searches", "campaign", "cluster", "nodes", "why"},
     "cli/main": TRIALS | {"commands", "cli", "applications"},
     "cli/full": TRIALS
     | {"corpus", "workers", "report", "options", "searches", "commands", "cli", "discovery",

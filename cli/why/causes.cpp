@@ -1,0 +1,243 @@
+#include <cli/why/causes.hpp>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <cli/report/layout.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+
+namespace partita::cli {
+namespace {
+
+using term_set = std::set<std::string>;
+
+term_set terms_of(std::string_view text) {
+    std::string plain = as_identifier(std::string(text));
+    std::ranges::replace(plain, '_', ' ');
+    const std::vector<std::string> words = words_in(plain);
+    return {words.begin(), words.end()};
+}
+
+std::ptrdiff_t shared_terms(const term_set& terms, std::string_view text) {
+    return std::ranges::count_if(terms_of(text), [&](const auto& it) { return terms.count(it); });
+}
+
+std::string type_of(const timeline_event& event) {
+    return event.content.substr(0, event.content.find('{'));
+}
+
+bool is_initial_note(const timeline& run, const timeline_event& note) {
+    return note.at == time_point{} && note.cause != 0 && run[note.cause].kind == event_kind::spawn;
+}
+
+std::multiset<std::string> sentences_of(const timeline& run) {
+    std::multiset<std::string> sentences;
+    for (const timeline_event& each : run.events) {
+        if (!each.minor) sentences.insert(each.sentence());
+    }
+    return sentences;
+}
+
+/// Marks the first and last note of the column that match the terms best. Returns its last event
+/// that is not a repetition, which represents the state that the property examined.
+std::size_t mark_notes(timeline& run, std::size_t column, const term_set& terms) {
+    std::vector<std::size_t> notes;
+    std::set<std::string> sentences;
+    std::ptrdiff_t best = 1;
+    std::size_t last = 0;
+    for (const timeline_event& each : run.events) {
+        if (each.column != column || each.minor || each.kind == event_kind::fault) continue;
+        if (sentences.insert(each.sentence()).second || each.kind == event_kind::note || each.fault)
+            last = each.number;
+        if (each.kind != event_kind::note || is_initial_note(run, each)) continue;
+        const auto score = shared_terms(terms, each.content) + shared_terms(terms, type_of(each));
+        if (score > best) notes.clear();
+        best = std::max(best, score);
+        if (score == best) notes.push_back(each.number);
+    }
+    if (!notes.empty()) run[notes.front()].named = run[notes.back()].named = true;
+    return last;
+}
+
+/// Marks the events at which the causal past ends.
+void mark_ends(timeline& run, const outcome& result) {
+    const std::string& text = result.violation->explanation;
+    const auto failed = std::ranges::find(run.events, event_kind::failure, &timeline_event::kind);
+    if (failed != run.events.end() || result.violation->kind.starts_with("signal ") ||
+        result.violation->kind == "hang") {
+        (failed != run.events.end() ? *failed : run.events.back()).named = true;
+        return;
+    }
+    const auto mark = [&](std::uint64_t position) {
+        if (position != 0 && position < run.positions.size())
+            run[run.positions[position]].named = true;
+    };
+    for (const std::size_t each : named_operations(text, result.history))
+        mark(result.history[each].responded_position);
+    mark(result.decided);
+    if (text.find("(step ") != std::string::npos) return;  // it examined only the history
+    const term_set terms = terms_of(text);
+    if (terms.contains("caller") || terms.contains("client")) mark(run.positions.size() - 1);
+    const auto is_named = [&](const timeline_column& it) { return terms.contains(it.name); };
+    const bool names_nodes = std::ranges::any_of(run.columns, is_named);
+    for (std::size_t column = 0; column < run.columns.size(); ++column) {
+        if (names_nodes && !is_named(run.columns[column])) continue;
+        const std::size_t last = mark_notes(run, column, names_nodes ? terms : term_set{});
+        if (last != 0) run[last].past = true;
+    }
+}
+
+/// Rates how much each event explains, by number. The weights were tuned on the planted bugs.
+std::vector<int> weights_of(const timeline& run, const timeline& passing,
+                            std::size_t first_difference) {
+    using enum event_kind;
+    std::vector<int> weights(run.events.size() + 1);
+    std::set<std::size_t> named_columns;
+    std::size_t last_named = run.events.size();
+    for (const timeline_event& each : run.events) {
+        if (!each.named) continue;
+        named_columns.insert(each.column);
+        last_named = each.number;
+        // A response has no recorded cause; it follows from the previous event of its node.
+        std::size_t cause = each.number;
+        while (cause > 1 && each.kind == respond &&
+               (run[cause].cause == 0 || run[cause].column != each.column))
+            --cause;
+        for (int weight = 40; cause != 0 && weight > 0; cause = run[cause].cause, weight -= 3)
+            weights[cause] = std::max(weights[cause], cause == each.cause ? 70 : weight);
+    }
+    std::multiset<std::string> usual = sentences_of(passing);
+    for (const timeline_event& each : run.events) {
+        if (each.minor) continue;
+        int& weight = weights[each.number];
+        if (each.named || each.number == first_difference) weight += 200;
+        if (each.fault) weight += each.content.empty() ? 80 : 35;
+        if (each.arrow == "late" || each.arrow == "copy" || each.arrow == "altered") weight += 40;
+        if (each.kind == invoke || each.kind == respond) weight += 45;
+        if (each.kind == note) weight += is_initial_note(run, each) ? -20 : 20;
+        if (each.kind == note && !each.text.ends_with(" notes")) weight += 35;  // from tells()
+        if (each.kind == disk || each.kind == fire) weight -= each.content == "wake" ? 60 : 15;
+        if (each.number > last_named) weight -= 15;
+        if (each.kind == send) weight -= 20;
+        if (named_columns.contains(each.column)) weight += 10;
+        if (each.number >= first_difference) weight += 15;
+        if (usual.extract(each.sentence()).empty()) weight += 15;
+    }
+    return weights;
+}
+
+}  // namespace
+
+std::vector<std::size_t> named_operations(std::string_view text, const history& operations) {
+    const bool by_step = text.find("(step ") != text.npos;
+    std::map<std::size_t, std::size_t> by_offset;
+    for (std::size_t index = 0; index < operations.size(); ++index) {
+        const std::string name = by_step ? "(step " + std::to_string(operations[index].step + 1)
+                                         : to_text(operations[index].command);
+        for (const char* const end : {")", "'", "`", ",", " "})
+            by_offset[text.find(name + end)] = index;
+    }
+    std::vector<std::size_t> indices;
+    for (const auto& [offset, index] : by_offset) {
+        if (offset != text.npos) indices.push_back(index);
+    }
+    return indices;
+}
+
+void mark_causal_past(timeline& run, const outcome& result) {
+    if (result.violation && !run.events.empty()) mark_ends(run, result);
+    bool any = std::ranges::none_of(run.events, [](const auto& it) { return it.named || it.past; });
+    std::vector<bool> reached(run.columns.size(), any);
+    std::set<std::size_t> sends;
+    for (std::size_t number = run.events.size(); number > 0; --number) {
+        timeline_event& event = run[number];
+        // Faults count although no message links them to a node: they prevent messages.
+        const bool is_global = event.fault && event.content.empty();
+        const bool is_linked =
+            event.past || event.named || (event.kind != event_kind::fault && reached[event.column]);
+        event.past =
+            is_linked || (is_global && any) || (event.fault && sends.contains(event.cause));
+        if (event.named) event.minor = false;
+        if (!is_linked) continue;
+        any = reached[event.column] = true;
+        if (event.cause != 0) run[event.cause].past = true;
+        if (event.origin != 0) sends.insert(event.origin);
+    }
+}
+
+run_difference difference_of(const timeline& original, const timeline& neighbour,
+                             std::string_view explanation) {
+    using enum event_kind;
+    const auto node_of = [](const timeline& run, const timeline_event& event) {
+        return run.columns[event.column].name;
+    };
+    // The announcement of a fault is not yet a difference.
+    const auto skip = [](const timeline& run, std::size_t number) {
+        while (number <= run.events.size() && run[number].kind == fault) ++number;
+        return number <= run.events.size() ? number : 0;
+    };
+    run_difference difference{skip(original, 1), skip(neighbour, 1)};
+    auto& [left, right, result] = difference;
+    while (left != 0 && right != 0 && original[left].at == neighbour[right].at &&
+           original[left].sentence() == neighbour[right].sentence()) {
+        left = skip(original, left + 1);
+        right = skip(neighbour, right + 1);
+    }
+    if (left != 0 && right != 0 && !original[left].fault &&
+        neighbour[right].at < original[left].at) {
+        left = 0;  // the neighbour acts while the original run is idle
+    }
+    while (left != 0 && right != 0 &&
+           (node_of(neighbour, neighbour[right]) != node_of(original, original[left]) ||
+            (neighbour[right].minor && !original[left].minor)))
+        right = skip(neighbour, right + 1);
+
+    const std::multiset<std::string> sentences = sentences_of(original);
+    const term_set terms = terms_of(explanation);
+    std::ptrdiff_t best = 1;
+    for (const timeline_event& each : neighbour.events) {
+        if ((each.kind != note && each.kind != respond) || sentences.contains(each.sentence()))
+            continue;
+        const auto score = shared_terms(terms, each.sentence());
+        if (score > best) result = each.number;
+        best = std::max(best, score);
+    }
+    return difference;
+}
+
+std::vector<std::size_t> chain_of(const timeline& run, const timeline& passing,
+                                  std::size_t first_difference) {
+    constexpr std::size_t events_max = 15;
+    std::vector<int> weights = weights_of(run, passing, first_difference);
+    std::vector<std::size_t> candidates;
+    std::set<std::size_t> origins;
+    for (const timeline_event& each : run.events) {
+        if (!each.past || each.minor) continue;
+        candidates.push_back(each.number);
+        if (each.origin != each.number) origins.insert(each.origin);
+    }
+    // The delivery or loss of a message implies its send.
+    std::erase_if(candidates, [&](std::size_t it) { return origins.contains(it); });
+    std::set<std::size_t> chain;
+    while (chain.size() < events_max && !candidates.empty()) {
+        const timeline_event& best =
+            run[*std::ranges::max_element(candidates, {}, [&](auto it) { return weights[it]; })];
+        chain.insert(best.number);
+        std::erase(candidates, best.number);
+
+        // More events of the same type explain less.
+        const std::string type = type_of(best);
+        for (const std::size_t number : candidates) {
+            const timeline_event& other = run[number];
+            if (other.kind != best.kind) continue;
+            if (best.fault || best.kind == event_kind::disk) weights[number] -= 8;
+            if (!other.content.starts_with(type)) continue;
+            weights[number] -= type.empty() ? 3 : other.content == best.content ? 20 : 8;
+        }
+    }
+    return {chain.begin(), chain.end()};
+}
+
+}  // namespace partita::cli

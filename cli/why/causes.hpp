@@ -1,0 +1,35 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <cli/why/timeline.hpp>
+
+/// Selects the events that explain a violation. A property returns only text, so what it names is
+/// read from that text: steps, commands, nodes, and words that also occur in notes.
+namespace partita::cli {
+
+/// Returns the indices of the operations that the text names as `(step 3)`, in its order. If there
+/// are none, returns those whose command it quotes.
+[[nodiscard]] std::vector<std::size_t> named_operations(std::string_view text, const history&);
+
+/// Sets `named` and `past`. If the property holds, all events are `past`.
+void mark_causal_past(timeline&, const outcome&);
+
+/// Where a neighbouring run leaves the original one. Each member is an event, or 0.
+struct run_difference {
+    std::size_t original = 0;   ///< the first event that the neighbour lacks
+    std::size_t neighbour = 0;  ///< what happens on that node instead
+    std::size_t result = 0;     ///< a response or note of the neighbour that the original lacks
+};
+[[nodiscard]] run_difference difference_of(const timeline& original, const timeline& neighbour,
+                                           std::string_view explanation);
+
+/// Returns at most 15 events of the causal past, in order. Prefers those from `first_difference`
+/// on, and those that the `passing` run lacks, which may be empty.
+[[nodiscard]] std::vector<std::size_t> chain_of(const timeline&, const timeline& passing,
+                                                std::size_t first_difference);
+
+}  // namespace partita::cli

@@ -1,0 +1,212 @@
+#include <cli/why/diagnosis.hpp>
+
+#include <algorithm>
+
+#include <cli/options/reproduction.hpp>
+#include <cli/options/trial_options.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <partita/text/quote.hpp>
+
+namespace partita::cli {
+namespace {
+
+constexpr std::size_t neighbours_max = 32;
+constexpr std::size_t neighbour_events_max = 1'000'000;  // of all neighbours together
+constexpr std::size_t quote_bytes_max = 110;
+
+std::vector<neighbour_run> neighbours_of(const schedule& input) {
+    std::vector<neighbour_run> all;
+    const auto add = [&](auto lines, std::size_t index, bool fault) {
+        if (all.size() > neighbours_max) return;
+        all.push_back({legible(to_text((input.*lines)[index])), fault, input});
+        auto& rest = all.back().schedule.*lines;
+        rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(index));
+    };
+    for (std::size_t index = 0; index < input.deviations.size(); ++index)
+        add(&schedule::deviations, index, true);
+    for (const bool faults : {true, false}) {
+        for (std::size_t index = 0; index < input.steps.size(); ++index) {
+            const step& each = input.steps[index];
+            // Without its check or its only command, a trial holds trivially.
+            if (std::holds_alternative<fault_step>(each) == faults &&
+                !std::holds_alternative<check_step>(each) && (faults || input.steps.size() > 1))
+                add(&schedule::steps, index, faults);
+        }
+    }
+    return all;
+}
+
+std::string quoted_line(const neighbour_run& neighbour) {
+    return "`" + clipped(neighbour.line, quote_bytes_max) + "`";
+}
+
+bool fails_equally(const outcome& one, const outcome& other) {
+    return one.violation && other.violation && same_failure(*one.violation, *other.violation);
+}
+
+std::string verdict_sentence(const diagnosis& why, const neighbour_run& neighbour,
+                             const outcome& result) {
+    const std::string text = "Without " + quoted_line(neighbour) + ", ";
+    if (!result.violation) {
+        const std::size_t event = neighbour.difference.result;
+        return text +
+               (event == 0 ? "" : abridged(neighbour.run[event], quote_bytes_max) + " and ") +
+               "the property holds.";
+    }
+    const std::string kind =
+        " (" + clipped(legible(result.violation->kind), quote_bytes_max) + ").";
+    if (result.verdict == verdict::inconclusive) return text + "the trial is inconclusive" + kind;
+    if (fails_equally(why.result, result)) return text + "the trial still fails.";
+    return text + "the trial fails" + (why.result.violation ? " differently" : "") + kind;
+}
+
+std::string difference_sentence(const timeline& original, const neighbour_run& neighbour) {
+    const std::size_t left = neighbour.difference.original;
+    const std::size_t right = neighbour.difference.neighbour;
+    if (left == 0 && right == 0) return " All nodes behave the same.";
+    const auto quote = [](const timeline_event& event) {
+        return abridged(event, quote_bytes_max) + " at " + format_ms(event.at.time_since_epoch());
+    };
+    if (left == 0)
+        return " The runs first differ when, without it, " + quote(neighbour.run[right]) + ".";
+    const std::string text = " The runs first differ at event " + std::to_string(left) + ": ";
+    if (right == 0 || original[left].fault)
+        return text + abridged(original[left], quote_bytes_max) + ".";
+    return text + quote(original[left]) + "; without it, " + quote(neighbour.run[right]) + ".";
+}
+
+void run_neighbours(diagnosis& why) {
+    why_subject& subject = why.subject;
+    std::size_t events = 0;
+    for (neighbour_run& each : neighbours_of(subject.schedule)) {
+        if (why.neighbours.size() == neighbours_max || events >= neighbour_events_max) {
+            subject.notices.push_back("The trial is large: removal was tried for only " +
+                                      counted(why.neighbours.size(), "line") + ".");
+            return;
+        }
+        const outcome result = run_isolated(subject.app, each.schedule, subject.isolation);
+        events += result.trace.size();
+        each.verdict = result.verdict;
+        each.run = timeline_of(subject.app, each.schedule, result);
+        mark_causal_past(each.run, result);
+        if (!subject.recorded) each.difference = difference_of(why.run, each.run, why.because);
+        each.text = verdict_sentence(why, each, result);
+        if (!subject.recorded && !fails_equally(why.result, result))
+            each.text += difference_sentence(why.run, each);
+        const std::vector<std::string> unmet = unmet_deviations(result, each.schedule);
+        const auto is_unmet = [&](const deviation& it) {
+            return std::ranges::count(unmet, to_text(it)) != 0;
+        };
+        if (std::erase_if(each.schedule.deviations, is_unmet) != 0)
+            each.text +=
+                " That run does not reach " + counted(unmet.size(), "other deviation") + ".";
+        why.neighbours.push_back(std::move(each));
+    }
+}
+
+/// A recording includes the effects of its faults, so only a simulation can remove one. That is
+/// meaningful if the simulated schedule has the recorded result.
+bool compare_with_simulation(diagnosis& why) {
+    why_subject& subject = why.subject;
+    const outcome simulated = run_isolated(subject.app, subject.schedule, subject.isolation);
+    const bool same =
+        fails_equally(why.result, simulated) || (!why.result.violation && !simulated.violation);
+    subject.notices.emplace_back(
+        same ? "This run has the recorded timing. Runs without a line use simulated timing."
+             : "The result depends on the recorded timing, so no line can be removed.");
+    return same;
+}
+
+std::vector<std::size_t> chain_in(diagnosis& why) {
+    const timeline none;
+    const timeline* passing = &none;
+    std::size_t first = 0;
+    for (neighbour_run& each : why.neighbours) {
+        const std::size_t event = each.difference.original;
+        if (!each.fault || each.verdict != verdict::holds || event == 0) continue;
+        why.run[event].minor = false;
+        if (first != 0 && first < event) continue;
+        first = event;
+        passing = &each.run;
+    }
+    return chain_of(why.run, *passing, first);
+}
+
+std::string headline_of(const std::string& name, const outcome& result) {
+    if (!result.violation) return name + ": all properties hold.";
+    const violation& problem = *result.violation;
+    if (result.verdict == verdict::inconclusive)
+        return name + " is inconclusive: " + problem.kind + ".";
+    return name + " violates \"" + problem.property + "\": " + problem.kind + ".";
+}
+
+std::string replay_command(const why_subject& subject) {
+    if (!subject.replay.empty()) return subject.replay + "\n";
+    if (subject.words.empty()) return run_document({subject.program, {}, {}}, subject.schedule);
+    return shell_line({subject.program}) + " " + shell_line(subject.words) + " --trace\n";
+}
+
+}  // namespace
+
+why_subject replayed_subject(const session& invocation, const stored_schedule& input,
+                             const replayed& replay, const std::string& corpus_file,
+                             const isolation_options& isolation) {
+    const std::string edits = joined(replay.outcome.edits, "; ");
+    if (!replay.app) throw failure(input.name + ": stale: " + edits);
+    why_subject subject{*replay.app, replay.outcome.replayed, isolation};
+    subject.program = invocation.program;
+    if (replay.outcome.fit != replay_fit::exact) {
+        subject.notices = {"The schedule is " + std::string(to_text(replay.outcome.fit)) + ": " +
+                           edits};
+    } else if (input.name != "-") {
+        subject.words = {"replay", input.name};
+        if (corpus_file != corpus_usual)
+            subject.words.insert(subject.words.end(), {"--corpus", corpus_file});
+    }
+    return subject;
+}
+
+diagnosis diagnose(why_subject input) {
+    diagnosis why{std::move(input)};
+    const why_subject& subject = why.subject;
+    why.result = subject.recorded ? subject.recorded(subject.app)
+                                  : run_isolated(subject.app, subject.schedule, subject.isolation);
+    why.run = timeline_of(subject.app, subject.schedule, why.result);
+    mark_causal_past(why.run, why.result);
+    why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
+    why.replay = replay_command(subject);
+    if (why.result.violation)
+        why.because = clipped(legible(why.result.violation->explanation), 2'000);
+    if (find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation)) {
+        why.is_deterministic = false;
+        why.subject.notices.emplace_back(
+            "Two runs of this schedule differ, so no line was removed. Replay it for details.");
+    } else if (!subject.recorded || compare_with_simulation(why)) {
+        run_neighbours(why);
+    }
+    if (why.result.violation) why.chain = chain_in(why);
+    return why;
+}
+
+std::vector<std::string> paragraphs_of(const diagnosis& why) {
+    std::vector<std::string> paragraphs;
+    std::vector<std::string> steps;
+    const bool fails = why.result.verdict == verdict::violated;
+    if (fails && fault_count(why.subject.schedule) == 0)
+        paragraphs.emplace_back("The schedule contains no fault.");
+    for (const neighbour_run& each : why.neighbours) {
+        if (each.fault) paragraphs.push_back(each.text);
+        const bool has_all_faults = fault_count(each.schedule) == fault_count(why.subject.schedule);
+        if (has_all_faults && each.verdict == verdict::holds) steps.push_back(quoted_line(each));
+    }
+    if (fails && !steps.empty()) {
+        paragraphs.push_back("The property holds without " +
+                             std::string(steps.size() == 1 ? "" : "any one of ") + joined(steps) +
+                             ".");
+    }
+    for (const std::string& each : why.subject.notices) paragraphs.push_back(legible(each));
+    return paragraphs;
+}
+
+}  // namespace partita::cli

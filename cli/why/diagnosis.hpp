@@ -1,0 +1,65 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <cli/options/replaying.hpp>
+#include <cli/why/causes.hpp>
+#include <cli/why/timeline.hpp>
+#include <partita/workers/isolation.hpp>
+
+/// Explains a trial by experiment: runs it again without each line of its schedule.
+namespace partita::cli {
+
+/// A trial to explain.
+struct why_subject {
+    application app;
+    partita::schedule schedule;
+    isolation_options isolation{};
+    std::string program = "partita";
+    /// Arguments that run exactly this trial, such as `replay 3f9c`; empty if it is not saved.
+    std::vector<std::string> words{};
+    /// The replay command of a trial that `--until` cannot stop: a test body or a recording.
+    std::string replay{};
+    /// For a recording: replays it in this process.
+    std::function<outcome(const application&)> recorded{};
+    std::vector<std::string> notices{};
+};
+
+/// Returns the trial of a replay. Throws failure if the program cannot run its schedule.
+[[nodiscard]] why_subject replayed_subject(const session&, const stored_schedule&, const replayed&,
+                                           const std::string& corpus_file,
+                                           const isolation_options&);
+
+/// The trial without one line of its schedule.
+struct neighbour_run {
+    std::string line;
+    bool fault = false;            ///< the line is a deviation or a fault step
+    partita::schedule schedule{};  ///< also without the deviations that it no longer reaches
+    partita::verdict verdict = partita::verdict::holds;
+    std::string text{};  ///< `Without ..., the property holds. The runs first differ ...`
+    run_difference difference{};
+    timeline run{};
+};
+
+struct diagnosis {
+    why_subject subject;
+    outcome result = outcome();
+    timeline run{};
+    std::string headline{};
+    std::string because{};                    ///< the checker's explanation
+    std::vector<neighbour_run> neighbours{};  ///< faults first
+    std::vector<std::size_t> chain{};         ///< see chain_of()
+    std::string replay{};                     ///< a shell command
+    bool is_deterministic = true;             ///< if not, there are no neighbours
+};
+
+/// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to
+/// the subject if it leaves any out.
+[[nodiscard]] diagnosis diagnose(why_subject);
+
+/// The findings on the neighbours, and the notices.
+[[nodiscard]] std::vector<std::string> paragraphs_of(const diagnosis&);
+
+}  // namespace partita::cli

@@ -1,0 +1,218 @@
+#include <cli/why/exports.hpp>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <sstream>
+
+#include <cli/report/outcome_text.hpp>
+#include <cli/why/pictures.hpp>
+#include <partita/trials/clients.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Wraps prose, and clips words that are longer than a line.
+std::string paragraph(const std::string& text) {
+    const auto fit = [](const std::string& word) { return clipped(word, 80); };
+    return wrapped(joined_names(words_in(text), fit, " "), 0);
+}
+
+std::string why_text(const diagnosis& why) {
+    std::string text = paragraph(why.headline);
+    if (!why.because.empty()) text += paragraph("Because: " + why.because);
+    for (const std::string& each : paragraphs_of(why)) text += "\n" + paragraph(each);
+    if (!why.chain.empty())
+        text += "\nEvents that lead to it (! fault, > matches the violation):\n";
+    for (const std::size_t number : why.chain) {
+        const timeline_event& event = why.run[number];
+        std::string line = event.named ? "> " : event.fault ? "! " : "  ";
+        line += padded(std::to_string(number), std::to_string(why.chain.back()).size() + 1);
+        text += line + abridged(event, 80 - line.size()) + "\n";
+    }
+    return text + "\nreplay: " + why.replay;
+}
+
+struct neighbour_report {
+    const neighbour_run& neighbour;
+    std::string without = neighbour.line;
+    partita::verdict verdict = neighbour.verdict;
+    std::string text = neighbour.text;
+    const partita::schedule& schedule = neighbour.schedule;
+};
+PARTITA_PARTIAL_MESSAGE(neighbour_report, without, verdict, text, schedule)
+
+struct chain_report {
+    std::size_t event;
+    const timeline& run;
+    std::string text = run[event].sentence();
+};
+PARTITA_PARTIAL_MESSAGE(chain_report, event, text)
+
+struct why_report : outcome_fields {
+    const diagnosis& why;
+    std::vector<neighbour_report> neighbours = reports_on<neighbour_report>(why.neighbours);
+    std::vector<chain_report> chain = reports_on<chain_report>(why.chain, why.run);
+    std::vector<std::string> notices = why.subject.notices;
+};
+PARTITA_PARTIAL_MESSAGE(why_report, application, verdict, violation, schedule, neighbours, chain,
+                        notices)
+
+std::string why_json(const diagnosis& why) {
+    return as_json(why_report{{why.subject.schedule, why.result}, why}) + "\n";
+}
+
+std::string sequence_diagram(const timeline& run, const std::vector<std::size_t>& numbers) {
+    std::ostringstream out;
+    out << "sequenceDiagram\n";
+    for (std::size_t column = 0; column < run.columns.size(); ++column)
+        out << "  participant p" << column << " as " << run.columns[column].name << "\n";
+    for (const std::size_t number : numbers) {
+        const timeline_event& event = run[number];
+        timeline_event label = event;
+        if (event.kind == event_kind::fault) {
+            out << "  Note over p0,p" << run.columns.size() - 1;
+        } else if (event.arrow.empty()) {
+            out << "  Note over p" << event.column;
+        } else {
+            const bool usual = event.arrow == "message" || event.arrow == "call";
+            out << "  p" << event.from
+                << (event.arrow == "lost" ? "-x"
+                    : usual               ? "->>"
+                                          : "-->>")
+                << "p" << event.to;
+            if (event.arrow != "call") label.text = usual ? "" : event.arrow;
+        }
+        label.text = std::to_string(number) + (label.text.empty() ? "" : " ") + label.text;
+        out << ": " << with_entities(abridged(label, 60), "#") << "\n";
+    }
+    return out.str();
+}
+
+std::string why_mermaid(const diagnosis& why) {
+    std::vector<std::size_t> numbers;
+    for (const timeline_event& each : why.run.events) {
+        if (!each.minor && each.kind != event_kind::send) numbers.push_back(each.number);
+    }
+    return sequence_diagram(why.run, numbers);
+}
+
+/// Faults have a track of their own, after those of the columns.
+std::size_t track_of(const timeline& run, const timeline_event& event) {
+    return event.kind == event_kind::fault ? run.columns.size() : event.column;
+}
+
+std::string track_name(const timeline& run, std::size_t track) {
+    return track < run.columns.size() ? run.columns[track].name : "faults";
+}
+
+/// Handlers take no virtual time, so each event gets a microsecond of its own.
+std::string why_perfetto(const diagnosis& why) {
+    const timeline& run = why.run;
+    std::vector<std::string> records;
+    std::vector<std::int64_t> starts_us{-1};
+    const auto record = [&](std::string_view phase, const timeline_event& event,
+                            const std::string& name) {
+        json_object object;
+        object.text("ph", phase).text("name", name).text("cat", "partita").number("pid", 1);
+        object.number("tid", track_of(run, event) + 2).signed_number("ts", starts_us[event.number]);
+        return object;
+    };
+    std::vector<bool> has_name(run.columns.size() + 1);
+    for (const timeline_event& each : run.events) {
+        const std::int64_t time_us = each.at.time_since_epoch().count() / 1'000;
+        starts_us.push_back(std::max(starts_us.back() + 1, time_us));
+        if (const std::size_t track = track_of(run, each); !has_name[track]) {
+            const std::string name = json_object().text("name", track_name(run, track)).done();
+            records.push_back(record("M", each, "thread_name").raw("args", name).done());
+            has_name[track] = true;
+        }
+        const std::string details =
+            json_object().number("event", each.number).text("text", each.sentence()).done();
+        records.push_back(
+            record("X", each, abridged(each, 60)).number("dur", 1).raw("args", details).done());
+        if (each.kind != event_kind::deliver || each.origin == 0) continue;
+        records.push_back(
+            record("s", run[each.origin], "message").number("id", each.number).done());
+        records.push_back(
+            record("f", each, "message").number("id", each.number).text("bp", "e").done());
+    }
+    return "{\"traceEvents\":[\n" + joined(records, ",\n") + "\n]}\n";
+}
+
+std::string why_shiviz(const diagnosis& why) {
+    using vector_clock = std::map<std::string, std::size_t>;
+    std::map<std::string, vector_clock> clocks;
+    std::map<std::size_t, vector_clock> origins;
+    for (const timeline_event& each : why.run.events) origins.try_emplace(each.origin);
+    std::ostringstream out;
+    out << "(?<host>\\S*) (?<clock>{.*})\\n(?<event>.*)\n\n";
+    for (const timeline_event& each : why.run.events) {
+        const std::string host = track_name(why.run, track_of(why.run, each));
+        vector_clock& clock = clocks[host];
+        for (const auto& [other, count] : origins[each.kind == event_kind::drop ? 0 : each.origin])
+            clock[other] = std::max(clock[other], count);
+        ++clock[host];
+        if (origins.contains(each.number)) origins[each.number] = clock;
+        out << host << " " << as_json(clock) << "\n" << each.sentence() << "\n";
+    }
+    return out.str();
+}
+
+std::string edn_of(const history_value& value) {
+    if (value.list() != nullptr) return "[" + joined_names(*value.list(), edn_of, " ") + "]";
+    return value.nothing() ? "nil" : to_text(value);
+}
+
+std::string why_edn(const diagnosis& why) {
+    const client_history clients = clients_of(why.result.history);
+    std::map<std::uint64_t, std::string> lines;
+    for (std::size_t index = 0; index < clients.size(); ++index) {
+        const client_operation& client = clients[index];
+        const operation& call = why.result.history[index];
+        const auto add = [&](std::uint64_t position, time_point time, std::string_view type,
+                             const history_value& value) {
+            std::ostringstream out;
+            out << "{:index " << position - 1 << ", :time " << as_json(time) << ", :process "
+                << client.process << ", :type :" << type
+                << ", :f :" << as_identifier(client.function, '-') << ", :key "
+                << edn_of(client.key) << ", :value " << edn_of(value) << "}\n";
+            if (position != 0) lines[position] = out.str();
+        };
+        const bool ok = client.outcome == response_kind::ok;
+        add(call.invoked_position, call.invoked, "invoke", client.argument);
+        add(call.responded_position, call.responded,
+            ok                                      ? "ok"
+            : client.outcome == response_kind::fail ? "fail"
+                                                    : "info",
+            ok && !client.result.nothing() ? client.result : client.argument);
+    }
+    return joined_names(lines, &decltype(lines)::value_type::second, "");
+}
+
+}  // namespace
+
+std::span<const why_format> why_formats() {
+    static constexpr std::array formats{why_format{"text", "", why_text},
+                                        why_format{"json", "", why_json},
+                                        why_format{"markdown", "", why_markdown},
+                                        why_format{"svg", "why.svg", diagram_svg},
+                                        why_format{"history-svg", "history.svg", history_svg},
+                                        why_format{"mermaid", "why.mmd", why_mermaid},
+                                        why_format{"perfetto", "perfetto.json", why_perfetto},
+                                        why_format{"shiviz", "shiviz.log", why_shiviz},
+                                        why_format{"edn", "history.edn", why_edn}};
+    return formats;
+}
+
+std::string why_markdown(const diagnosis& why) {
+    std::string text = "### " + with_entities(why.headline) + "\n\n";
+    // In an indented block, nothing is markup.
+    std::string block = why_text(why).substr(paragraph(why.headline).size());
+    std::istringstream lines(block);
+    for (std::string line; std::getline(lines, line);) text += "    " + legible(line) + "\n";
+    if (why.chain.empty()) return text + "\n";
+    return text + "\n```mermaid\n" + sequence_diagram(why.run, why.chain) + "```\n\n";
+}
+
+}  // namespace partita::cli

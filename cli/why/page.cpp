@@ -1,0 +1,162 @@
+#include <cli/why/page.hpp>
+
+#include <algorithm>
+#include <cstdlib>
+#include <fstream>
+#include <map>
+#include <queue>
+
+#include <cli/options/files.hpp>
+#include <cli/report/failure.hpp>
+#include <cli/report/json_report.hpp>
+#include <cli/why/exports.hpp>
+#include <cli/why/pictures.hpp>
+#include <partita/text/hash.hpp>
+#include <partita/text/quote.hpp>
+#include <why_page.hpp>
+
+namespace partita::cli {
+namespace {
+
+// Together with d3, these keep a page below 5 MB.
+constexpr std::size_t run_bytes_max = 2'600'000;
+constexpr std::size_t neighbours_bytes_max = 400'000;
+constexpr std::size_t export_bytes_max = 150'000;
+constexpr std::size_t schedule_bytes_max = 100'000;
+constexpr std::size_t value_bytes_max = 16'000;
+
+/// Keeps JSON from ending the script element that contains it.
+std::string for_script(std::string_view json) {
+    std::string safe;
+    for (const char byte : json) {
+        const bool opens_tag = safe.ends_with('<') && (byte == '/' || byte == '!');
+        if (opens_tag) safe.replace(safe.size() - 1, 1, "\\u003c");
+        safe += byte;
+    }
+    return safe;
+}
+
+/// The fields as an array, which takes half the space of an object.
+std::string packed(timeline_event event) {
+    event.text = clipped(event.text, value_bytes_max);
+    event.content = clipped(event.content, value_bytes_max);
+    std::vector<std::string> values;
+    for_each_field(event, [&](auto, const auto& value) { values.push_back(as_json(value)); });
+    return for_script(json_array(values));
+}
+
+/// Keeps the events that are closest to the `centres` or to the end, up to `bytes_max`.
+json_object run_data(const timeline& run, const std::vector<std::size_t>& centres,
+                     std::size_t bytes_max) {
+    std::map<std::size_t, std::string> events;
+    std::queue<std::size_t> next({centres.begin(), centres.end()});
+    next.push(run.events.size());
+    for (std::size_t bytes = 0; !next.empty() && bytes < bytes_max; next.pop()) {
+        const std::size_t number = next.front();
+        if (number == 0 || number > run.events.size() || events.contains(number)) continue;
+        bytes += events.emplace(number, packed(run[number])).first->second.size();
+        next.push(number - 1);
+        next.push(number + 1);
+    }
+    std::vector<timeline_span> spans = run.spans;
+    std::erase_if(spans, [&](const timeline_span& span) {
+        return events.lower_bound(span.first) == events.upper_bound(span.last);
+    });
+    json_object data;
+    data.raw("columns", as_json(run.columns)).raw("spans", as_json(spans));
+    data.raw("packed",
+             "[" + joined_names(events, &decltype(events)::value_type::second, ",") + "]");
+    return data.number("total", run.events.size());
+}
+
+std::string runs_data(const diagnosis& why) {
+    std::vector<std::string> runs{""};
+    std::vector<std::size_t> centres = why.chain;
+    for (const neighbour_run& each : why.neighbours) {
+        const auto [original, difference, result] = each.difference;
+        const std::size_t bytes_max = neighbours_bytes_max / why.neighbours.size();
+        json_object data = run_data(each.run, {difference, result}, bytes_max);
+        data.text("line", clipped(each.line, 200)).text("verdict", to_text(each.verdict));
+        data.text("text", each.text).number("difference", difference).number("original", original);
+        runs.push_back(data.flag("fault", each.fault).done());
+        centres.push_back(original);
+    }
+    runs.front() = run_data(why.run, centres, run_bytes_max).done();
+    return json_array(runs);
+}
+
+/// An export that is too large has no text, and the page shows its command.
+std::string exports_data(const diagnosis& why) {
+    std::vector<std::string> all;
+    for (const why_format& each : why_formats()) {
+        if (each.file.empty()) continue;
+        json_object data;
+        data.text("name", each.name).text("file", each.file);
+        if (why.run.events.size() < 20'000 || each.file.starts_with("history")) {
+            const std::string text = for_script(json_quoted(each.write(why)));
+            if (text.size() <= export_bytes_max) data.raw("text", text);
+        }
+        all.push_back(data.done());
+    }
+    return json_array(all);
+}
+
+std::string debugger_command(const why_subject& subject) {
+    if (!subject.replay.empty()) return "";
+    return shell_line({"gdb", "--args", subject.program}) + " " +
+           (subject.words.empty() ? "run SCHEDULE_FILE" : shell_line(subject.words));
+}
+
+std::string environment_value(const char* name) {
+    const char* const value = std::getenv(name);
+    return value == nullptr ? "" : value;
+}
+
+/// GitHub discards a summary of more than 1 MiB.
+void append_summary(const std::string& file, const std::string& text) {
+    std::ofstream summary(file, std::ios::app | std::ios::ate);
+    if (summary.tellp() + std::ssize(text) < 1'000'000) summary << text << std::flush;
+    if (!summary) complain("warning: " + file + ": cannot be written");
+}
+
+}  // namespace
+
+void declare_html(declaration& parser, std::optional<std::string>& file) {
+    parser.word({"--html", "FILE", "Also write a page that explains the trial"}, file);
+}
+
+void write_page(const std::string& file, const diagnosis& why) {
+    const auto whole = [](const std::string& text) {
+        return text.size() <= schedule_bytes_max ? text : "# left out: too long for this page";
+    };
+    json_object data;
+    data.text("headline", why.headline).text("because", why.because);
+    data.raw("paragraphs", as_json(paragraphs_of(why))).raw("chain", as_json(why.chain));
+    data.text("schedule", whole(to_text(why.subject.schedule))).text("replay", whole(why.replay));
+    data.text("debugger", whole(debugger_command(why.subject)));
+    data.raw("runs", runs_data(why)).raw("exports", exports_data(why));
+    write_file(file,
+               joined(why_page_head, "") + for_script(data.done()) + joined(why_page_tail, ""));
+}
+
+std::string publish_failure(const std::string& test, why_subject subject) try {
+    const std::filesystem::path directory = environment_value("PARTITA_REPORTS");
+    const std::string summary = environment_value("GITHUB_STEP_SUMMARY");
+    if (directory.empty() && summary.empty()) return "";
+    const diagnosis why = diagnose(std::move(subject));
+    if (!summary.empty())
+        append_summary(summary, "## " + with_entities(legible(test)) + "\n\n" + why_markdown(why));
+    if (directory.empty()) return "";
+    // The hash separates several failures of one test, and equal names in different folders.
+    const std::string hash = to_hex(mix_bits(name_hash(test + why.replay))).substr(0, 8);
+    const std::string name = as_identifier(test.substr(test.size() > 60 ? test.size() - 60 : 0));
+    const std::string file = directory / (name + "-" + hash + ".html");
+    std::error_code ignored;  // write_page reports it
+    std::filesystem::create_directories(directory, ignored);
+    write_page(file, why);
+    return "page: " + file + "\n";
+} catch (const failure& error) {
+    return std::string("no page: ") + error.what() + "\n";
+}
+
+}  // namespace partita::cli

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include <cli/options/declaration.hpp>
+#include <cli/why/diagnosis.hpp>
+
+/// Writes a diagnosis as one self-contained HTML page.
+namespace partita::cli {
+
+/// `--html FILE`.
+void declare_html(declaration&, std::optional<std::string>& file);
+
+/// Of a large trial, the page has only the events closest to the chain. Throws failure.
+void write_page(const std::string& file, const diagnosis&);
+
+/// For a failing test: writes its page into the directory PARTITA_REPORTS and appends a summary to
+/// the file GITHUB_STEP_SUMMARY, each if set. Returns a line that names the page or the reason why
+/// it was not written, or else nothing.
+[[nodiscard]] std::string publish_failure(const std::string& test, why_subject);
+
+}  // namespace partita::cli

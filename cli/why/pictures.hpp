@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <cli/why/diagnosis.hpp>
+
+/// Self-contained SVG documents.
+namespace partita::cli {
+
+/// Replaces the characters that are markup in XML, Markdown or Mermaid with `PREFIX CODE ;`.
+[[nodiscard]] std::string with_entities(std::string_view text, std::string_view prefix = "&#");
+
+/// The space-time diagram without its minor events.
+[[nodiscard]] std::string diagram_svg(const diagnosis&);
+
+/// Operations as bars per process, with what the checker found. Shows the named operations and at
+/// most 40 others.
+[[nodiscard]] std::string history_svg(const diagnosis&);
+
+}  // namespace partita::cli

@@ -1,0 +1,282 @@
+#include <cli/why/timeline.hpp>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <cli/report/failure.hpp>
+#include <partita/runtime/membership.hpp>
+#include <partita/schedules/codec.hpp>
+#include <partita/text/list.hpp>
+#include <partita/text/quote.hpp>
+#include <partita/text/utf8.hpp>
+#include <partita/trials/account.hpp>
+
+namespace partita::cli {
+namespace {
+
+/// Whether the message is for the membership protocol, or for a node rather than an actor.
+bool is_for_runtime(const traced_event& event) {
+    const actor_id target = event.destination;
+    return event.type != nullptr && event.kind != event_kind::note &&
+           (event.channel.hash == membership_channel.hash ||
+            target == actor_id::named(target.node, membership_name) ||
+            (!target.is_named() && target.ordinal() == 0));
+}
+
+std::string text_of(const traced_event& event, const std::string& words) {
+    using enum event_kind;
+    const std::string node = event.node.name();
+    const std::string source = event.source.node.name();
+    const std::string destination = event.destination.node.name();
+    const auto effect = [&](const std::string& name) {
+        return source + " -> " + destination + " " + name +
+               (words.empty() || words == name ? ":" : " (" + words + "):");
+    };
+    // clang-format off
+    switch (event.kind) {
+        case send: return node + " sends " + destination;
+        case local: return node + " schedules";
+        case deliver: return node + (source == node ? " handles" : " receives from " + source);
+        case fire: return node + " timer fires:";
+        case drop: return effect("lost");
+        case delay: return effect("delayed");
+        case duplicate: return effect("duplicated");
+        case rewrite: return effect("altered");
+        case spawn: return node + " starts actor " + words;
+        case exit: return node + " ends an actor: " + words;
+        case crash: return node + " crashes";
+        case restart: return node + " restarts";
+        case pause: return node + " pauses";
+        case resume: return node + " resumes";
+        case note: return node + " notes";
+        case invoke: return "client calls " + words;
+        case respond: return "client gets " + words;
+        case fault: return words;
+        case failure: return node + " fails: " + words;
+        case bound: return "reached: " + words;
+        case arrive: return node + " has input " + words;
+        case disk: return node + " disk: " + words;
+        case disk_fault: return node + " disk fault: " + words;
+    }
+    // clang-format on
+    return {};
+}
+
+bool is_one_of(event_kind kind, std::initializer_list<event_kind> kinds) {
+    return std::ranges::find(kinds, kind) != kinds.end();
+}
+
+/// Hides bookkeeping, and local messages and repeated timers that have no visible effect. The
+/// runtime's messages are hidden unless the application sends none of its own.
+void mark_minor(timeline& run, const trace& log) {
+    using enum event_kind;
+    const bool has_messages = std::ranges::any_of(
+        log.events(), [](const auto& it) { return it.kind == send && !is_for_runtime(it); });
+    std::set<std::string> timers;
+    for (const traced_event& each : log.events()) {
+        timeline_event& event = run[each.id.value];
+        const bool is_local = each.source.valid() && each.source.node == each.destination.node;
+        event.minor = is_one_of(each.kind, {local, spawn, exit, arrive}) ||
+                      (has_messages && is_for_runtime(each)) ||
+                      (is_local && is_one_of(each.kind, {deliver, drop})) ||
+                      (each.kind == fire &&
+                       (each.type == nullptr || !timers.insert(event.sentence()).second));
+        if (!event.minor && event.cause != 0 && is_one_of(run[event.cause].kind, {deliver, fire}))
+            run[event.cause].minor = false;
+        const bool is_announced = event.number > 1 && run[event.number - 1].kind == fault &&
+                                  run[event.number - 1].text.ends_with(
+                                      std::string(to_text(each.kind)) + " " + each.node.name());
+        if (is_announced) run[event.number - 1].minor = true;
+    }
+}
+
+void add_arrows(timeline& run) {
+    using enum event_kind;
+    std::map<std::size_t, std::string_view> next_arrow;  // by send event
+    for (timeline_event& event : run.events) {
+        if (event.kind == invoke || event.kind == respond) {
+            event.arrow = "call";
+            event.origin = event.number;
+            event.from = event.column - (event.kind == invoke ? 1 : 0);
+            event.to = event.column - (event.kind == invoke ? 0 : 1);
+        }
+        if (event.kind == delay) next_arrow[event.cause] = "late";
+        if (event.kind == rewrite) next_arrow[event.cause] = "altered";
+        if (!is_one_of(event.kind, {deliver, drop}) || event.cause == 0 ||
+            run[event.cause].column == event.column)
+            continue;
+        std::string_view& arrow = next_arrow.try_emplace(event.cause, "message").first->second;
+        event.arrow = event.kind == drop ? "lost" : arrow;
+        event.origin = event.cause;
+        if (event.kind == deliver && arrow != "message")
+            event.text += " (" + std::string(arrow) + ")";
+        event.from = run[event.cause].column;
+        event.to = event.column;
+        if (event.kind == deliver && run[event.cause].kind == send) arrow = "copy";
+    }
+}
+
+/// Returns the last event before the settle phase, which lifts partitions without an event.
+std::size_t end_of_steps(const timeline& run, const schedule& input, const outcome& result) {
+    if (result.step_starts.empty() && result.history.empty()) return run.events.size();
+    std::size_t last = 1;
+    duration waits{0};
+    for (std::size_t index = 0; index < std::min(result.step_starts.size(), input.steps.size());
+         ++index) {
+        const auto* const wait = std::get_if<wait_step>(&input.steps[index]);
+        waits = wait != nullptr ? waits + wait->duration : duration{0};
+        if (wait == nullptr || waits == wait->duration)
+            last = result.step_starts[index] + (wait == nullptr ? 1 : 0);
+    }
+    last = std::clamp<std::size_t>(last, 1, run.events.size());
+    const time_point start = run[last].at;
+    while (last < run.events.size() && run[last + 1].at - start < waits) ++last;
+    return std::max(last, run.positions.back());
+}
+
+/// Returns the columns after which `{ n1 } { n2 n3 }` has a border.
+std::vector<std::size_t> borders_of(const timeline& run, const std::string& groups) {
+    const std::vector<std::string> words = words_in(groups);
+    std::vector<std::size_t> borders;
+    std::ptrdiff_t previous_group = 0;
+    std::size_t previous = 0;
+    for (std::size_t column = 0; column < run.columns.size(); ++column) {
+        const auto word = std::ranges::find(words, run.columns[column].name);
+        if (word == words.end()) continue;
+        const auto group = std::count(words.begin(), word, "{");
+        if (previous_group != 0 && group != previous_group) borders.push_back(previous);
+        previous_group = group;
+        previous = column;
+    }
+    return borders;
+}
+
+void add_spans(timeline& run, std::size_t steps_end) {
+    using enum event_kind;
+    std::multimap<std::string, std::size_t> open;  // spans, by node or by the step that ends them
+    for (const timeline_event& event : run.events) {
+        const auto begin = [&](const std::string& key, std::string_view kind, std::size_t column) {
+            const bool settles = event.kind == fault && event.number <= steps_end;
+            open.emplace(key, run.spans.size());
+            run.spans.push_back({.kind = kind,
+                                 .column = column,
+                                 .first = event.number,
+                                 .last = settles ? steps_end : run.events.size() + 1});
+        };
+        if (!is_one_of(event.kind, {fault, crash, restart, pause, resume})) continue;
+        const std::string& key = event.kind == fault ? event.text : run.columns[event.column].name;
+        const bool heals = key == "fault heal" || key.starts_with("fault resolve_all");
+        std::erase_if(open, [&](const auto& entry) {
+            timeline_span& span = run.spans[entry.second];
+            const bool ends = entry.first == key || (heals && span.kind == "partition");
+            if (ends) span.last = std::min(span.last, event.number);
+            return ends;
+        });
+        if (event.kind == crash) begin(key, "down", event.column);
+        if (event.kind == pause) begin(key, "paused", event.column);
+        if (!key.starts_with("fault partition ") && !key.starts_with("fault one_way ")) continue;
+        for (const std::size_t column : borders_of(run, key))
+            begin("fault end" + key.substr(key.find(' ')), "partition", column);
+    }
+}
+
+/// Removes `name: ` inside at least `depth_min` braces. Keeps strings, and keys such as `n1`.
+std::string without_field_names(std::string_view message, int depth_min) {
+    std::string text;
+    int depth = 0;
+    bool in_string = false;
+    for (std::size_t index = 0; index < message.size(); ++index) {
+        const char byte = message[index];
+        if (byte == '"') in_string = !in_string;
+        if (!in_string) depth += (byte == '{' ? 1 : 0) - (byte == '}' ? 1 : 0);
+        if (!in_string && depth >= depth_min && message.substr(index, 2) == ": " &&
+            text.back() >= 'a' && text.back() <= 'z') {
+            text.resize(text.find_last_of("{ ") + 1);
+            ++index;
+            continue;
+        }
+        text += byte;
+        if (byte == '\\') text += message.substr(++index, 1);
+    }
+    return text;
+}
+
+}  // namespace
+
+timeline timeline_of(const application& app, const schedule& input, const outcome& result) {
+    using enum event_kind;
+    const trace& log = result.trace;
+    timeline run;
+    std::set<node_id> called;
+    for (const traced_event& each : log.events()) {
+        if (each.kind == invoke) called.insert(each.node);
+    }
+    std::map<node_id, std::size_t> columns;
+    for (const node_id node : nodes_of(value_or_throw(settings_of(app, input.application)))) {
+        if (called.contains(node)) run.columns.push_back({"client of " + node.name(), true});
+        columns[node] = run.columns.size();
+        run.columns.push_back({node.name(), false});
+    }
+    run.events.reserve(log.events().size());
+    for (const traced_event& each : log.events()) {
+        const bool is_lost = each.kind == drop && columns.contains(each.destination.node);
+        run.events.push_back(
+            {.number = each.id.value,
+             .kind = each.kind,
+             .at = each.at,
+             .cause = each.cause.value < each.id.value ? each.cause.value : 0,
+             .column = columns[is_lost ? each.destination.node : each.node],
+             .text = legible(text_of(each, std::string(log.text(each)))),
+             .content = legible(log.message_text(each)),
+             .fault = is_one_of(each.kind, {drop, delay, duplicate, rewrite, crash, restart, pause,
+                                            resume, fault, failure, bound, disk_fault})});
+        if (const auto words = each.kind == note ? note_text(app.told, log, each) : "";
+            !words.empty())
+            run.events.back().text = legible(words) + ":";
+        if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
+    }
+    for (const operation& each : result.history) {
+        if (each.responded_position == 0) continue;
+        run[run.positions.at(each.responded_position)].content =
+            "for " + legible(to_text(each.command));
+    }
+    mark_minor(run, log);
+    add_arrows(run);
+    if (!run.events.empty()) add_spans(run, end_of_steps(run, input, result));
+    return run;
+}
+
+std::string legible(std::string_view text) {
+    std::string line;
+    line.reserve(text.size());
+    while (!text.empty()) {
+        const utf8_letter letter = first_letter(text);
+        const std::string_view bytes = text.substr(0, std::max<std::size_t>(letter.size, 1));
+        if (letter.size == 1 && !is_control(bytes[0])) {
+            line += bytes[0];
+        } else if (letter.code == 0xfffe || letter.code == 0xffff) {  // not allowed in XML
+            line += joined_names(bytes, hex_escape, "");
+        } else {
+            line += escaped(bytes);
+        }
+        text.remove_prefix(bytes.size());
+    }
+    return line;
+}
+
+std::string clipped(std::string text, std::size_t bytes_max) {
+    if (text.size() <= bytes_max) return text;
+    std::size_t end = bytes_max - 3;
+    while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
+    return text.substr(0, end) + "...";
+}
+
+std::string abridged(const timeline_event& event, std::size_t bytes_max) {
+    std::string text = event.sentence();
+    for (int depth = 3; depth > 0 && text.size() > bytes_max; --depth)
+        text = event.text + " " + without_field_names(event.content, depth);
+    return clipped(text, bytes_max);
+}
+
+}  // namespace partita::cli

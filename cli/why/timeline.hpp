@@ -1,0 +1,81 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <partita/runtime/describe.hpp>
+#include <partita/trials/run.hpp>
+
+/// A trace in the form that all explanations use: one sentence per event, and its place in a
+/// space-time diagram. Events have their numbers in the trace, from 1; 0 means none.
+namespace partita::cli {
+
+/// A vertical line of the diagram: a node, or the clients of the node in the next column.
+struct timeline_column {
+    std::string name;
+    bool client = false;
+};
+PARTITA_MESSAGE(timeline_column, name, client)
+
+struct timeline_event {
+    std::size_t number = 0;
+    event_kind kind = event_kind::note;
+    time_point at{};
+    std::size_t cause = 0;
+    /// Of its node; for a lost message, of the destination. Meaningless for the kind `fault`.
+    std::size_t column = 0;
+    std::string text{};     ///< `n2 receives from n1`
+    std::string content{};  ///< `commit{id: 1}`
+    /// The arrow that ends here, if any: `message`, `late`, `copy`, `altered`, `lost` or `call`.
+    std::string_view arrow{};
+    std::size_t origin = 0;  ///< the event at which the arrow begins
+    std::size_t from = 0;    ///< column
+    std::size_t to = 0;      ///< column
+    bool fault = false;      ///< a fault, or its effect
+    bool minor = false;      ///< hidden by default
+    bool named = false;      ///< the checker refers to it
+    bool past = false;       ///< in the causal past of the violation
+
+    [[nodiscard]] std::string sentence() const {
+        return content.empty() ? text : text + " " + content;
+    }
+};
+PARTITA_PARTIAL_MESSAGE(timeline_event, number, kind, at, cause, column, text, content, arrow,
+                        origin, from, to, fault, minor, named, past)
+
+/// A range of events in which a node is `down` or `paused`, or has a `partition` on its right.
+struct timeline_span {
+    std::string_view kind;
+    std::size_t column = 0;
+    std::size_t first = 0;
+    std::size_t last = 0;
+};
+PARTITA_MESSAGE(timeline_span, kind, column, first, last)
+
+struct timeline {
+    std::vector<timeline_column> columns;
+    std::vector<timeline_event> events;
+    std::vector<timeline_span> spans;
+    /// The event of each operation::invoked_position and responded_position.
+    std::vector<std::size_t> positions{0};
+
+    [[nodiscard]] timeline_event& operator[](std::size_t number) { return events.at(number - 1); }
+    [[nodiscard]] const timeline_event& operator[](std::size_t number) const {
+        return events.at(number - 1);
+    }
+};
+
+/// Requires: a full trace. All texts of the result are legible().
+[[nodiscard]] timeline timeline_of(const application&, const schedule&, const outcome&);
+
+/// Returns one line of UTF-8 in which invisible and bidirectional characters are escaped. Unlike
+/// escaped(), it keeps backslashes, because printed messages have escapes of their own.
+[[nodiscard]] std::string legible(std::string_view);
+/// Shortens UTF-8 text to at most `bytes_max` bytes, the last three of which are dots.
+[[nodiscard]] std::string clipped(std::string, std::size_t bytes_max);
+/// Shortens the event's sentence. Drops field names, the innermost first, before it drops values.
+[[nodiscard]] std::string abridged(const timeline_event&, std::size_t bytes_max);
+
+}  // namespace partita::cli
