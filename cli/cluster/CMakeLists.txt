@@ -1,1 +1,1 @@
-partita_add_library(cluster INTERNAL COLD PRECOMPILED trials PUBLIC partita::options)
+partita_add_library(cluster INTERNAL COLD PRECOMPILED trials PUBLIC partita::why)

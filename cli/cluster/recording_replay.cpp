@@ -13,11 +13,13 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/workers/messages.hpp>
 
+#include <cli/options/files.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/text/number.hpp>
+#include <partita/text/quote.hpp>
 #include <partita/workers/worker.hpp>
 
 namespace partita::cli {
@@ -273,7 +275,11 @@ replay_output replay_here(const application& application, const recording& input
     return reply;
 }
 
-void check(const application& application, const recording& input, const std::string& source) {
+const application& checked_application(const session& invocation, const recording& input,
+                                       const std::string& source) {
+    const auto found = find_application(invocation, input.schedule.application.name);
+    if (!found) throw failure(source + ": " + found.error().message);
+    const application& application = **found;
     auto checked = check_schedule(application, input.schedule);
     if (checked) checked = check_nodes(application, input.schedule);
     if (!checked) throw failure(source + ": $.schedule: " + checked.error().message);
@@ -282,9 +288,12 @@ void check(const application& application, const recording& input, const std::st
     for (std::size_t index = 0; index < std::max(nodes.size(), input.nodes.size()); ++index) {
         const std::string wanted = index < nodes.size() ? nodes[index].name() : "no more nodes";
         if (index >= input.nodes.size() || wanted != input.nodes[index].name) {
-            throw failure(source + ": $.nodes[" + std::to_string(index) + "]: expected " + wanted);
+            const std::string prefix =
+                source + ": $.nodes[" + std::to_string(index) + "]: expected ";
+            throw failure(prefix + wanted);
         }
     }
+    return application;
 }
 
 }  // namespace
@@ -320,10 +329,7 @@ outcome run_again(const application& application, const recording& input) {
 int replay_recording(const session& invocation, const std::string& text, const std::string& source,
                      const recording_replay_options& options) {
     const recording input = parse_recording(text, source);
-    const auto found = find_application(invocation, input.schedule.application.name);
-    if (!found) throw failure(source + ": " + found.error().message);
-    const application& app = **found;
-    check(app, input, source);
+    const application& app = checked_application(invocation, input, source);
     const table_options table = table_for_output(options.no_color);  // the worker has no terminal
     const auto reply = call_in_worker<replay_output>(
         [&] { return replay_here(app, input, options, table); }, options.watchdog);
@@ -340,6 +346,35 @@ int replay_recording(const session& invocation, const std::string& text, const s
         if (!as_recorded) print("diverged from the recording: " + verdict_text(input) + "\n");
     }
     return as_recorded ? exit_code::violated : exit_code::nondeterministic;
+}
+
+std::optional<std::string> recording_in(const std::string& target) {
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(target, ignored)) return std::nullopt;
+    std::string text = read_text_file(target).text;
+    return is_recording(text) ? std::optional(std::move(text)) : std::nullopt;
+}
+
+std::pair<why_subject, int> recorded_subject(const session& invocation, const std::string& text,
+                                             const std::string& source,
+                                             const isolation_options& isolation) {
+    const recording input = parse_recording(text, source);
+    why_subject subject{checked_application(invocation, input, source), input.schedule, isolation};
+    subject.replay = shell_line({invocation.program, "replay", source, "--trace"});
+    // A replay that a worker survives is safe in this process.
+    const auto code = call_in_worker<int>(
+        [&] { return replay_here(subject.app, input, {}, {}).code; }, isolation.watchdog);
+    if (!code) {
+        const std::string kind = violation_of(code.error(), isolation.watchdog).kind;
+        subject.notices = {"The replay of the recording ends with " + kind +
+                           ". This is its schedule with simulated timing."};
+        const bool as_recorded = input.violation && input.violation->kind == kind;
+        return {subject, as_recorded ? exit_code::violated : exit_code::nondeterministic};
+    }
+    if (*code == exit_code::nondeterministic)
+        subject.notices = {"This replay diverged from the recording."};
+    subject.recorded = [input](const application& app) { return run_again(app, input); };
+    return {subject, *code};
 }
 
 }  // namespace partita::cli

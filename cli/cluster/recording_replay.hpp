@@ -10,6 +10,7 @@
 
 #include <cli/cluster/recording.hpp>
 #include <cli/report/session.hpp>
+#include <cli/why/diagnosis.hpp>
 
 namespace partita::cli {
 
@@ -45,5 +46,13 @@ struct recording_replay_options {
 /// Returns the verdict's exit code, or 3 if the replay diverged. Throws failure.
 [[nodiscard]] int replay_recording(const session&, const std::string& text,
                                    const std::string& source, const recording_replay_options&);
+
+/// Returns the text of the file if it is a recording.
+[[nodiscard]] std::optional<std::string> recording_in(const std::string& target);
+
+/// Returns the recorded trial for `partita why`, and the exit code of its replay. Throws failure.
+[[nodiscard]] std::pair<why_subject, int> recorded_subject(const session&, const std::string& text,
+                                                           const std::string& source,
+                                                           const isolation_options&);
 
 }  // namespace partita::cli

@@ -1,7 +1,7 @@
 partita_add_library(
     commands INTERNAL COLD PRECOMPILED trials
     PUBLIC partita::searches
-    PRIVATE partita::campaign partita::cluster partita::nodes
+    PRIVATE partita::campaign partita::cluster partita::nodes partita::why
     PRIVATE_HEADERS CLI11::CLI11)
 
 # What `partita new` writes.

@@ -14,6 +14,7 @@
 #include <cli/report/uncontrolled.hpp>
 #include <cli/searches/exploration.hpp>
 #include <cli/searches/findings.hpp>
+#include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -35,6 +36,7 @@ struct explore_arguments {
     bool all_occur = false;
     std::string corpus;
     std::string progress;
+    std::optional<std::string> html;
     bool json = false;
 };
 
@@ -55,6 +57,7 @@ void declare_all(declaration& parser, explore_arguments& args) {
     declare(parser, args.workers, true);
     declare_progress(parser, args.progress);
     declare_corpus(parser, args.corpus);
+    declare_html(parser, args.html);
     parser.toggle("--json", "Print JSON", args.json);
 }
 
@@ -203,6 +206,21 @@ std::string closing_line(const session& invocation, const findings& store,
     return "replay: " + run_document(invocation, first.schedule);
 }
 
+void write_finding(const explore_report& report, const findings& store) {
+    const explore_arguments& args = report.args;
+    if (store.all().empty() || report.interrupted)
+        return complain(*args.html + ": not written: no shrunk counterexample");
+    const counterexample& first = store.all().front();
+    const stored_schedule input{.schedule = first.schedule,
+                                .finding = first,
+                                .story = {},
+                                .name = store.name_of(first).value_or("-")};
+    const isolation_options isolation = isolation_of(args.workers);
+    const replayed replay = replay_stored(report.invocation, input, isolation);
+    write_page(*args.html, diagnose(replayed_subject(report.invocation, input, replay, args.corpus,
+                                                     isolation)));
+}
+
 int explore_with(const session& invocation, explore_arguments args) {
     if (!args.seed) args.seed = std::random_device{}();
     const subject target = subject_of(invocation, args.trial);
@@ -239,6 +257,7 @@ int explore_with(const session& invocation, explore_arguments args) {
         if (!store.all().empty()) print(closing_line(invocation, store, args.corpus));
     }
     store.warn_if_unsaved();
+    if (args.html) write_finding(report, store);
     if (leak) return exit_code::nondeterministic;
     return interruptions::came() != 0 ? exit_code::inconclusive : exit_code_of(report.verdict);
 }

@@ -15,6 +15,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/progress_bar.hpp>
 #include <cli/report/terminal.hpp>
+#include <cli/why/page.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
@@ -43,6 +44,7 @@ struct regression {
     std::string program{};  ///< the replaying program; empty for this one
     replayed replay{};
     double seconds = 0;
+    std::string page{};  ///< see publish_failure()
 };
 
 std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
@@ -72,7 +74,7 @@ std::string line_of(const regression& regression) {
     if (regression.replay.reproduces() && found && found->status == counterexample_status::fixed)
         line += " again";
     if (found) line += "  " + found->violation.property + ": " + found->violation.kind;
-    return line + "\n" + details_of(regression.replay.outcome);
+    return line + "\n" + details_of(regression.replay.outcome) + regression.page;
 }
 
 struct regression_report : replay_fields {
@@ -110,7 +112,7 @@ junit_case test_case_of(const session& invocation, const regression& regression,
         const auto& problem = regression.replay.outcome.report.violation;
         entry.message = problem ? problem->property + ": " + problem->kind : "inconclusive";
         entry.details = (problem ? problem->explanation + "\n" : "") +
-                        to_text(regression.replay.outcome.replayed) +
+                        to_text(regression.replay.outcome.replayed) + regression.page +
                         replay_line(invocation, regression, corpus_file);
     }
     return entry;
@@ -124,7 +126,13 @@ std::vector<regression> replay_all(const session& invocation, std::vector<regres
     for (regression& each : all) {
         const double start = bar.seconds();
         try {
-            each.replay = replay_stored(invocation, each.input, isolation_of(args.workers));
+            const isolation_options isolation = isolation_of(args.workers);
+            each.replay = replay_stored(invocation, each.input, isolation);
+            if (!each.replay.is_stale() && exit_code_of(each.replay) != exit_code::holds) {
+                each.page = publish_failure(
+                    each.name, replayed_subject(invocation, each.input, each.replay,
+                                                args.corpus.value_or(corpus_usual), isolation));
+            }
         } catch (const interrupted&) {
             break;
         }

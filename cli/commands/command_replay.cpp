@@ -1,11 +1,9 @@
 #include <algorithm>
-#include <filesystem>
 #include <memory>
 
 #include <partita/schedules/codec.hpp>
 
 #include <cli/cluster/recording_replay.hpp>
-#include <cli/options/files.hpp>
 #include <cli/options/replaying.hpp>
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
@@ -13,6 +11,7 @@
 #include <cli/report/outcome_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/report/uncontrolled.hpp>
+#include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
 #include "commands.hpp"
 #include "trial_here.hpp"
@@ -25,6 +24,7 @@ struct replay_arguments {
     worker_options workers;
     std::string corpus;
     here_options here;
+    std::optional<std::string> html;
     bool trace = false;
     bool all = false;
     bool log_stderr = false;
@@ -79,14 +79,6 @@ std::string text_of(const replay_report& report, const replay_arguments& args) {
     return answer.leak ? text + in_words(*answer.leak) : text;
 }
 
-/// Returns the text of the file if it is a recording.
-std::optional<std::string> recording_in(const std::string& target) {
-    std::error_code ignored;
-    if (!std::filesystem::is_regular_file(target, ignored)) return std::nullopt;
-    std::string text = read_text_file(target).text;
-    return is_recording(text) ? std::optional(std::move(text)) : std::nullopt;
-}
-
 /// Runs the schedule once, without repairs.
 traced_replay replay_here(const session& invocation, const stored_schedule& input,
                           const here_options& options) {
@@ -99,7 +91,7 @@ traced_replay replay_here(const session& invocation, const stored_schedule& inpu
     result.outcome.replayed = effective_schedule(app, input);
     result.note = note_on_steps(app, input);
     outcome trial = run_here(*result.app, result.outcome.replayed, options);
-    result.outcome.report = trial;
+    result.outcome.report = static_cast<const trial_report&>(trial);
     result.outcome.trials = 1;
     const bool fits = std::find(trial.met.begin(), trial.met.end(), false) == trial.met.end();
     result.outcome.fit = fits ? replay_fit::exact : replay_fit::stale;
@@ -121,13 +113,17 @@ traced_replay replay_isolated(const session& invocation, const stored_schedule& 
 }
 
 int replay_one(const session& invocation, const replay_arguments& args) {
+    const isolation_options isolation = isolation_of(args.workers);
     if (const auto text = recording_in(args.target)) {
         if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
         if (args.here.wanted())
             throw failure("--here, --until: expected a schedule, not a recording");
-        const auto watchdog = isolation_of(args.workers).watchdog;
+        if (args.html) {
+            write_page(*args.html,
+                       diagnose(recorded_subject(invocation, *text, args.target, isolation).first));
+        }
         return replay_recording(invocation, *text, args.target,
-                                {watchdog, args.trace, args.json, args.no_color});
+                                {isolation.watchdog, args.trace, args.json, args.no_color});
     }
     stored_schedule input = find_schedule(args.target, args.corpus);
     if (args.log_stderr) {
@@ -135,9 +131,14 @@ int replay_one(const session& invocation, const replay_arguments& args) {
         (void)value_or_throw(
             settings_of(application_of(invocation, input), input.schedule.application));
     }
-    const traced_replay result =
-        args.here.wanted() ? replay_here(invocation, input, args.here)
-                           : replay_isolated(invocation, input, isolation_of(args.workers));
+    const traced_replay result = args.here.wanted() ? replay_here(invocation, input, args.here)
+                                                    : replay_isolated(invocation, input, isolation);
+    if (args.html) {
+        why_subject trial =
+            replayed_subject(invocation, input, result.replay, args.corpus, isolation);
+        if (args.log_stderr && !trial.words.empty()) trial.words.emplace_back("--log-stderr");
+        write_page(*args.html, diagnose(std::move(trial)));
+    }
     const replay_report report{{result.replay.outcome}, result, args.trace};
     print(args.json ? as_json(report) + "\n" : text_of(report, args));
     const int code = result.leak ? exit_code::nondeterministic : exit_code_of(result.replay);
@@ -164,6 +165,7 @@ void add_replay(declaration& parser, session& invocation) {
     declare_all_events(command, args->all);
     command.toggle("--log-stderr", "Show the standard error of nodes that are programs",
                    args->log_stderr);
+    declare_html(command, args->html);
     command.toggle("--json", "Print JSON", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
     command.runs(invocation, args, replay_one);

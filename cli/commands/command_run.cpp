@@ -12,6 +12,7 @@
 #include <cli/report/scenario_text.hpp>
 #include <cli/report/terminal.hpp>
 #include <cli/report/uncontrolled.hpp>
+#include <cli/why/page.hpp>
 #include <partita/text/number.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -27,6 +28,7 @@ struct run_arguments {
     bool rewrite = false;
     here_options here;
     bool twice = false;
+    std::optional<std::string> html;
     bool trace = false;
     bool all = false;
     bool json = false;
@@ -76,7 +78,8 @@ std::optional<outcome> run_without_trace(const subject& target,
                                        {.detail = trace_detail::notes,
                                         .record_sites = !target.base.deviations.empty(),
                                         .listener = &refusals});
-            return untraced_outcome{result, result, refusals.has_refusal};
+            return untraced_outcome{static_cast<const trial_report&>(result),
+                                    static_cast<const trial_course&>(result), refusals.has_refusal};
         },
         isolation.watchdog);
     if (!done || done->refused) return std::nullopt;
@@ -111,12 +114,23 @@ int rewrite(const scenario& story, const outcome& result,
     return exit_code::holds;
 }
 
+why_subject why_subject_of(const session& invocation, const subject& target,
+                           const run_arguments& args) {
+    why_subject trial{target.app, target.base, isolation_of(args.workers)};
+    trial.program = invocation.program;
+    if (std::ranges::count(target.words, "-") != 0) return trial;
+    trial.words = target.words;
+    trial.words.insert(trial.words.begin(), "run");
+    return trial;
+}
+
 int run_command(const session& invocation, const run_arguments& args) {
     const subject target = subject_of(invocation, args.trial);
     const bool compares = target.story && target.story->has_expectations();
     const outcome result = trial_of(target, args);
     if (result.violation && result.violation->kind == "bad argument")
         throw failure(result.violation->explanation);
+    if (args.html) write_page(*args.html, diagnose(why_subject_of(invocation, target, args)));
     std::optional<nondeterminism> leak;
     if ((compares && !args.here.wanted()) || args.twice || args.rewrite)
         leak = find_nondeterminism(target.app, target.base, result, isolation_of(args.workers));
@@ -129,6 +143,9 @@ int run_command(const session& invocation, const run_arguments& args) {
     if (compares) code = mismatch(*target.story, result) ? exit_code::violated : exit_code::holds;
     const auto as_expected = only_if(compares, code == exit_code::holds);
     if (leak) code = exit_code::nondeterministic;
+    std::string page;
+    if (as_expected == false)
+        page = publish_failure(target.story->source, why_subject_of(invocation, target, args));
     if (args.json) {
         print_json(run_report{
             {target.base, result, args.trace}, as_expected, leak, uncontrolled_in(target.app)});
@@ -144,6 +161,7 @@ int run_command(const session& invocation, const run_arguments& args) {
     }
     print(compares ? events : format_trial(target.app, result, target.base, events));
     if (compares) (void)print_scenario(*target.story, result);
+    print(page);
     if (leak) print(in_words(*leak));
     if (!compares && code != exit_code::holds) {
         std::vector<std::string> again = target.words;
@@ -169,6 +187,7 @@ void add_run(declaration& parser, session& invocation) {
     command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args->twice);
     command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
     declare_all_events(command, args->all);
+    declare_html(command, args->html);
     command.toggle("--json", "Print JSON", args->json);
     command.toggle("--no-color", "Disable colours", args->no_color);
     command.runs(invocation, args, run_command);

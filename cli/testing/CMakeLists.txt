@@ -1,2 +1,2 @@
 partita_add_library(
-    testing COLD PRECOMPILED trials PUBLIC partita::trials PRIVATE partita::options)
+    testing COLD PRECOMPILED trials PUBLIC partita::trials PRIVATE partita::why)

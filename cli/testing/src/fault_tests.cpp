@@ -10,6 +10,7 @@
 #include <partita/trials/run.hpp>
 
 #include <cli/report/outcome_text.hpp>
+#include <cli/why/page.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
@@ -62,7 +63,9 @@ std::string format_failure(const scripted_test& test, const schedule& failing,
     const std::string faults =
         lines.empty() ? ""
                       : with_variable + std::string("=") + shell_line({joined(lines, "\n")}) + " ";
-    return text + "replay: " + faults + shell_line({program, filter}) + "\n";
+    const std::string replay = faults + shell_line({program, filter});
+    text += publish_failure(name, {.app = test.app, .schedule = failing, .replay = replay});
+    return text + "replay: " + replay + "\n";
 }
 
 /// Applies the faults in PARTITA_WITH, if set, to replay a failure.

@@ -7,8 +7,10 @@
 
 #include <cli/options/files.hpp>
 #include <cli/options/replaying.hpp>
+#include <cli/options/trial_options.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
+#include <cli/why/page.hpp>
 #include <partita/trials/scenario.hpp>
 
 #include <cli/options/schedule_source.hpp>
@@ -45,16 +47,23 @@ std::string play_file(const session& invocation, const std::string& file) {
     const auto difference = mismatch(*read.story, result);
     if (!difference) return {};
     return file + ":" + std::to_string(difference->line) + ": not as expected\n" +
-           difference->message + "\n";
+           difference->message + "\n" +
+           publish_failure(
+               file,
+               {.app = app, .schedule = effective_schedule(app, read), .words = {"run", file}});
 }
 
 std::string replay_file(const session& invocation, const std::string& file) {
-    const replayed result = replay_stored(invocation, read_schedule(file), {});
+    const stored_schedule input = read_schedule(file);
+    const replayed result = replay_stored(invocation, input, {});
     if (exit_code_of(result) == exit_code::holds) return {};
+    std::string page;
+    if (result.app)
+        page = publish_failure(file, replayed_subject(invocation, input, result, corpus_usual, {}));
     return format_replay(result) +
            format_verdict(result.outcome.report.verdict, result.outcome.report.violation) +
-           to_text(result.outcome.replayed) + "replay: " + invocation.program + " replay " + file +
-           " --trace\n";
+           to_text(result.outcome.replayed) + page + "replay: " + invocation.program + " replay " +
+           file + " --trace\n";
 }
 
 /// Returns one test per file, or one failing test if the files cannot be listed.
