@@ -9,8 +9,12 @@ rm -rf "$work"
 mkdir -p "$work"
 cmake --install "$build" --prefix "$work/prefix" >/dev/null
 pages=(tutorial/README tutorial/own-property properties model-state workloads searches campaigns)
-pages+=(any-program)
+pages+=(any-program why)
 for page in "${pages[@]}"; do
     "$python" "$source/tests/docs/run_tutorial.py" "$source/docs/$page.md" "$work/$page" \
         "CMAKE_PREFIX_PATH=$work/prefix" "PATH=$work/prefix/bin:$PATH" "$@"
+done
+# The pictures of why.md are what its commands write. To update one, copy it.
+for picture in "$work"/why/*.svg; do
+    cmp "$picture" "$source/docs/plots/$(basename "$picture")"
 done
