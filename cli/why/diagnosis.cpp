@@ -176,6 +176,8 @@ diagnosis diagnose(why_subject input) {
     mark_causal_past(why.run, why.result);
     why.headline = clipped(legible(headline_of(subject.app.name, why.result)), 300);
     why.replay = replay_command(subject);
+    if (!subject.app.uncontrolled.empty())
+        why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
     if (why.result.violation)
         why.because = clipped(legible(why.result.violation->explanation), 2'000);
     if (find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation)) {

@@ -65,13 +65,14 @@ std::string why_json(const diagnosis& why) {
 std::string sequence_diagram(const timeline& run, const std::vector<std::size_t>& numbers) {
     std::ostringstream out;
     out << "sequenceDiagram\n";
-    for (std::size_t column = 0; column < run.columns.size(); ++column)
-        out << "  participant p" << column << " as " << run.columns[column].name << "\n";
+    for (std::size_t column = 0; column < run.active_columns; ++column)
+        out << "  participant p" << column << " as " << with_entities(run.columns[column].name, "#")
+            << "\n";
     for (const std::size_t number : numbers) {
         const timeline_event& event = run[number];
         timeline_event label = event;
         if (event.kind == event_kind::fault) {
-            out << "  Note over p0,p" << run.columns.size() - 1;
+            out << "  Note over p0,p" << run.active_columns - 1;
         } else if (event.arrow.empty()) {
             out << "  Note over p" << event.column;
         } else {

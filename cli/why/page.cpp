@@ -66,7 +66,7 @@ json_object run_data(const timeline& run, const std::vector<std::size_t>& centre
     data.raw("columns", as_json(run.columns)).raw("spans", as_json(spans));
     data.raw("packed",
              "[" + joined_names(events, &decltype(events)::value_type::second, ",") + "]");
-    return data.number("total", run.events.size());
+    return data.number("total", run.events.size()).number("active", run.active_columns);
 }
 
 std::string runs_data(const diagnosis& why) {

@@ -112,7 +112,7 @@ std::string diagram_svg(const diagnosis& why) {
     for (const timeline_event& each : run.events) y.push_back(y.back() + (each.minor ? 0 : 22));
     y.push_back(y.back() + 11);
     svg_writer svg;
-    for (std::size_t column = 0; column < run.columns.size(); ++column) {
+    for (std::size_t column = 0; column < run.active_columns; ++column) {
         const auto& [name, client] = run.columns[column];
         svg.text(client ? "middle soft" : "middle named", {x(column), 20},
                  client ? "client" : name);
@@ -123,7 +123,7 @@ std::string diagram_svg(const diagnosis& why) {
         if (each.kind != "partition") svg.line("gap", {left, y[each.first]}, {left, y[each.last]});
         svg.line(std::string(each.kind), {left, y[each.first]}, {left, y[each.last]});
     }
-    const std::size_t right = x(run.columns.size()) - 28;
+    const std::size_t right = x(run.active_columns) - 28;
     std::optional<time_point> time;
     for (const timeline_event& each : run.events) {
         if (each.minor) continue;

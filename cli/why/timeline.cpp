@@ -67,6 +67,30 @@ bool is_one_of(event_kind kind, std::initializer_list<event_kind> kinds) {
     return std::ranges::find(kinds, kind) != kinds.end();
 }
 
+/// Returns the column of each node.
+std::map<node_id, std::size_t> add_columns(timeline& run, const application& app,
+                                           const schedule& input, const trace& log) {
+    const settings config = value_or_throw(settings_of(app, input.application));
+    std::vector<node_id> nodes = nodes_of(config);
+    std::set<node_id> active(nodes.begin(), nodes.end());
+    std::set<node_id> called;
+    for (const traced_event& each : log.events()) {
+        if (each.kind == event_kind::invoke) called.insert(each.node);
+        if (each.kind != event_kind::spawn) active.insert({each.node, each.destination.node});
+    }
+    if (app.outside_nodes) std::ranges::copy(app.outside_nodes(config), std::back_inserter(nodes));
+    std::stable_partition(nodes.begin(), nodes.end(),
+                          [&](node_id it) { return active.contains(it); });
+    std::map<node_id, std::size_t> columns;
+    for (const node_id node : nodes) {
+        if (called.contains(node)) run.columns.push_back({"client of " + node.name(), true});
+        columns[node] = run.columns.size();
+        run.columns.push_back({node.name(), false});
+        if (active.contains(node)) run.active_columns = run.columns.size();
+    }
+    return columns;
+}
+
 /// Hides bookkeeping, and local messages and repeated timers that have no visible effect. The
 /// runtime's messages are hidden unless the application sends none of its own.
 void mark_minor(timeline& run, const trace& log) {
@@ -118,7 +142,8 @@ void add_arrows(timeline& run) {
 }
 
 /// Returns the last event before the settle phase, which lifts partitions without an event.
-std::size_t end_of_steps(const timeline& run, const schedule& input, const outcome& result) {
+std::size_t end_of_steps(const timeline& run, const application& app, const schedule& input,
+                         const outcome& result) {
     if (result.step_starts.empty() && result.history.empty()) return run.events.size();
     std::size_t last = 1;
     duration waits{0};
@@ -132,7 +157,11 @@ std::size_t end_of_steps(const timeline& run, const schedule& input, const outco
     last = std::clamp<std::size_t>(last, 1, run.events.size());
     const time_point start = run[last].at;
     while (last < run.events.size() && run[last + 1].at - start < waits) ++last;
-    return std::max(last, run.positions.back());
+    for (const operation& each : result.history) {
+        if (!app.epilogue || each.step < input.steps.size())
+            last = std::max(last, run.positions.at(each.responded_position));
+    }
+    return last;
 }
 
 /// Returns the columns after which `{ n1 } { n2 n3 }` has a border.
@@ -208,16 +237,7 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
     using enum event_kind;
     const trace& log = result.trace;
     timeline run;
-    std::set<node_id> called;
-    for (const traced_event& each : log.events()) {
-        if (each.kind == invoke) called.insert(each.node);
-    }
-    std::map<node_id, std::size_t> columns;
-    for (const node_id node : nodes_of(value_or_throw(settings_of(app, input.application)))) {
-        if (called.contains(node)) run.columns.push_back({"client of " + node.name(), true});
-        columns[node] = run.columns.size();
-        run.columns.push_back({node.name(), false});
-    }
+    std::map<node_id, std::size_t> columns = add_columns(run, app, input, log);
     run.events.reserve(log.events().size());
     for (const traced_event& each : log.events()) {
         const bool is_lost = each.kind == drop && columns.contains(each.destination.node);
@@ -243,7 +263,7 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
     }
     mark_minor(run, log);
     add_arrows(run);
-    if (!run.events.empty()) add_spans(run, end_of_steps(run, input, result));
+    if (!run.events.empty()) add_spans(run, end_of_steps(run, app, input, result));
     return run;
 }
 

@@ -56,6 +56,7 @@ PARTITA_MESSAGE(timeline_span, kind, column, first, last)
 
 struct timeline {
     std::vector<timeline_column> columns;
+    std::size_t active_columns = 0;  ///< the rest are outside nodes that only start their actors
     std::vector<timeline_event> events;
     std::vector<timeline_span> spans;
     /// The event of each operation::invoked_position and responded_position.

@@ -17,7 +17,7 @@ from typing import Any
 from check_page import SKIPPED, Browser, check_log
 
 LEFT, DOWN = "\ue012", "\ue015"
-SCENARIOS = pathlib.Path(__file__).parent.parent / "scenarios"
+SCENARIOS = pathlib.Path(__file__).resolve().parent.parent / "scenarios"
 LOST_COMMIT = "app lampson-2pc nodes=4\nn1 broadcast 42\nomit n1 -> n2 commit #1\n"
 DISK = "app sqlite journal=truncate synchronous=off\nn1 insert a 1\n"
 REBOOT = "fault crash n1\nfault restart n1\n"
@@ -126,8 +126,11 @@ def check_applications(pages: Pages) -> None:
     for bug in json.loads(pages.call("zoo", "--list", "--json")):
         examples.setdefault(bug["application"].split()[0], bug["schedule"])
     for line in pages.call("list").split("\n\n")[0].splitlines():
-        if not line.startswith(" "):
+        if not line.startswith((" ", "maelstrom-", "processes")):  # those need a program
             check_against_trace(pages, examples[line.split()[0]])
+        if line.startswith("maelstrom-txn-list-append"):
+            node = SCENARIOS.parent / "maelstrom/nodes/stored.py"
+            check_against_trace(pages, f"app {line.split()[0]} bin={node} args=txn,lww-kv")
 
 
 def check_faults(pages: Pages) -> None:

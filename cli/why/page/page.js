@@ -7,7 +7,7 @@
  * @typedef {{columns: {name: string, client: boolean}[], packed: unknown[][], total: number,
  *   spans: {kind: string, column: number, first: number, last: number}[],
  *   line?: string, fault?: boolean, verdict?: string, text?: string,
- *   difference?: number, original?: number}} Run
+ *   active: number, difference?: number, original?: number}} Run
  * @typedef {{name: string, file: string, text?: string}} Export
  */
 
@@ -59,9 +59,11 @@ function styleOf(event) {
 
 /** Draws only the rows near the visible ones, so that a long trial scrolls smoothly. */
 function draw() {
-  const available = printing ? printWidth : view.clientWidth, count = run.columns.length;
+  const columns = run.columns.slice(0, detailChoice.value === "all" ? Infinity : run.active);
+  const available = printing ? printWidth : view.clientWidth, count = columns.length;
+  const letters = Math.max(...columns.map(({ name, client }) => client ? 1 : name.length));
   const narrow = available < 600, margin = narrow ? 62 : 80;
-  const spacing = Math.max(count > 12 ? 32 : 20, Math.min(64, available * 0.3 / count));
+  const spacing = Math.max(letters * 8 + 4, Math.min(64, available * 0.3 / count));
   const right = margin + count * spacing, width = Math.max(available, right + (narrow ? 420 : 300));
   const first = printing ? 0 : Math.max(0, Math.floor(view.scrollTop / rowHeight / 8) * 8 - 8);
   const visible = printing ? Infinity : Math.ceil(view.clientHeight / rowHeight);
@@ -80,7 +82,7 @@ function draw() {
   const line = (style, from, to) =>
     svg.append("path").attr("class", style).attr("d", `M${from}L${to}`);
   d3.select("#sheet").style("width", `${width}px`);
-  run.columns.forEach(({ name, client }, column) => {
+  columns.forEach(({ name, client }, column) => {
     head.append("text").attr("class", client ? "middle soft" : "middle named")
       .attr("x", x(column)).attr("y", 12).text(!client ? name : spacing < 36 ? "c" : "client");
     line(client ? "client" : "node", [x(column), 0], [x(column), y(end)]);
