@@ -15,9 +15,18 @@ trial_batch::trial_batch(runner& trials, const schedule& base, wanted contents)
       sets_(std::max<std::size_t>(1, trials.batch_size())),
       requests_(sets_.size(), trial_request{&base, {}, contents}) {}
 
-void trial_batch::run(const runner::sink& callback) {
+void trial_batch::run(const recorder& record, const runner::sink& callback) {
+    struct abandoned {};
     for (std::size_t index = 0; index < size_; ++index) requests_[index].decisions = sets_[index];
-    trials_.run({requests_.data(), size_}, callback);
+    try {
+        trials_.run({requests_.data(), size_}, [&](std::size_t index, const trial_report& report) {
+            const bool is_late = record.stopped();
+            callback(index, report);
+            if (is_late) throw abandoned{};
+        });
+    } catch (const abandoned&) {
+        // A batch of slow trials could take hours.
+    }
     size_ = 0;
 }
 
@@ -130,7 +139,7 @@ void branching_search::extend(const branch& parent, std::uint32_t offer) {
 
 void branching_search::run_batch() {
     if (batch_.size() == 0) return;
-    batch_.run([this](std::size_t index, const trial_report& report) {
+    batch_.run(recorder_, [this](std::size_t index, const trial_report& report) {
         if (recorder_.stopped()) return recorder_.cut_by_stop();
         take(pending_[index], batch_[index], report);
     });

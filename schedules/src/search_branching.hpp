@@ -35,8 +35,9 @@ class trial_batch {
     }
     [[nodiscard]] const decision_set& operator[](std::size_t index) const { return sets_[index]; }
 
-    /// Runs all and empties the batch.
-    void run(const runner::sink& callback);
+    /// Runs the sets and empties the batch. Once the search has stopped, `callback` receives one
+    /// more report, and the remaining sets do not run.
+    void run(const recorder&, const runner::sink& callback);
 
    private:
     runner& trials_;

@@ -121,7 +121,7 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
                     failures.push_back(detail::compact_trial(set, report));
                 record.report_progress();
             };
-            record.attempt([&] { batch.run(take); });
+            record.attempt([&] { batch.run(record, take); });
         }
         for (walk& each : walks) {
             each.offers = *offers.find(digest_of(each.taken));

@@ -130,7 +130,7 @@ void run_all(runner& trials, const schedule& base, recorder& record, powerset_wa
         walk.copy_to(batch.add());
         more = walk.advance();
         if (more && !batch.full(record.trials_left())) continue;
-        record.attempt([&] { batch.run(take); });
+        record.attempt([&] { batch.run(record, take); });
     }
     if (more) record.cut_by_stop();
 }

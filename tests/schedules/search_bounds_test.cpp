@@ -155,6 +155,13 @@ TEST(exhaust_bounds, stop_at_the_first_failing_trial) {
     }
 }
 
+TEST(exhaust_bounds, a_stopped_search_does_not_finish_its_batch) {
+    commit_runner trials(protocol::two_phase, 4);
+    const certificate found = exhaust_static(trials, {}, {.stop_at_first = true});
+    EXPECT_FALSE(found.complete);
+    EXPECT_EQ(trials.runs, found.trials + 1);
+}
+
 TEST(exhaust_bounds, do_not_stop_a_search_without_failures) {
     commit_runner trials(protocol::cooperative, 4);
     const certificate found = exhaust_static(trials, {}, {.stop_at_first = true});

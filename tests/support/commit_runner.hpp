@@ -36,6 +36,7 @@ class commit_runner final : public runner {
                     report_.sites.push_back(label_of(line));
                 }
             }
+            ++runs;
             done(index, report_);
         }
     }
@@ -55,6 +56,7 @@ class commit_runner final : public runner {
     std::size_t batch_size() const override { return batch_; }
 
     std::vector<decision_set> ran;  ///< those that were to tell their sites, in order
+    std::size_t runs = 0;
 
    private:
     protocol kind_;
