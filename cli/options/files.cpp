@@ -107,7 +107,14 @@ decoded_text read_text_file(const fs::path& file, std::size_t bytes_max) {
 }
 
 void write_file(const fs::path& file, std::string_view bytes) {
-    temporary_file temporary(file);
+    std::error_code status;
+    if (fs::is_other(file, status)) {  // a device or pipe must not be replaced
+        std::ofstream output(file, std::ios::binary);
+        if (!(output << bytes << std::flush)) refuse(file, "cannot be written", errno);
+        return;
+    }
+    const fs::path target = fs::is_symlink(file, status) ? fs::canonical(file, status) : file;
+    temporary_file temporary(target.empty() ? file : target);
     temporary.write(bytes);
     temporary.commit();
 }
