@@ -113,7 +113,6 @@ void send(const record& header, std::string_view data) {
     constexpr std::size_t buffered_bytes_max = 64 << 10;
     if (state().is_snapshot || state().outgoing.size() < buffered_bytes_max) return;
     write_all(state().outgoing);
-    state().bytes_flushed += state().outgoing.size();
     state().outgoing.clear();
 }
 
@@ -149,7 +148,7 @@ long ask(const record& header, std::string_view data) {
     send(header, data);
     write_all(state().outgoing);
     state().outgoing.clear();
-    state().bytes_flushed = 0;
+    state().bytes_printed = 0;
     return receive();
 }
 

@@ -21,9 +21,10 @@ struct output_stream final : description {
     long write(std::string_view bytes) override {
         for (std::size_t done = 0; done < bytes.size(); done += record_bytes_max)
             send({record_kind::output, number}, std::string(bytes.substr(done, record_bytes_max)));
-        if (state().bytes_flushed + state().outgoing.size() > transfer_bytes_max)
-            refuse("it printed 64 MiB without waiting");
-        if (number == 1) this_thread().polling = 0;
+        state().bytes_printed += bytes.size() + sizeof(record);
+        if (state().bytes_printed > transfer_bytes_max) refuse("it printed 64 MiB without waiting");
+        // A loop that polls may log. Clock reads alone prove nothing: Python's print() makes one.
+        if (number == 1 || !this_thread().has_polled) this_thread().polling = 0;
         return std::ssize(bytes);
     }
     unsigned events() override { return POLLOUT; }
@@ -85,11 +86,6 @@ long close_descriptors(unsigned first, unsigned last, unsigned flags) {
     return 0;
 }
 
-long lock_file() {
-    if (state().processes.size() > 1) report_limit("locks a file, which excludes no other process");
-    return 0;
-}
-
 long control_descriptor_flags(int number, int command, long argument) {
     description& target = *description_of(number);
     descriptor& entry = this_process().descriptors[number];
@@ -118,7 +114,9 @@ long control_descriptor_flags(int number, int command, long argument) {
         case F_SETLKW:
         case F_OFD_SETLK:
         case F_OFD_SETLKW:
-            return lock_file();
+            if (state().processes.size() > 1 || command >= F_OFD_SETLK)
+                report_limit("locks a file with fcntl, which excludes no other holder");
+            return 0;
         default:
             return -EINVAL;
     }
@@ -238,7 +236,6 @@ void add_descriptor_calls() {
     on(SYS_dup2, [](int from, int to) { return duplicate(from, to, 0); });
     on(SYS_dup3, duplicate);
     on(SYS_fcntl, control_descriptor_flags);
-    on(SYS_flock, lock_file);
     on(SYS_ioctl, control_device);
     on(SYS_pipe, [](int* numbers) { return open_pipe(numbers, 0); });
     on(SYS_pipe2, open_pipe);

@@ -5,6 +5,8 @@
 
 #include <charconv>
 
+#include <utility>
+
 #include "files.hpp"
 
 namespace partita::guest {
@@ -154,8 +156,31 @@ long reserve(int number, int mode, long offset, long length) {
     inode& file = writable_inode(number);
     if (offset < 0 || length <= 0) return -EINVAL;
     if (mode != 0) return mode == FALLOC_FL_KEEP_SIZE ? 0 : -EOPNOTSUPP;
+    report_limit("reserves space with fallocate; a crash loses the part that is not written");
     file.status.st_size = std::max(file.status.st_size, offset + length);
     return real(SYS_ftruncate, file.content, file.status.st_size);
+}
+
+long lock_file(int number, int operation) {
+    auto& file = description_of<open_file>(number, EINVAL);
+    const int mode = operation & ~LOCK_NB;
+    if (mode != LOCK_SH && mode != LOCK_EX && mode != LOCK_UN) return -EINVAL;
+    if (std::exchange(file.lock, 0) != 0) wake_watchers();
+    if (mode == LOCK_UN) return 0;
+    for (const auto& [id, owner] : state().processes) {
+        for (const auto& [other_number, entry] : owner.descriptors) {
+            if (entry.target->kind != open_file::own_kind) continue;
+            const auto& other = static_cast<const open_file&>(*entry.target);
+            if (other.lock == 0 || (other.lock == LOCK_SH && mode == LOCK_SH) ||
+                other.node->number != file.node->number ||
+                other.node->status.st_ino != file.node->status.st_ino)
+                continue;
+            this_thread().restartable = true;
+            return watch_until((operation & LOCK_NB) != 0 ? 0 : never, -EAGAIN);
+        }
+    }
+    file.lock = mode;
+    return 0;
 }
 
 long send_file(int to, int from, long* offset, std::size_t count) {
@@ -251,6 +276,7 @@ long open_file::write(std::string_view bytes) {
 }
 
 void add_file_calls() {
+    on(SYS_flock, lock_file);
     add_path_calls();
     on(SYS_fstat, status_of_descriptor);
     on(SYS_getdents64, read_directory);

@@ -220,8 +220,10 @@ long open_path(const std::string& path, int flags, unsigned mode,
     long result = (flags & O_CREAT) != 0 ? create_path(path, S_IFREG | (mode & 0777)) : 0;
     if (result < 0 && (result != -EEXIST || (flags & O_EXCL) != 0)) return result;
     auto node = std::make_shared<inode>();
-    result = status_of(path, node->status);
+    const bool follows = (flags & (O_NOFOLLOW | O_PATH)) != O_NOFOLLOW;
+    result = status_of(path, node->status, follows ? 0 : AT_SYMLINK_NOFOLLOW);
     if (result < 0) return result;
+    if (S_ISLNK(node->status.st_mode)) return -ELOOP;
     const bool writes = (flags & O_ACCMODE) != O_RDONLY && !is_device(path);
     const bool is_regular = S_ISREG(node->status.st_mode);
     if (node->is_directory() && writes) return -EISDIR;

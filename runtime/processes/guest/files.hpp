@@ -25,6 +25,9 @@ struct inode {
 
 struct open_file final : description {
     static constexpr category own_kind = category::file;
+    ~open_file() override {
+        if (lock != 0) wake_watchers();
+    }
     long read(std::span<char>) override;
     long write(std::string_view) override;
     long read_at(std::span<char>, long position);
@@ -33,6 +36,7 @@ struct open_file final : description {
     std::shared_ptr<inode> node;
     std::string path;
     long offset = 0;
+    int lock = 0;                                                ///< LOCK_SH or LOCK_EX of flock()
     std::vector<std::pair<std::string, unsigned char>> entries;  ///< of a directory, with types
 };
 

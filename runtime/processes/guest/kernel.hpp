@@ -126,7 +126,7 @@ struct thread {
     const void* futex = nullptr;
     /// What a blocked call waits for; another thread may reuse its number.
     std::shared_ptr<description> awaited_file;
-    bool has_polled = false;  ///< since its last pause
+    bool has_polled = false;  ///< since its last wait or pause
     long polling = 0;         ///< the weight of its recent calls that found nothing to do
     long pause = millisecond;
 
@@ -162,7 +162,7 @@ struct kernel {
     std::vector<timer_file*> timer_files;
 
     std::string outgoing;
-    std::size_t bytes_flushed = 0;  ///< from `outgoing`, since the program last waited
+    std::size_t bytes_printed = 0;  ///< since the program last waited
     std::string incoming;
     std::vector<std::string> limits;
     bool is_snapshot = false;  ///< has not yet been assigned to a trial

@@ -36,7 +36,7 @@ long map_descriptor(long address, long size, int protection, int flags, int numb
     }
     const auto& file = description_of<open_file>(number, ENODEV);
     if (is_shared && (protection & PROT_WRITE) != 0) {
-        if (file.node->number == 0) return -EACCES;
+        if (file.node->number == 0 || (file.flags & O_ACCMODE) != O_RDWR) return -EACCES;
         report_limit("writes to a file through mmap; a crash loses these changes, even if synced");
     }
     address =

@@ -100,8 +100,9 @@ long poll_until(pollfd* entries, unsigned size, long deadline) {
 using bit_set = unsigned char*;
 
 /// Changes the sets only when it returns, because a blocked call is repeated.
-long select_until(int size, std::array<bit_set, 3> sets, long deadline) {
+long select_for(int size, std::array<bit_set, 3> sets, timespec* timeout) {
     if (size < 0) return -EINVAL;
+    const long deadline = deadline_after(timeout);
     constexpr std::array<unsigned, 3> conditions{POLLIN | always_reported, POLLOUT | POLLERR, 0};
     const auto scan = [&](bool clears) {
         long count = 0;
@@ -119,7 +120,13 @@ long select_until(int size, std::array<bit_set, 3> sets, long deadline) {
         }
         return count;
     };
-    return scan(false) == 0 && watch_until(deadline, 0) == blocked ? blocked : scan(true);
+    if (scan(false) == 0 && watch_until(deadline, 0) == blocked) return blocked;
+    if (timeout != nullptr && deadline != never) {
+        const thread& self = this_thread();
+        const long rest = std::max((self.is_retry ? self.deadline : deadline) - state().now, 0L);
+        *timeout = {rest / second, rest % second};
+    }
+    return scan(true);
 }
 
 }  // namespace
@@ -143,15 +150,17 @@ void add_poll_calls() {
         return poll_until(entries, size, deadline_after(timeout));
     });
     on(SYS_select, [](int size, bit_set reads, bit_set writes, bit_set errors, timeval* timeout) {
-        if (timeout == nullptr) return select_until(size, {reads, writes, errors}, never);
-        const timespec time{timeout->tv_sec + timeout->tv_usec / 1'000'000,
-                            timeout->tv_usec % 1'000'000 * 1000};
-        return select_until(size, {reads, writes, errors}, deadline_after(&time));
+        if (timeout == nullptr) return select_for(size, {reads, writes, errors}, nullptr);
+        timespec time{timeout->tv_sec + timeout->tv_usec / 1'000'000,
+                      timeout->tv_usec % 1'000'000 * 1000};
+        const long result = select_for(size, {reads, writes, errors}, &time);
+        if (result != blocked) *timeout = {time.tv_sec, time.tv_nsec / 1000};
+        return result;
     });
-    on(SYS_pselect6, [](int size, bit_set reads, bit_set writes, bit_set errors,
-                        const timespec* timeout, const mask* signals) {
+    on(SYS_pselect6, [](int size, bit_set reads, bit_set writes, bit_set errors, timespec* timeout,
+                        const mask* signals) {
         if (signals != nullptr) mask_during_call(*signals);
-        return select_until(size, {reads, writes, errors}, deadline_after(timeout));
+        return select_for(size, {reads, writes, errors}, timeout);
     });
 }
 

@@ -116,7 +116,9 @@ long wait_for_child(int wanted_id, int* status, int options, rusage* usage) {
     bool has_child = false;
     for (auto& [key, child] : state().processes) {
         const int id = key;
-        if (child.parent != this_process().id || (wanted_id > 0 && id != wanted_id)) continue;
+        const int group = wanted_id == 0 ? this_process().group : -wanted_id;
+        const bool matches = wanted_id == -1 || id == wanted_id || child.group == group;
+        if (child.parent != this_process().id || !matches) continue;
         has_child = true;
         if (!child.status) continue;
         if (status != nullptr) *status = *child.status;
@@ -141,7 +143,10 @@ void describe_exit(siginfo_t& details, int id, int status) {
 
 long wait_with_details(int kind, int id, siginfo_t* details, int options, rusage* usage) {
     int status = 0;
-    const long child = wait_for_child(kind == P_PID ? id : -1, &status, options, usage);
+    const long child = wait_for_child(kind == P_ALL   ? -1
+                                      : kind == P_PID ? id
+                                                      : -id,
+                                      &status, options, usage);
     if (child < 0 || details == nullptr) return std::min(child, 0L);
     *details = {};
     details->si_signo = child != 0 ? SIGCHLD : 0;
@@ -157,7 +162,11 @@ void end_process(int status) {
     process& self = this_process();
     self.descriptors.clear();
     self.timers.clear();
-    if (self.id == processes.begin()->first) {
+    const bool is_first = self.id == processes.begin()->first;
+    for (auto& [id, each] : state().threads) {
+        if (is_first || each.owner == &self) each.awaited_file.reset();
+    }
+    if (is_first) {
         for (auto& [id, each] : processes) each.descriptors.clear();
         ask({record_kind::exit, status});
     }

@@ -124,6 +124,7 @@ void attempt_call(thread& self) {
     if (signal == 0) {
         self.waits = self.is_retry = true;
         self.polling = 0;
+        self.has_polled = false;
     } else if (self.restartable &&
                (self.owner->actions[as<std::size_t>(signal)].flags & SA_RESTART) != 0) {
         finish_call(self, number, -EINTR);
@@ -176,6 +177,7 @@ bool emulate_cycle_counter(thread& self, const siginfo_t& details) {
 }
 
 void on_signal(int signal, siginfo_t* details, ucontext_t* context) {
+    if (is_in_kernel && signal != SIGSEGV && signal != SIGBUS) refuse("the guest kernel failed");
     if (is_in_kernel) fail_call(EFAULT);
     is_in_kernel = true;
     thread& self = this_thread();

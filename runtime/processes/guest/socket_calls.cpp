@@ -1,5 +1,6 @@
 // The system calls for sockets.
 
+#include <netinet/tcp.h>
 #include <sys/un.h>
 
 #include <partita/text/hash.hpp>
@@ -22,6 +23,10 @@ std::string unix_path(const sockaddr* name, unsigned size) {
     if (size <= sizeof name->sa_family || size > sizeof(sockaddr_un)) fail_call(EINVAL);
     const std::string path(as<const sockaddr_un*>(name)->sun_path, size - sizeof name->sa_family);
     return path[0] == '\0' ? path : resolve(AT_FDCWD, path.c_str());
+}
+
+bool has_path(const socket_end& end, const sockaddr* name, unsigned size) {
+    return end.family == AF_UNIX && unix_path(name, size)[0] != '\0';
 }
 
 bool is_in_use(const socket_end& end, std::uint32_t address, std::uint32_t port) {
@@ -61,6 +66,7 @@ long store_peer(const socket_end& end, void* name, unsigned* size) {
 
 long open_socket(int family, int type) {
     const int kind = type & ~(SOCK_CLOEXEC | SOCK_NONBLOCK);
+    if (family == AF_INET6) report_limit("opens an IPv6 socket, which fails");
     if (family != AF_INET && family != AF_UNIX) return -EAFNOSUPPORT;
     if (kind != SOCK_STREAM && kind != SOCK_DGRAM && (kind != SOCK_SEQPACKET || family != AF_UNIX))
         return -EPROTONOSUPPORT;
@@ -83,11 +89,14 @@ long bind_socket(int number, const sockaddr* name, unsigned size) {
         refuse("is not simulated for Unix datagram sockets", SYS_bind);
     if (end.route.port != 0) return -EINVAL;
     if (!is_local(address)) return -EADDRNOTAVAIL;
-    if (is_in_use(end, address, port)) return -EADDRINUSE;
-    if (end.family == AF_UNIX && unix_path(name, size)[0] != '\0') {
+    if (has_path(end, name, size)) {
         const long result = create_path(unix_path(name, size), S_IFSOCK | 0777);
         if (result < 0) return result == -EEXIST ? -EADDRINUSE : result;
+        // A socket whose path was removed can no longer be reached.
+        if (socket_end* const previous = find_receiver(end.type, address, port))
+            previous->route.port = 1U << 30;
     }
+    if (is_in_use(end, address, port)) return -EADDRINUSE;
     end.address = address;
     end.route.port = port;
     choose_port(end);
@@ -117,6 +126,8 @@ long start_connection(socket_end& end, const sockaddr* name, unsigned size) {
     auto [address, port] = parse_address(end, name, size);
     if (address == INADDR_ANY) address = INADDR_LOOPBACK;
     if (!is_reachable(address)) return -ENETUNREACH;
+    struct stat status {};
+    if (has_path(end, name, size) && status_of(unix_path(name, size), status) < 0) return -ENOENT;
     socket_end* const listener = find_receiver(end.type, address, port);
     if (is_local(address) && !end.is_udp() && listener == nullptr) return -ECONNREFUSED;
     choose_port(end);
@@ -213,6 +224,10 @@ long set_option(int number, int level, int option, const char* value, unsigned s
     if (size > 256) return -EINVAL;
     if (level == IPPROTO_IP && option == IP_ADD_MEMBERSHIP)
         report_limit("joins a multicast group, which receives nothing");
+    const bool detects_silence = (level == SOL_SOCKET && option == SO_KEEPALIVE) ||
+                                 (level == IPPROTO_TCP && option == TCP_USER_TIMEOUT);
+    if (detects_silence && size >= sizeof(int) && *as<const int*>(value) != 0)
+        report_limit("sets SO_KEEPALIVE or TCP_USER_TIMEOUT, which have no effect");
     socket_of(number).settings[{level, option}] = std::string(value, size);
     return 0;
 }

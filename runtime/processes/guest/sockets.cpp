@@ -21,7 +21,8 @@ void deliver_datagram(std::uint32_t address, const route& path, std::string_view
 socket_end* find_receiver(int type, std::uint32_t address, std::uint32_t port) {
     return find_socket([&](const socket_end& end) {
         return end.type == type && (end.is_udp() || end.stage == phase::listening) &&
-               end.route.port == port && (end.address == INADDR_ANY || end.address == address);
+               end.route.port == port &&
+               (end.address == INADDR_ANY || address == INADDR_ANY || end.address == address);
     });
 }
 

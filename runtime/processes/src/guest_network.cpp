@@ -53,6 +53,8 @@ using packets::packet;
 /// Acknowledgements never reach the guest, so they borrow a kind that is no packet.
 constexpr record_kind acknowledgement_kind = record_kind::reply;
 
+constexpr std::size_t unacknowledged_bytes_max = 256 << 20;
+
 struct packet_type {
     record_kind kind;
     std::uint64_t hash;
@@ -115,6 +117,9 @@ void guest_network::send(context& self, const guest_packet& source) {
     if (kind == record_kind::finish) ++link.finishes;
     if (link.unacknowledged.empty()) link.last_attempt = steady_time(self);
     link.unacknowledged.push_back(source);
+    link.unacknowledged_bytes += source.data.size();
+    if (link.unacknowledged_bytes > unacknowledged_bytes_max)
+        cannot_simulate("send bound: a connection has 256 MiB of unacknowledged data");
     // After a timeout, new data waits until the peer answers.
     if (link.retries == 0)
         transmit(self, source, link.acknowledged + link.unacknowledged.size() - 1);
@@ -182,8 +187,10 @@ handling guest_network::receive(context& self, const envelope& message,
     if (kind == record_kind::accept && link.received == 0) link.received = content.sequence;
     if (content.acknowledged > link.acknowledged) {
         for (; link.acknowledged < content.acknowledged && !link.unacknowledged.empty();
-             ++link.acknowledged)
+             ++link.acknowledged) {
+            link.unacknowledged_bytes -= link.unacknowledged.front().data.size();
             link.unacknowledged.pop_front();
+        }
         link.last_attempt = steady_time(self);
         if (std::exchange(link.retries, 0) != 0) {
             std::uint64_t sequence = link.acknowledged;

@@ -30,6 +30,7 @@ class guest_network {
         std::uint64_t first = 0;         ///< the first sequence number
         std::uint64_t acknowledged = 0;  ///< the sequence number of unacknowledged.front()
         std::deque<guest_packet> unacknowledged;
+        std::size_t unacknowledged_bytes = 0;
         std::uint64_t received = 0;
         std::map<std::uint64_t, guest_packet> early;
         bool owes_acknowledgement = false;

@@ -225,11 +225,18 @@ result<void> check_program(const program& target) {
                     "this system forbids seccomp filters, which unchanged programs need");
     const auto executable = detail::find_executable(target);
     if (!executable) return tl::unexpected(executable.error());
-    std::string start(20, '\0');
+    std::string start(256, '\0');
     std::ifstream(std::filesystem::path(detail::directory_of(target)) / *executable)
         .read(start.data(), std::ssize(start));
-    if (start.starts_with("#!") || (start.starts_with("\177ELF\2") && start[18] == '\x3e'))
-        return {};
+    if (start.starts_with("\177ELF\2") && start[18] == '\x3e') return {};
+    if (start.starts_with("#!")) {
+        std::string interpreter;
+        std::istringstream(start.substr(2, start.find_first_of("\n\0", 0, 2) - 2)) >> interpreter;
+        const auto file = std::filesystem::path(detail::directory_of(target)) / interpreter;
+        if (!interpreter.empty() && access(file.c_str(), X_OK) == 0) return {};
+        return fail(error_code::not_found,
+                    shown(target.command.front()) + ": no interpreter " + shown(interpreter));
+    }
     return fail(error_code::bad_input, shown(target.command.front()) +
                                            " is neither a script with #! nor an x86-64 executable");
 }

@@ -1,5 +1,6 @@
 """Prints the results of system calls. The test compares the guest kernel with the real one."""
 import errno
+import fcntl
 import mmap
 import os
 import select
@@ -109,5 +110,28 @@ def signal_thread() -> None:
     waiter.join()
 
 
-for part in files, pipes, sockets, processes, unix_sockets, tools, signal_thread:
+def locks() -> None:
+    first, second = (os.open("lock", os.O_CREAT) for _ in range(2))
+    for file, mode in (first, fcntl.LOCK_SH), (second, fcntl.LOCK_SH), (second, fcntl.LOCK_EX):
+        show(fcntl.flock, file, mode | fcntl.LOCK_NB)
+    show(subprocess.call, ["flock", "-n", "lock", "true"])
+    threading.Timer(0.01, os.close, [first]).start()
+    show(fcntl.flock, second, fcntl.LOCK_EX)
+
+
+def refusals() -> None:
+    show(os.open, "/bin/sh", os.O_NOFOLLOW)
+    show(mmap.mmap, os.open("out", os.O_RDONLY), 1)
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        show(socket.socket().bind, ("", server.getsockname()[1]))
+    with socket.create_server("path", family=socket.AF_UNIX):
+        os.unlink("path")
+        show(socket.socket(socket.AF_UNIX).connect, "path")
+        show(socket.socket(socket.AF_UNIX).bind, "path")
+    child = subprocess.Popen(["true"], process_group=0)
+    show(os.waitpid, 0, 0)
+    print(os.waitpid(-child.pid, 0)[1])
+
+
+for part in files, pipes, sockets, processes, unix_sockets, tools, signal_thread, locks, refusals:
     part()

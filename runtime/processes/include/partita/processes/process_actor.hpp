@@ -36,8 +36,8 @@ struct program {
 
 /// For application::uncontrolled.
 inline constexpr std::string_view uncontrolled_in_programs =
-    "files that programs read from this machine, the instructions cpuid and rdrand, loops "
-    "without system calls";
+    "files that programs read from this machine, PATH, HOME, the working directory, the "
+    "instructions cpuid and rdrand, loops without system calls";
 
 /// A note: the program used something that is simulated only in part.
 struct program_limit {
