@@ -125,7 +125,13 @@ void translate_parameters(maelstrom_arguments& args) {
         args.parameters["pace"] = to_text(std::chrono::microseconds(std::llround(1e6 / *rate)));
     }
     for (const auto& [name, value] : args.parameters) {
-        if (value) args.values["--set"].push_back(name + "=" + *value);
+        if (!value) continue;
+        for (const std::string& each : args.values["--set"]) {
+            if (each.starts_with(name + "="))
+                throw failure("--set " + each + ": expected only " +
+                              (name == "nodes" ? "--node-count" : "one value for " + name));
+        }
+        args.values["--set"].push_back(name + "=" + *value);
     }
 }
 

@@ -54,11 +54,8 @@ class log_checker {
    public:
     explicit log_checker(const client_history& operations) : operations_(operations) {
         for (const client_operation& each : operations) {
-            const bool sends = each.function == "send";
-            // A consumer of unknown outcome may have committed any offset.
-            if (!sends && each.outcome == response_kind::unknown) polled_max_ = INT64_MAX - 1;
             if (each.outcome != response_kind::ok) continue;
-            if (sends) {
+            if (each.function == "send") {
                 add_send(each);
             } else {
                 add_poll(each);
@@ -113,16 +110,29 @@ class log_checker {
             if (!offsets.empty() && offset <= offsets.back())
                 report("nonmonotonic poll", poll, "goes back to offset " + std::to_string(offset));
             offsets.push_back(offset);
-            polled_max_ = std::max(polled_max_, offset);
             add_entry(offset, each.list()->back(), poll);
         }
         polls_.emplace_back(&poll, std::move(offsets));
     }
 
+    /// The highest offset that another consumer may have committed before `poll` ended.
+    [[nodiscard]] std::int64_t committed_max(const client_operation& poll) const {
+        std::int64_t highest = -1;
+        for (const client_operation& each : operations_) {
+            if (each.function == "send" || &each == &poll || each.invoked > poll.responded)
+                continue;
+            if (each.outcome == response_kind::unknown) return INT64_MAX;
+            if (each.outcome == response_kind::ok && each.result.list()->size() > 1)
+                highest = std::max(highest, *each.result.list()->back().list()->front().number());
+        }
+        return highest;
+    }
+
     void check_gaps(const client_operation& poll, const std::vector<std::int64_t>& offsets) {
         const std::int64_t start = *poll.result.list()->front().number();
+        const std::int64_t committed = committed_max(poll);
         for (const auto& [offset, content] : log_) {
-            if (offset < start && offset > polled_max_)
+            if (offset < start && offset > committed)
                 report("wrong committed offset", poll,
                        "starts after a message that no client has polled:", content.witness);
             if (offset >= start && !offsets.empty() && offset < offsets.back() &&
@@ -136,7 +146,6 @@ class log_checker {
     std::map<std::int64_t, entry> log_;
     std::map<std::int64_t, const client_operation*> last_sends_;  // by process
     std::vector<std::pair<const client_operation*, std::vector<std::int64_t>>> polls_;
-    std::int64_t polled_max_ = -1;
 };
 
 std::optional<finding> check_logs(const evidence& facts) {

@@ -109,18 +109,33 @@ void run_final_reads(const workload& definition, live_trial& trial, const settin
     }
 }
 
+std::optional<node_id> first_uninitialised(live_trial& trial, const settings& config) {
+    std::vector<node_id> nodes = nodes_of(config);
+    for (const auto& each : trial.trace().notes<initialised>()) std::erase(nodes, each.node);
+    return nodes.empty() ? std::nullopt : std::optional(nodes.front());
+}
+
 /// A program that refuses all requests would satisfy every checker.
-void expect_success(live_trial& trial) {
+void expect_success(live_trial& trial, const settings& config) {
+    if (trial.is_disturbed() || !trial.trace().notes<protocol_error>().empty()) return;
+    if (first_uninitialised(trial, config)) trial.take("wait 10s");
+    if (const auto silent = first_uninitialised(trial, config)) {
+        throw assertion_failed("not initialised",
+                               silent->name() +
+                                   " did not acknowledge init (and topology); a reply needs "
+                                   "in_reply_to, a newline and a flush of standard output");
+    }
     const history& commands = trial.history();
-    if (trial.is_disturbed() || commands.empty() || std::ranges::any_of(commands, has_succeeded) ||
-        !trial.trace().notes<protocol_error>().empty())
-        return;
-    throw assertion_failed("no request succeeded",
-                           trial.trace().notes<initialised>().empty()
-                               ? "no node acknowledged init (and topology); a reply needs "
-                                 "in_reply_to, a newline and a flush of standard output"
-                               : "there was no fault, but '" + to_text(commands.back().command) +
-                                     "' ended with " + to_text(commands.back().response));
+    const auto ending = [](const operation& request) {
+        return "there was no fault, but '" + to_text(request.command) + "' ended with " +
+               to_text(request.response);
+    };
+    if (!commands.empty() && std::ranges::none_of(commands, has_succeeded))
+        throw assertion_failed("no request succeeded", ending(commands.back()));
+    for (const operation& each : commands) {
+        if (each.response.value == "not-supported" || each.response.value == "malformed-request")
+            throw assertion_failed("request refused", ending(each));
+    }
 }
 
 std::optional<finding> check_protocol(const evidence& facts) {
@@ -183,7 +198,7 @@ application application_of(const workload& definition) {
         trial.settle();
         if (definition.final_reads && trial.trace().notes<protocol_error>().empty())
             run_final_reads(definition, trial, config);
-        expect_success(trial);
+        expect_success(trial, config);
     };
     app.check_settings = check_parameters;
     app.uncontrolled = uncontrolled_in_programs;

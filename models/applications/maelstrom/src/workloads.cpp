@@ -106,15 +106,15 @@ std::optional<result<check_outcome>> check_replica(const std::string& model,
 workload replicated(const std::string& name, const char* about, const command_definition& update) {
     const std::string model = name == "g-set" ? "set-full" : name;
     const auto check = [model](const evidence& facts) -> std::optional<finding> {
-        bool has_read = false;
+        bool is_complete = true;
         for (const node_id each : facts.nodes) {
-            const auto outcome = check_replica(model, facts.history, each);
-            if (!outcome) continue;
-            if (auto failure = finding_of(*outcome)) return failure;
-            has_read = true;
+            if (const auto outcome = check_replica(model, facts.history, each)) {
+                if (auto failure = finding_of(*outcome)) return failure;
+            } else if (std::ranges::count(facts.down, each) == 0) {
+                is_complete = false;
+            }
         }
-        if (!has_read && facts.crashed.size() < facts.nodes.size())
-            throw bound_reached{"no final read succeeded"};
+        if (!is_complete) throw bound_reached{"the final read of a running node failed"};
         return std::nullopt;
     };
     return {.name = name,
