@@ -126,11 +126,7 @@ int replay_one(const session& invocation, const replay_arguments& args) {
                                 {isolation.watchdog, args.trace, args.json, args.no_color});
     }
     stored_schedule input = find_schedule(args.target, args.corpus);
-    if (args.log_stderr) {
-        input.schedule.application.parameters["stderr"] = "on";
-        (void)value_or_throw(
-            settings_of(application_of(invocation, input), input.schedule.application));
-    }
+    if (args.log_stderr) log_programs(invocation, input);
     const traced_replay result = args.here.wanted() ? replay_here(invocation, input, args.here)
                                                     : replay_isolated(invocation, input, isolation);
     if (args.html) {
@@ -148,6 +144,12 @@ int replay_one(const session& invocation, const replay_arguments& args) {
 }
 
 }  // namespace
+
+void log_programs(const session& invocation, stored_schedule& input) {
+    auto& target = input.schedule.application;
+    target.parameters[target.name == "processes" ? "logs" : "stderr"] = "on";
+    (void)value_or_throw(settings_of(application_of(invocation, input), target));
+}
 
 void add_replay(declaration& parser, session& invocation) {
     const auto args = std::make_shared<replay_arguments>();

@@ -17,6 +17,7 @@ struct why_arguments {
     std::string target;
     std::optional<std::string> html;
     std::string format = "text";
+    bool log_stderr = false;
     worker_options workers;
     std::string corpus;
 };
@@ -26,16 +27,22 @@ int explain(const session& invocation, const why_arguments& args) {
     why_subject trial;
     int code = exit_code::holds;
     if (const auto text = recording_in(args.target)) {
+        if (args.log_stderr) throw failure("--log-stderr: expected a schedule, not a recording");
         std::tie(trial, code) = recorded_subject(invocation, *text, args.target, isolation);
     } else {
-        const stored_schedule input = find_schedule(args.target, args.corpus);
+        stored_schedule input = find_schedule(args.target, args.corpus);
+        if (args.log_stderr) log_programs(invocation, input);
         const replayed replay = replay_stored(invocation, input, isolation);
         trial = replayed_subject(invocation, input, replay, args.corpus, isolation);
+        if (args.log_stderr && !trial.words.empty()) trial.words.emplace_back("--log-stderr");
         code = exit_code_of(replay);
     }
-    const diagnosis why = diagnose(std::move(trial));
+    const why_format& format = *std::ranges::find(why_formats(), args.format, &why_format::name);
+    // An export has no place for notices, such as that the schedule was repaired.
+    if (!format.file.empty()) std::ranges::for_each(trial.notices, complain);
+    const diagnosis why = (args.html || format.has_findings ? diagnose : describe_trial)(trial);
     if (args.html) write_page(*args.html, why);
-    print(std::ranges::find(why_formats(), args.format, &why_format::name)->write(why));
+    print(format.write(why));
     return why.is_deterministic ? code : exit_code::nondeterministic;
 }
 
@@ -51,6 +58,8 @@ void add_why(declaration& parser, session& invocation) {
     std::vector<std::string> formats;
     for (const why_format& each : why_formats()) formats.emplace_back(each.name);
     command.choice({"--format", "FORMAT", "One of " + joined(formats)}, formats, args->format);
+    command.toggle("--log-stderr", "Include the standard error of nodes that are programs",
+                   args->log_stderr);
     declare(command, args->workers, false);
     declare_corpus(command, args->corpus);
     command.runs(invocation, args, explain);

@@ -7,6 +7,11 @@
 /// its action in the session.
 namespace partita::cli {
 
+struct stored_schedule;
+
+/// For --log-stderr: sets the parameter with which the application notes the output of programs.
+void log_programs(const session&, stored_schedule&);
+
 void add_list(declaration&, session&);
 void add_faults(declaration&, session&);
 void add_run(declaration&, session&);

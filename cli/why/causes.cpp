@@ -6,6 +6,7 @@
 
 #include <cli/report/layout.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/text/json.hpp>
 #include <partita/text/list.hpp>
 
 namespace partita::cli {
@@ -22,6 +23,30 @@ term_set terms_of(std::string_view text) {
 
 std::ptrdiff_t shared_terms(const term_set& terms, std::string_view text) {
     return std::ranges::count_if(terms_of(text), [&](const auto& it) { return terms.count(it); });
+}
+
+bool cites_positions(std::string_view text) {
+    return text.find("(step ") != text.npos || text.find("(line") != text.npos;
+}
+
+/// Splits the operations by whether the terms contain their first argument.
+struct operation_subjects {
+    std::size_t last_response = 0;      ///< of those that match
+    std::vector<std::string> others{};  ///< the arguments of the rest, quoted as in a note
+};
+operation_subjects subjects_of(const timeline& run, const term_set& terms) {
+    operation_subjects subjects;
+    for (std::size_t index = 0; index < run.operations.size(); ++index) {
+        const history_value& key = run.operations[index].key;
+        const std::string word = key.text() != nullptr ? *key.text() : to_text(key);
+        if (shared_terms(terms, word) != 0) {
+            subjects.last_response = run.operation_ends[index].response;
+        } else if (subjects.others.size() < 100) {
+            subjects.others.push_back(json_quoted(word));
+        }
+    }
+    if (subjects.last_response == 0) subjects.others.clear();
+    return subjects;
 }
 
 std::string type_of(const timeline_event& event) {
@@ -42,7 +67,8 @@ std::multiset<std::string> sentences_of(const timeline& run) {
 
 /// Marks the first and last note of the column that match the terms best. Returns its last event
 /// that is not a repetition, which represents the state that the property examined.
-std::size_t mark_notes(timeline& run, std::size_t column, const term_set& terms) {
+std::size_t mark_notes(timeline& run, std::size_t column, const term_set& terms,
+                       const std::vector<std::string>& other_subjects) {
     std::vector<std::size_t> notes;
     std::set<std::string> sentences;
     std::ptrdiff_t best = 1;
@@ -52,6 +78,8 @@ std::size_t mark_notes(timeline& run, std::size_t column, const term_set& terms)
         if (sentences.insert(each.sentence()).second || each.kind == event_kind::note || each.fault)
             last = each.number;
         if (each.kind != event_kind::note || is_initial_note(run, each)) continue;
+        const auto has = [&](const std::string& it) { return each.content.find(it) != it.npos; };
+        if (std::ranges::any_of(other_subjects, has)) continue;
         const auto score = shared_terms(terms, each.content) + shared_terms(terms, type_of(each));
         if (score > best) notes.clear();
         best = std::max(best, score);
@@ -63,28 +91,31 @@ std::size_t mark_notes(timeline& run, std::size_t column, const term_set& terms)
 
 /// Marks the events at which the causal past ends.
 void mark_ends(timeline& run, const outcome& result) {
-    const std::string& text = result.violation->explanation;
+    const std::string text = explanation_of(run, result);
     const auto failed = std::ranges::find(run.events, event_kind::failure, &timeline_event::kind);
     if (failed != run.events.end() || result.violation->kind.starts_with("signal ") ||
         result.violation->kind == "hang") {
         (failed != run.events.end() ? *failed : run.events.back()).named = true;
         return;
     }
-    const auto mark = [&](std::uint64_t position) {
-        if (position != 0 && position < run.positions.size())
-            run[run.positions[position]].named = true;
+    const auto mark = [&](std::size_t event) {
+        if (event != 0) run[event].named = true;
     };
-    for (const std::size_t each : named_operations(text, result.history))
-        mark(result.history[each].responded_position);
-    mark(result.decided);
-    if (text.find("(step ") != std::string::npos) return;  // it examined only the history
+    for (const std::size_t each : named_operations(text, run.operations))
+        mark(run.operation_ends[each].response);
+    const bool has_commands = run.operations.empty() || !run.operations.front().command.empty();
+    if (has_commands && result.decided < run.positions.size()) mark(run.positions[result.decided]);
+    if (cites_positions(text)) return;  // it examined only the history
     const term_set terms = terms_of(text);
-    if (terms.contains("caller") || terms.contains("client")) mark(run.positions.size() - 1);
+    const auto [response, other_subjects] = subjects_of(run, terms);
+    if (terms.contains("caller") || terms.contains("client"))
+        mark(response != 0 ? response : run.positions.back());
     const auto is_named = [&](const timeline_column& it) { return terms.contains(it.name); };
     const bool names_nodes = std::ranges::any_of(run.columns, is_named);
     for (std::size_t column = 0; column < run.columns.size(); ++column) {
         if (names_nodes && !is_named(run.columns[column])) continue;
-        const std::size_t last = mark_notes(run, column, names_nodes ? terms : term_set{});
+        const std::size_t last =
+            mark_notes(run, column, names_nodes ? terms : term_set{}, other_subjects);
         if (last != 0) run[last].past = true;
     }
 }
@@ -108,6 +139,12 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
         for (int weight = 40; cause != 0 && weight > 0; cause = run[cause].cause, weight -= 3)
             weights[cause] = std::max(weights[cause], cause == each.cause ? 70 : weight);
     }
+    // Without a fault, the story begins with the first operation that the checker names.
+    std::size_t beginning = 0;
+    for (const auto& [invocation, response] : run.operation_ends) {
+        if (first_difference == 0 && beginning == 0 && response != 0 && run[response].named)
+            beginning = invocation;
+    }
     std::multiset<std::string> usual = sentences_of(passing);
     for (const timeline_event& each : run.events) {
         if (each.minor) continue;
@@ -120,6 +157,7 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
         if (each.kind == note && !each.text.ends_with(" notes")) weight += 35;  // from tells()
         if (each.kind == disk || each.kind == fire) weight -= each.content == "wake" ? 60 : 15;
         if (each.number > last_named) weight -= 15;
+        if (each.number < beginning) weight -= 40;
         if (each.kind == send) weight -= 20;
         if (named_columns.contains(each.column)) weight += 10;
         if (each.number >= first_difference) weight += 15;
@@ -130,14 +168,36 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
 
 }  // namespace
 
-std::vector<std::size_t> named_operations(std::string_view text, const history& operations) {
-    const bool by_step = text.find("(step ") != text.npos;
+std::string explanation_of(const timeline& run, const outcome& result) {
+    std::string text = result.violation ? result.violation->explanation : "";
+    const std::function<void(const history_value&)> remove = [&](const history_value& value) {
+        if (value.list() != nullptr) std::ranges::for_each(*value.list(), remove);
+        if (value.text() == nullptr || value.text()->find(' ') == std::string::npos) return;
+        // Explanations put such values in quotes.
+        const std::string quoted = json_quoted(*value.text());
+        for (auto offset = text.find(quoted); offset != text.npos;
+             offset = text.find(quoted, offset))
+            text.replace(offset, quoted.size(), "VALUE");
+    };
+    for (const client_operation& each : run.operations) {
+        for (const history_value* value : {&each.key, &each.argument, &each.result}) remove(*value);
+    }
+    return text;
+}
+
+std::vector<std::size_t> named_operations(std::string_view text, const client_history& operations) {
+    const bool by_position = cites_positions(text);
     std::map<std::size_t, std::size_t> by_offset;
     for (std::size_t index = 0; index < operations.size(); ++index) {
-        const std::string name = by_step ? "(step " + std::to_string(operations[index].step + 1)
-                                         : to_text(operations[index].command);
-        for (const char* const end : {")", "'", "`", ",", " "})
-            by_offset[text.find(name + end)] = index;
+        const client_operation& each = operations[index];
+        const std::string line = std::to_string(each.line);
+        const auto names = !by_position           ? std::vector{request_text(each)}
+                           : each.command.empty() ? std::vector{"(line " + line, "(lines " + line}
+                                                  : std::vector{"(step " + line};
+        for (const std::string& name : names) {
+            for (const char* const end : {")", "'", "`", ",", " "})
+                by_offset[text.find(name + end)] = index;
+        }
     }
     std::vector<std::size_t> indices;
     for (const auto& [offset, index] : by_offset) {
@@ -164,6 +224,15 @@ void mark_causal_past(timeline& run, const outcome& result) {
         any = reached[event.column] = true;
         if (event.cause != 0) run[event.cause].past = true;
         if (event.origin != 0) sends.insert(event.origin);
+    }
+}
+
+void mark_difference(timeline& run, std::size_t event) {
+    run[event].minor = false;
+    if (std::exchange(run[event].past, true) || run[event].kind != event_kind::drop) return;
+    for (timeline_event& each : run.events) {
+        if (each.kind == event_kind::drop && each.cause != 0 && run[each.cause].past)
+            each.past = true;
     }
 }
 
@@ -220,6 +289,8 @@ std::vector<std::size_t> chain_of(const timeline& run, const timeline& passing,
     }
     // The delivery or loss of a message implies its send.
     std::erase_if(candidates, [&](std::size_t it) { return origins.contains(it); });
+    // Of equal events, those next to the fault explain most; without a fault, the latest.
+    if (first_difference == 0) std::ranges::reverse(candidates);
     std::set<std::size_t> chain;
     while (chain.size() < events_max && !candidates.empty()) {
         const timeline_event& best =

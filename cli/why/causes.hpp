@@ -11,12 +11,20 @@
 /// read from that text: steps, commands, nodes, and words that also occur in notes.
 namespace partita::cli {
 
-/// Returns the indices of the operations that the text names as `(step 3)`, in its order. If there
-/// are none, returns those whose command it quotes.
-[[nodiscard]] std::vector<std::size_t> named_operations(std::string_view text, const history&);
+/// Returns the property's explanation without the values that could be taken for its own phrases.
+[[nodiscard]] std::string explanation_of(const timeline&, const outcome&);
+
+/// Returns the indices of the operations that the text names as `(step 3)` or `(line 3)`, in its
+/// order. If there are none, returns those whose command it quotes.
+[[nodiscard]] std::vector<std::size_t> named_operations(std::string_view text,
+                                                        const client_history&);
 
 /// Sets `named` and `past`. If the property holds, all events are `past`.
 void mark_causal_past(timeline&, const outcome&);
+
+/// Adds a first difference to the causal past. If it is a lost message that no later event depends
+/// on, all messages from the causal past that were lost are added.
+void mark_difference(timeline&, std::size_t event);
 
 /// Where a neighbouring run leaves the original one. Each member is an event, or 0.
 struct run_difference {

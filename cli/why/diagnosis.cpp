@@ -1,6 +1,7 @@
 #include <cli/why/diagnosis.hpp>
 
 #include <algorithm>
+#include <map>
 
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
@@ -12,7 +13,8 @@ namespace partita::cli {
 namespace {
 
 constexpr std::size_t neighbours_max = 32;
-constexpr std::size_t neighbour_events_max = 1'000'000;  // of all neighbours together
+// Of all neighbours together. An event also counts once for each 200 bytes of its content.
+constexpr std::size_t neighbour_events_max = 200'000;
 constexpr std::size_t quote_bytes_max = 110;
 
 std::vector<neighbour_run> neighbours_of(const schedule& input) {
@@ -35,10 +37,6 @@ std::vector<neighbour_run> neighbours_of(const schedule& input) {
         }
     }
     return all;
-}
-
-std::string quoted_line(const neighbour_run& neighbour) {
-    return "`" + clipped(neighbour.line, quote_bytes_max) + "`";
 }
 
 bool fails_equally(const outcome& one, const outcome& other) {
@@ -81,14 +79,18 @@ void run_neighbours(diagnosis& why) {
     std::size_t events = 0;
     for (neighbour_run& each : neighbours_of(subject.schedule)) {
         if (why.neighbours.size() == neighbours_max || events >= neighbour_events_max) {
-            subject.notices.push_back("The trial is large: removal was tried for only " +
+            subject.notices.push_back("The trial is large or slow: removal was tried for only " +
                                       counted(why.neighbours.size(), "line") + ".");
             return;
         }
         const outcome result = run_isolated(subject.app, each.schedule, subject.isolation);
-        events += result.trace.size();
         each.verdict = result.verdict;
         each.run = timeline_of(subject.app, each.schedule, result);
+        for (const timeline_event& event : each.run.events)
+            events += 1 + event.content.size() / 200;
+        // Each further hang would take another watchdog period.
+        if (result.violation && result.violation->kind == "hang")
+            events += neighbour_events_max / 2;
         mark_causal_past(each.run, result);
         if (!subject.recorded) each.difference = difference_of(why.run, each.run, why.because);
         each.text = verdict_sentence(why, each, result);
@@ -125,7 +127,7 @@ std::vector<std::size_t> chain_in(diagnosis& why) {
     for (neighbour_run& each : why.neighbours) {
         const std::size_t event = each.difference.original;
         if (!each.fault || each.verdict != verdict::holds || event == 0) continue;
-        why.run[event].minor = false;
+        mark_difference(why.run, event);
         if (first != 0 && first < event) continue;
         first = event;
         passing = &each.run;
@@ -139,6 +141,59 @@ std::string headline_of(const std::string& name, const outcome& result) {
     if (result.verdict == verdict::inconclusive)
         return name + " is inconclusive: " + problem.kind + ".";
     return name + " violates \"" + problem.property + "\": " + problem.kind + ".";
+}
+
+std::string first_three(std::vector<std::string> words) {
+    if (words.size() > 3) {
+        words[3] = "and " + std::to_string(words.size() - 3) + " more";
+        words.resize(4);
+    }
+    return joined(words);
+}
+
+/// What a node finds in its storage at a restart, and what the crash has changed.
+std::string restart_summary(const diagnosis& why, const timeline_event& restart) {
+    const std::string& node = why.run.columns[restart.column].name;
+    std::map<std::string, std::string> entries;  // with their value if it is short text
+    std::vector<std::string> changes;
+    for (const stored_value& each : *why.storage) {
+        if (each.node != node || each.event > restart.number) continue;
+        const std::string value = each.value.value_or("");
+        const bool is_short =
+            !value.empty() && value.size() <= 20 && value.find('\\') == value.npos;
+        entries[each.key] = each.key + (is_short ? " (" + value + ")" : "");
+        if (!each.value) entries.erase(each.key);
+        if (!each.by_crash || each.event < restart.number) continue;
+        changes.push_back(each.key +
+                          (each.value ? " is " + clipped(*each.value, 30) : " is missing"));
+    }
+    std::vector<std::string> keys;
+    keys.reserve(entries.size());
+    for (const auto& [key, text] : entries) keys.push_back(text);
+    const std::string text = node + " restarts at event " + std::to_string(restart.number) +
+                             " with " + (keys.empty() ? "nothing" : first_three(keys)) +
+                             " in its storage.";
+    return changes.empty() ? text : text + " Changed by the crash: " + first_three(changes) + ".";
+}
+
+/// A list of events cannot show a storm of messages. Returns nothing for a short trial.
+std::optional<std::string> traffic_summary(const trace& log) {
+    std::map<std::string_view, std::size_t> counts;
+    std::size_t total = 0;
+    for (const traced_event& each : log.events()) {
+        if (each.kind != event_kind::send || each.type == nullptr) continue;
+        ++counts[each.type->name];
+        ++total;
+    }
+    if (total < 1'000) return std::nullopt;
+    std::vector<std::string> frequent;
+    while (frequent.size() < 4 && !counts.empty()) {
+        const auto most =
+            std::ranges::max_element(counts, {}, &decltype(counts)::value_type::second);
+        frequent.push_back(legible(most->first) + " (" + grouped(most->second) + ")");
+        counts.erase(most);
+    }
+    return "Most frequent of " + counted(total, "message") + ": " + joined(frequent) + ".";
 }
 
 std::string replay_command(const why_subject& subject) {
@@ -167,7 +222,11 @@ why_subject replayed_subject(const session& invocation, const stored_schedule& i
     return subject;
 }
 
-diagnosis diagnose(why_subject input) {
+std::string quoted_line(const neighbour_run& neighbour) {
+    return "`" + clipped(neighbour.line, quote_bytes_max) + "`";
+}
+
+diagnosis describe_trial(why_subject input) {
     diagnosis why{std::move(input)};
     const why_subject& subject = why.subject;
     why.result = subject.recorded ? subject.recorded(subject.app)
@@ -180,6 +239,15 @@ diagnosis diagnose(why_subject input) {
         why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
     if (why.result.violation)
         why.because = clipped(legible(why.result.violation->explanation), 2'000);
+    return why;
+}
+
+diagnosis diagnose(why_subject input) {
+    diagnosis why = describe_trial(std::move(input));
+    const why_subject& subject = why.subject;
+    const bool hangs = why.result.violation && why.result.violation->kind == "hang";
+    if (!subject.recorded && !hangs && why.run.events.size() < neighbour_events_max)
+        why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
     if (find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation)) {
         why.is_deterministic = false;
         why.subject.notices.emplace_back(
@@ -207,6 +275,12 @@ std::vector<std::string> paragraphs_of(const diagnosis& why) {
                              std::string(steps.size() == 1 ? "" : "any one of ") + joined(steps) +
                              ".");
     }
+    for (const std::size_t number : why.chain) {
+        if (why.storage && why.run[number].kind == event_kind::restart)
+            paragraphs.push_back(restart_summary(why, why.run[number]));
+    }
+    if (const auto traffic = traffic_summary(why.result.trace); traffic && fails)
+        paragraphs.push_back(*traffic);
     for (const std::string& each : why.subject.notices) paragraphs.push_back(legible(each));
     return paragraphs;
 }

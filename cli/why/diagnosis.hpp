@@ -6,6 +6,7 @@
 
 #include <cli/options/replaying.hpp>
 #include <cli/why/causes.hpp>
+#include <cli/why/storage_log.hpp>
 #include <cli/why/timeline.hpp>
 #include <partita/workers/isolation.hpp>
 
@@ -52,14 +53,20 @@ struct diagnosis {
     std::vector<neighbour_run> neighbours{};  ///< faults first
     std::vector<std::size_t> chain{};         ///< see chain_of()
     std::string replay{};                     ///< a shell command
+    std::optional<storage_log> storage{};     ///< nullopt: unknown
     bool is_deterministic = true;             ///< if not, there are no neighbours
 };
 
 /// Runs the trial and at most 32 neighbours in workers, fewer for a large trial. Adds a notice to
 /// the subject if it leaves any out.
 [[nodiscard]] diagnosis diagnose(why_subject);
+/// Runs only the trial itself: the result has no neighbours, chain or storage.
+[[nodiscard]] diagnosis describe_trial(why_subject);
 
-/// The findings on the neighbours, and the notices.
+/// The neighbour's line in backticks, as the paragraphs quote it.
+[[nodiscard]] std::string quoted_line(const neighbour_run&);
+
+/// The findings on the neighbours, crashes and traffic, and the notices.
 [[nodiscard]] std::vector<std::string> paragraphs_of(const diagnosis&);
 
 }  // namespace partita::cli

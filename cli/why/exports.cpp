@@ -7,15 +7,18 @@
 
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/pictures.hpp>
-#include <partita/trials/clients.hpp>
+#include <partita/checkers/history_codec.hpp>
+#include <partita/text/utf8.hpp>
 
 namespace partita::cli {
 namespace {
 
 /// Wraps prose, and clips words that are longer than a line.
 std::string paragraph(const std::string& text) {
-    const auto fit = [](const std::string& word) { return clipped(word, 80); };
-    return wrapped(joined_names(words_in(text), fit, " "), 0);
+    std::string fitted;
+    std::istringstream words(text);
+    for (std::string word; std::getline(words, word, ' ');) fitted += clipped(word, 80) + " ";
+    return wrapped(fitted.substr(0, fitted.size() - 1), 0);
 }
 
 std::string why_text(const diagnosis& why) {
@@ -162,47 +165,73 @@ std::string why_shiviz(const diagnosis& why) {
 
 std::string edn_of(const history_value& value) {
     if (value.list() != nullptr) return "[" + joined_names(*value.list(), edn_of, " ") + "]";
-    return value.nothing() ? "nil" : to_text(value);
+    if (value.text() == nullptr) return value.nothing() ? "nil" : to_text(value);
+    // EDN is UTF-8. Replacing other bytes would make different values equal.
+    return json_quoted(is_utf8(*value.text()) ? *value.text() : legible(*value.text()));
+}
+
+/// Converts a command such as `txn r 0 append 1 2`, and its JSON result, to Jepsen's lists.
+void group_micro_operations(client_operation& call) {
+    if (call.function != "txn" || call.command.empty()) return;
+    history_values words =
+        call.argument.list() ? *call.argument.list() : history_values{call.argument};
+    words.insert(words.begin(), std::exchange(call.key, {}));
+    history_values steps;
+    for (std::size_t index = 0; index + 1 < words.size(); index += 2) {
+        history_values step{words[index], words[index + 1], {}};
+        if (words[index] != history_value{"r"} && index + 2 < words.size())
+            step[2] = words[++index + 1];
+        steps.push_back({step});
+    }
+    call.argument = {steps};
+    if (call.result.text() == nullptr) return;
+    const auto parsed = parse_history(
+        R"({"process":0,"type":"invoke","f":"any","value":)" + *call.result.text() + "}", "");
+    if (parsed && parsed->size() == 1) call.result = parsed->front().argument;
 }
 
 std::string why_edn(const diagnosis& why) {
-    const client_history clients = clients_of(why.result.history);
-    std::map<std::uint64_t, std::string> lines;
-    for (std::size_t index = 0; index < clients.size(); ++index) {
-        const client_operation& client = clients[index];
-        const operation& call = why.result.history[index];
-        const auto add = [&](std::uint64_t position, time_point time, std::string_view type,
-                             const history_value& value) {
+    std::map<std::size_t, std::string> lines;  // by event
+    for (std::size_t index = 0; index < why.run.operations.size(); ++index) {
+        client_operation client = why.run.operations[index];
+        group_micro_operations(client);
+        const auto add = [&](std::size_t event, std::string_view type, const history_value& value) {
+            if (event == 0) return;
             std::ostringstream out;
-            out << "{:index " << position - 1 << ", :time " << as_json(time) << ", :process "
-                << client.process << ", :type :" << type
-                << ", :f :" << as_identifier(client.function, '-') << ", :key "
-                << edn_of(client.key) << ", :value " << edn_of(value) << "}\n";
-            if (position != 0) lines[position] = out.str();
+            out << ":time " << as_json(why.run[event].at) << ", :process " << client.process
+                << ", :type :" << type << ", :f :" << as_identifier(client.function, '-');
+            if (!client.key.nothing()) out << ", :key " << edn_of(client.key);
+            lines[event] = out.str() + ", :value " + edn_of(value);
         };
+        const auto [invocation, response] = why.run.operation_ends[index];
         const bool ok = client.outcome == response_kind::ok;
-        add(call.invoked_position, call.invoked, "invoke", client.argument);
-        add(call.responded_position, call.responded,
+        add(invocation, "invoke", client.argument);
+        add(response,
             ok                                      ? "ok"
             : client.outcome == response_kind::fail ? "fail"
                                                     : "info",
             ok && !client.result.nothing() ? client.result : client.argument);
     }
-    return joined_names(lines, &decltype(lines)::value_type::second, "");
+    std::string text;
+    std::size_t index = 0;
+    for (const auto& [event, line] : lines)
+        text += "{:index " + std::to_string(index++) + ", " + line + "}\n";
+    return text;
 }
 
 }  // namespace
 
 std::span<const why_format> why_formats() {
-    static constexpr std::array formats{why_format{"text", "", why_text},
-                                        why_format{"json", "", why_json},
-                                        why_format{"markdown", "", why_markdown},
-                                        why_format{"svg", "why.svg", diagram_svg},
-                                        why_format{"history-svg", "history.svg", history_svg},
-                                        why_format{"mermaid", "why.mmd", why_mermaid},
-                                        why_format{"perfetto", "perfetto.json", why_perfetto},
-                                        why_format{"shiviz", "shiviz.log", why_shiviz},
-                                        why_format{"edn", "history.edn", why_edn}};
+    static constexpr std::array formats{
+        why_format{"text", "", why_text},
+        why_format{"json", "", why_json},
+        why_format{"markdown", "", why_markdown},
+        why_format{"svg", "why.svg", diagram_svg},
+        why_format{"history-svg", "history.svg", history_svg, false},
+        why_format{"mermaid", "why.mmd", why_mermaid},
+        why_format{"perfetto", "perfetto.json", why_perfetto, false},
+        why_format{"shiviz", "shiviz.log", why_shiviz, false},
+        why_format{"edn", "history.edn", why_edn, false}};
     return formats;
 }
 

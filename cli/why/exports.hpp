@@ -13,6 +13,7 @@ struct why_format {
     std::string_view name;  ///< for --format
     std::string_view file;  ///< the name of its download on the page; empty if it has none
     std::string (*write)(const diagnosis&);
+    bool has_findings = true;  ///< false: describe_trial() is sufficient
 };
 /// The first is plain text.
 [[nodiscard]] std::span<const why_format> why_formats();

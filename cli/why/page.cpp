@@ -23,7 +23,8 @@ constexpr std::size_t run_bytes_max = 2'600'000;
 constexpr std::size_t neighbours_bytes_max = 400'000;
 constexpr std::size_t export_bytes_max = 150'000;
 constexpr std::size_t schedule_bytes_max = 100'000;
-constexpr std::size_t value_bytes_max = 16'000;
+constexpr std::size_t run_value_bytes_max = 16'000;
+constexpr std::size_t neighbour_value_bytes_max = 500;
 
 /// Keeps JSON from ending the script element that contains it.
 std::string for_script(std::string_view json) {
@@ -37,7 +38,7 @@ std::string for_script(std::string_view json) {
 }
 
 /// The fields as an array, which takes half the space of an object.
-std::string packed(timeline_event event) {
+std::string packed(timeline_event event, std::size_t value_bytes_max) {
     event.text = clipped(event.text, value_bytes_max);
     event.content = clipped(event.content, value_bytes_max);
     std::vector<std::string> values;
@@ -47,14 +48,14 @@ std::string packed(timeline_event event) {
 
 /// Keeps the events that are closest to the `centres` or to the end, up to `bytes_max`.
 json_object run_data(const timeline& run, const std::vector<std::size_t>& centres,
-                     std::size_t bytes_max) {
+                     std::size_t bytes_max, std::size_t value_bytes_max) {
     std::map<std::size_t, std::string> events;
     std::queue<std::size_t> next({centres.begin(), centres.end()});
     next.push(run.events.size());
     for (std::size_t bytes = 0; !next.empty() && bytes < bytes_max; next.pop()) {
         const std::size_t number = next.front();
         if (number == 0 || number > run.events.size() || events.contains(number)) continue;
-        bytes += events.emplace(number, packed(run[number])).first->second.size();
+        bytes += events.emplace(number, packed(run[number], value_bytes_max)).first->second.size();
         next.push(number - 1);
         next.push(number + 1);
     }
@@ -72,16 +73,24 @@ json_object run_data(const timeline& run, const std::vector<std::size_t>& centre
 std::string runs_data(const diagnosis& why) {
     std::vector<std::string> runs{""};
     std::vector<std::size_t> centres = why.chain;
+    // The runs that pass without a fault matter most.
+    const auto share = [](const neighbour_run& it) -> std::size_t {
+        return it.fault && it.verdict == verdict::holds ? 16 : 1;
+    };
+    std::size_t shares = 0;
+    for (const neighbour_run& each : why.neighbours) shares += share(each);
     for (const neighbour_run& each : why.neighbours) {
         const auto [original, difference, result] = each.difference;
-        const std::size_t bytes_max = neighbours_bytes_max / why.neighbours.size();
-        json_object data = run_data(each.run, {difference, result}, bytes_max);
+        const std::size_t bytes_max = neighbours_bytes_max * share(each) / shares;
+        json_object data =
+            run_data(each.run, {difference, result}, bytes_max, neighbour_value_bytes_max);
+        data.text("quote", quoted_line(each));
         data.text("line", clipped(each.line, 200)).text("verdict", to_text(each.verdict));
         data.text("text", each.text).number("difference", difference).number("original", original);
         runs.push_back(data.flag("fault", each.fault).done());
         centres.push_back(original);
     }
-    runs.front() = run_data(why.run, centres, run_bytes_max).done();
+    runs.front() = run_data(why.run, centres, run_bytes_max, run_value_bytes_max).done();
     return json_array(runs);
 }
 
@@ -129,7 +138,13 @@ void write_page(const std::string& file, const diagnosis& why) {
     const auto whole = [](const std::string& text) {
         return text.size() <= schedule_bytes_max ? text : "# left out: too long for this page";
     };
+    for (const std::string& word : why.subject.words) {
+        std::error_code ignored;
+        if (std::filesystem::equivalent(word, file, ignored))
+            throw failure("--html " + file + ": expected another file than the input");
+    }
     json_object data;
+    data.raw("storage", why.storage ? as_json(*why.storage) : "null");
     data.text("headline", why.headline).text("because", why.because);
     data.raw("paragraphs", as_json(paragraphs_of(why))).raw("chain", as_json(why.chain));
     data.text("schedule", whole(to_text(why.subject.schedule))).text("replay", whole(why.replay));

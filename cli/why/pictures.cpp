@@ -6,7 +6,6 @@
 
 #include <cli/report/outcome_text.hpp>
 #include <cli/why/longest_order.hpp>
-#include <partita/trials/clients.hpp>
 #include <why_page.hpp>
 
 namespace partita::cli {
@@ -57,21 +56,25 @@ struct history_marks {
 };
 
 history_marks marks_of(const diagnosis& why) {
-    const std::string text = why.result.violation ? why.result.violation->explanation : "";
-    history_marks marks{named_operations(text, why.result.history)};
+    const std::string text = explanation_of(why.run, why.result);
+    history_marks marks{named_operations(text, why.run.operations)};
     if (marks.named.empty()) return marks;
     marks.caption = "Orange: named by the checker.";
     if (why.result.violation->kind == "no linearization") {
         marks.named.resize(1);
-        marks.path = longest_order(why);
-        marks.caption = "Numbers: the longest valid order found. Orange: does not fit.";
+        const valid_order order = longest_order(why, marks.named.front());
+        marks.path = order.operations;
+        marks.caption = std::string("Numbers: ") +
+                        (order.is_longest ? "the longest valid order"
+                                          : "a valid order; longer ones may exist") +
+                        (order.is_one_key ? " (only this key)" : "") + ". Orange: does not fit.";
     } else if (text.find("T1 is `") != text.npos) {
         marks.path = marks.named;
         marks.path.push_back(marks.named.front());
         marks.is_cycle = true;
         marks.caption = "Arrows: the cycle. Each transaction must precede the next.";
     } else if (const auto offset = text.find("it knew of"); offset != text.npos) {
-        const auto writes = named_operations(text.substr(offset), why.result.history);
+        const auto writes = named_operations(text.substr(offset), why.run.operations);
         if (!writes.empty()) marks.path = {writes.front(), marks.named.front()};
         marks.caption += " Arrow: the dependency that the read misses.";
         return marks;
@@ -147,15 +150,21 @@ std::string diagram_svg(const diagnosis& why) {
 }
 
 std::string history_svg(const diagnosis& why) {
-    const history& operations = why.result.history;
-    const client_history clients = clients_of(operations);
+    const client_history& operations = why.run.operations;
+    const auto response_text = [&](std::size_t index) {
+        const client_operation& call = operations[index];
+        return legible(call.command.empty() ? to_text(call).substr(request_text(call).size() + 3)
+                                            : to_text(why.result.history[index].response));
+    };
     history_marks marks = marks_of(why);
     const std::set<std::size_t> drawn = drawn_operations(marks, operations.size());
     std::map<std::uint64_t, std::size_t> x;  // by position
     std::map<std::int64_t, std::size_t> y;   // by process
     for (const std::size_t each : drawn) {
-        x[clients[each].invoked] = 20;  // at first, the distance from the previous position
-        x[clients[each].responded] = 180;
+        const std::size_t bytes =
+            std::max(request_text(operations[each]).size() + 4, response_text(each).size());
+        x[operations[each].invoked] = 20;  // at first, the distance from the previous position
+        x[operations[each].responded] = std::clamp<std::size_t>(8 * bytes, 180, 400);
     }
     std::size_t right = 80;
     for (auto& [position, offset] : x) offset = right += offset;
@@ -166,7 +175,7 @@ std::string history_svg(const diagnosis& why) {
     svg.text("soft", {10, 16}, operations.empty() ? "No operations." : marks.caption);
     std::map<std::size_t, pixel> centres;
     for (const std::size_t each : drawn) {
-        const client_operation& client = clients[each];
+        const client_operation& client = operations[each];
         const auto [row, is_new] = y.try_emplace(client.process, 64 + y.size() * 64);
         const pixel start{x[client.invoked], row->second};
         if (is_new) svg.text("soft", {10, start.y}, "process " + std::to_string(client.process));
@@ -177,9 +186,8 @@ std::string history_svg(const diagnosis& why) {
                  start, {x[client.responded], start.y});
         const std::size_t bytes = (x[client.responded] - start.x) / 8 + 1;
         svg.text("named", {start.x + 6, start.y - 8},
-                 clipped(marks.prefixes[each] + legible(client.command), bytes));
-        svg.text("", {start.x + 6, start.y + 9},
-                 clipped(legible(to_text(operations[each].response)), bytes));
+                 clipped(marks.prefixes[each] + legible(request_text(client)), bytes));
+        svg.text("", {start.x + 6, start.y + 9}, clipped(response_text(each), bytes));
         centres[each] = {start.x + 90, start.y};
     }
     for (std::size_t index = 1; index < marks.path.size(); ++index) {

@@ -11,15 +11,17 @@
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
 #include <partita/trials/account.hpp>
+#include <partita/trials/clients.hpp>
+#include <partita/trials/printed_history.hpp>
 
 namespace partita::cli {
 namespace {
 
-/// Whether the message is for the membership protocol, or for a node rather than an actor.
+/// Whether the message is for the membership protocol or TCP, or for a node rather than an actor.
 bool is_for_runtime(const traced_event& event) {
     const actor_id target = event.destination;
     return event.type != nullptr && event.kind != event_kind::note &&
-           (event.channel.hash == membership_channel.hash ||
+           (event.channel.hash == membership_channel.hash || event.type->name == "tcp_ack" ||
             target == actor_id::named(target.node, membership_name) ||
             (!target.is_named() && target.ordinal() == 0));
 }
@@ -196,9 +198,15 @@ void add_spans(timeline& run, std::size_t steps_end) {
         if (!is_one_of(event.kind, {fault, crash, restart, pause, resume})) continue;
         const std::string& key = event.kind == fault ? event.text : run.columns[event.column].name;
         const bool heals = key == "fault heal" || key.starts_with("fault resolve_all");
+        // Of several equal partitions, only the latest ends.
+        const auto latest = open.upper_bound(key);
+        const std::size_t first =
+            open.contains(key) ? run.spans[std::prev(latest)->second].first : 0;
         std::erase_if(open, [&](const auto& entry) {
             timeline_span& span = run.spans[entry.second];
-            const bool ends = entry.first == key || (heals && span.kind == "partition");
+            const bool ends =
+                (entry.first == key && (event.kind != fault || span.first == first)) ||
+                (heals && span.kind == "partition");
             if (ends) span.last = std::min(span.last, event.number);
             return ends;
         });
@@ -207,6 +215,40 @@ void add_spans(timeline& run, std::size_t steps_end) {
         if (!key.starts_with("fault partition ") && !key.starts_with("fault one_way ")) continue;
         for (const std::size_t column : borders_of(run, key))
             begin("fault end" + key.substr(key.find(' ')), "partition", column);
+    }
+}
+
+/// Turns the notes of a printed history into calls and responses. Returns false if there is none.
+bool add_printed_operations(timeline& run, const trace& log) {
+    std::vector<std::size_t> lines{0};  // the event of each
+    for (const traced_event& each : log.events()) {
+        if (each.kind != event_kind::note) continue;
+        if (each.type->hash == message_type_of<history_line>.hash) lines.push_back(each.id.value);
+        if (each.type->hash == message_type_of<history_check>.hash) run[each.id.value].minor = true;
+    }
+    if (lines.size() > 1) run.operations = printed_history(log).value_or(client_history{});
+    for (const client_operation& each : run.operations) {
+        run.operation_ends.push_back({lines.at(each.line), lines.at(each.response_line)});
+        const auto label = [&](std::size_t line, const char* verb, const std::string& text) {
+            timeline_event& event = run[lines[line]];
+            event.text =
+                run.columns[event.column].name + verb + " (line " + std::to_string(line) + "):";
+            event.content = legible(text);
+        };
+        label(each.line, " calls", request_text(each));
+        if (each.response_line != 0) label(each.response_line, " returns", to_text(each));
+    }
+    return !run.operations.empty();
+}
+
+void add_operations(timeline& run, const outcome& result) {
+    const bool is_printed = add_printed_operations(run, result.trace);
+    if (!is_printed) run.operations = clients_of(result.history);
+    for (const operation& each : result.history) {
+        const std::size_t response = run.positions.at(each.responded_position);
+        if (response != 0) run[response].content = "for " + legible(to_text(each.command));
+        if (!is_printed)
+            run.operation_ends.push_back({run.positions.at(each.invoked_position), response});
     }
 }
 
@@ -256,15 +298,17 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
             run.events.back().text = legible(words) + ":";
         if (each.kind == invoke || each.kind == respond) run.positions.push_back(each.id.value);
     }
-    for (const operation& each : result.history) {
-        if (each.responded_position == 0) continue;
-        run[run.positions.at(each.responded_position)].content =
-            "for " + legible(to_text(each.command));
-    }
     mark_minor(run, log);
+    add_operations(run, result);
     add_arrows(run);
     if (!run.events.empty()) add_spans(run, end_of_steps(run, app, input, result));
     return run;
+}
+
+std::string request_text(client_operation request) {
+    request.outcome = response_kind::fail;
+    const std::string text = to_text(request);
+    return text.substr(0, text.rfind(" : "));
 }
 
 std::string legible(std::string_view text) {

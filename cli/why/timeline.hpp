@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include <partita/checkers/client_history.hpp>
 #include <partita/runtime/describe.hpp>
 #include <partita/trials/run.hpp>
 
@@ -54,6 +55,11 @@ struct timeline_span {
 };
 PARTITA_MESSAGE(timeline_span, kind, column, first, last)
 
+struct operation_events {
+    std::size_t invocation = 0;
+    std::size_t response = 0;
+};
+
 struct timeline {
     std::vector<timeline_column> columns;
     std::size_t active_columns = 0;  ///< the rest are outside nodes that only start their actors
@@ -61,6 +67,9 @@ struct timeline {
     std::vector<timeline_span> spans;
     /// The event of each operation::invoked_position and responded_position.
     std::vector<std::size_t> positions{0};
+    /// The commands, or the history that client programs print.
+    client_history operations;
+    std::vector<operation_events> operation_ends;  ///< by operation
 
     [[nodiscard]] timeline_event& operator[](std::size_t number) { return events.at(number - 1); }
     [[nodiscard]] const timeline_event& operator[](std::size_t number) const {
@@ -70,6 +79,9 @@ struct timeline {
 
 /// Requires: a full trace. All texts of the result are legible().
 [[nodiscard]] timeline timeline_of(const application&, const schedule&, const outcome&);
+
+/// The operation without its outcome: `n1 write x 1`.
+[[nodiscard]] std::string request_text(client_operation);
 
 /// Returns one line of UTF-8 in which invisible and bidirectional characters are escaped. Unlike
 /// escaped(), it keeps backslashes, because printed messages have escapes of their own.

@@ -1,5 +1,6 @@
 #include <partita/runtime/node.hpp>
 
+#include <partita/runtime/detail/node_storage.hpp>
 #include <partita/runtime/running_node.hpp>
 
 #include "delivery/layer.hpp"
@@ -19,6 +20,8 @@ const detail::live_node& whole(const node& base) {
 }  // namespace
 
 // ---- node --------------------------------------------------------------------------------------
+
+storage_port& detail::storage_of(node& target) { return *whole(target).outside.storage; }
 
 node_id node::id() const { return whole(*this).id; }
 std::uint64_t node::incarnation() const { return whole(*this).life; }

@@ -93,6 +93,61 @@ TEST(why, keeps_text_as_text_in_every_format) {
     for (std::string line; std::getline(lines, line);) EXPECT_LE(line.size(), 80U) << line;
 }
 
+TEST(why, marks_only_the_broadcast_that_failed) {
+    const auto run = why({},
+                         "app lampson-2pc nodes=3\nn1 broadcast 1\nn1 broadcast 2\n"
+                         "omit n1 -> n2 commit #1\n");
+    EXPECT_THAT(run.out, testing::ContainsRegex("> [0-9 ]+client gets ok for n1 broadcast 1\n"));
+    EXPECT_THAT(run.out, Not(testing::ContainsRegex("> [0-9][^\n]*(broadcast 2|\"2\")")));
+}
+
+TEST(why, lists_a_loss_that_only_causes_a_timeout) {
+    const auto run = why({},
+                         "app primary-backup variant=acked bug=one-retry\n"
+                         "fault send_omission n1\nn1 write x 1\n");
+    EXPECT_THAT(run.out, HasSubstr("! 17 n1 -> n2 lost"));
+}
+
+TEST(why, names_the_data_that_a_crash_loses) {
+    const auto run = why({},
+                         "app kv replicas=1 r=1 w=1 nodes=1 bug=no-sync\nn1 write x 1\n"
+                         "fault crash n1\nfault restart n1\nn1 read x\n");
+    EXPECT_THAT(run.out,
+                testing::ContainsRegex("n1 restarts at .* the.crash:.kv/object/x.is.missing"));
+}
+
+TEST(why, is_not_misled_by_values) {
+    const auto stale_read = [](const std::string& first, const std::string& second) {
+        return "app kv r=1 w=1 consistency=strong\nn1 write x " + first + "\nwait 1s\nn3 write x " +
+               second + "\nn2 read x\n";
+    };
+    EXPECT_THAT(why({}, stale_read("\"a b\"", "\"a  b\"")).out, HasSubstr("be \"a  b\""));
+    EXPECT_THAT(why({}, stale_read("\"(step 1)\"", "2"), "--format history-svg").out,
+                testing::ContainsRegex("bar fault[^\n]*\n[^\n]*n2 read x"));
+    EXPECT_THAT(why({}, stale_read(R"("\xfe")", R"("\xff")"), "--format edn").out,
+                HasSubstr(R"(:value "\\xfe")"));
+}
+
+TEST(why, orders_only_the_key_that_fails) {
+    const auto run = why({},
+                         "app kv r=1 w=1 consistency=strong\nn1 write a 1 &\nn1 write b 1\n"
+                         "n1 write x 1\nwait 1s\nn3 write x 2\nn2 read x\n",
+                         "--format history-svg");
+    EXPECT_THAT(run.out, HasSubstr("the longest valid order (only this key)"));
+    EXPECT_THAT(run.out, HasSubstr(">2. n3 write x 2<"));
+}
+
+TEST(why, writes_a_page_through_a_link_and_never_over_its_input) {
+    const workplace here;
+    const std::filesystem::path page = here / here.write("page.html", "");
+    const std::filesystem::path link = here / "link.html";
+    std::filesystem::create_symlink(page, link);
+    EXPECT_EQ(why(here, lost_commit, "--html " + link.string()).code, 1);
+    EXPECT_TRUE(std::filesystem::is_symlink(link));
+    EXPECT_NE(std::filesystem::file_size(page), 0U);
+    EXPECT_EQ(why(here, lost_commit, "--html a.schedule").code, 2);
+}
+
 TEST(why, exports_vector_clocks) {
     EXPECT_THAT(why({}, lost_commit, "--format shiviz").out,
                 HasSubstr("n2 {\"n1\":8,\"n2\":2}\nn2 receives from n1 prepare"));

@@ -65,6 +65,12 @@ class Workloads(CommandTest):
         self.assertEqual(self.search(f"{options} seq-kv {weaker}")["verdict"], "holds")
         self.assertEqual(self.search(f"{options} lww-kv {weaker}", 1)["verdict"], "violated")
 
+    def test_transactions_are_exported_as_a_history_that_check_reads(self) -> None:
+        self.trial("txn-list-append bin=./stored.py args=txn,memory",
+                   "n1 txn append 0 1; n2 txn r 0 append 0 2", 1)
+        (self.folder / "a.edn").write_text(self.partita("why trial --format edn", 1))
+        self.assertIn("violated", self.partita("check a.edn --model list-append", 1))
+
     def test_timestamps_increase(self) -> None:
         self.assertEqual(self.responses("unique-ids bin=./stored.py args=ids,lin-tso",
                                         "n1 generate; n2 generate"), ["ok 0", "ok 1"])
@@ -92,6 +98,20 @@ class Findings(CommandTest):
 
     def test_a_program_that_prints_without_end_is_stopped(self) -> None:
         self.assertEqual(self.kind(self.scripted("echo", "loop"), "n1 echo a"), "flood")
+
+    def test_a_node_that_does_not_serve_requests_does_not_hold(self) -> None:
+        self.assertEqual(self.kind("echo nodes=2 bin=./scripted.py,sort", "wait 1s"),
+                         "not initialised")
+        refuses = self.scripted("echo", '"echo":"a"', '"type":"error","code":10')
+        self.assertEqual(self.kind(refuses, "n1 echo a; n1 echo a"), "request refused")
+        unreadable = self.scripted("g-set", '"a":1', '"type":"error","code":14')
+        self.assertIn("final read", self.trial(unreadable, "n1 add 1", 4))
+
+    def test_an_offset_that_is_committed_before_any_poll_is_found(self) -> None:
+        application = self.scripted("kafka", '"offset":0', '"offsets":{"0":1}', '"msgs":{}',
+                                    '"msgs":{"0":[[0,7]]}', '"msgs":{}')
+        self.assertEqual(self.kind(application, "n1 send 0 7; n1 resume 0"),
+                         "wrong committed offset")
 
     def test_only_definite_errors_fail(self) -> None:
         errors = (f'"type":"error","code":{code}' for code in (14, 13, 1000, 11))
@@ -173,7 +193,9 @@ class Options(CommandTest):
         options = ["-w chat", "--bin missing", "--bin gossip.cpp", "--rate 0", "--concurrency n",
                    "--nemesis flood", "--topology line", "--availability 2", "--symmetry",
                    "--latency-dist uniform", "--set recovery=soon", "--with 'fault crash lin-kv'",
-                   "--with 'n1 write x y'"]
+                   "--with 'n1 write x y'", "--set nodes=2", "--bin orphan"]
+        (self.folder / "orphan").write_text("#!./missing\n")
+        (self.folder / "orphan").chmod(0o755)
         for line in [*(f"maelstrom --bin gossip.py {each}" for each in options), "maelstrom",
                      "run maelstrom-echo", "cluster maelstrom-echo --set bin=./gossip.py"]:
             with self.subTest(line):

@@ -178,6 +178,20 @@ def check_text_stays_text(pages: Pages) -> None:
     assert pages.browser.run("return document.documentElement.scrollWidth") <= 500
 
 
+def check_details(pages: Pages) -> None:
+    pages.open(STALE_READ.replace("x 1", 'x "a`b"'))
+    assert "n1 write x a`b" in pages.browser.run(
+        "return [...document.querySelectorAll('#findings code')].map((it) => it.textContent)")
+    pages.open("app kv replicas=1 r=1 w=1 nodes=1 bug=no-sync\nn1 write x stored\n" + REBOOT +
+               "n1 read x")
+    storage = pages.browser.run(
+        "return rows.map((_, row) => (select(row), at('storage').textContent))")
+    assert storage[0] == storage[-1] == "empty" and any("stored" in it for it in storage), storage
+    cut = "isolate n1 at send n1 -> n{} commit #1 for {}\n"
+    check_against_trace(pages, "app lampson-2pc nodes=3\nn1 broadcast 42\nwait 1s\n"
+                               "n1 broadcast 43\n" + cut.format(2, "10ms") + cut.format(3, "5s"))
+
+
 def take_pictures(pages: Pages, folder: pathlib.Path) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     faults = "\nduplicate n1 -> n4 commit #1\ndelay n1 -> n4 prepare #1 by 80ms"
@@ -219,7 +233,8 @@ def main(program: str, folder: str | None = None) -> int:
             if folder:
                 take_pictures(pages, pathlib.Path(folder))
                 time_large_pages(pages)
-            for check in (check_controls, check_applications, check_faults, check_text_stays_text):
+            for check in (check_controls, check_applications, check_faults, check_details,
+                          check_text_stays_text):
                 check(pages)
             check_log(pages.browser)
         finally:

@@ -53,7 +53,7 @@ class Kernel(Case):
         program = HERE / "programs" / "linux_behaviour.py"
         simulated = self.printed(self.servers(program.read_text()))
         actual = subprocess.check_output(["python3", program], text=True)
-        self.assertEqual(simulated, actual.replace("\\", "\\\\").splitlines())
+        self.assertEqual(simulated, actual.splitlines())
 
     def test_a_clock_fault_moves_only_the_wall_clock(self) -> None:
         file = self.servers("time.sleep(2)\nprint(int(time.time()), int(time.monotonic()))")
@@ -73,6 +73,17 @@ class Kernel(Case):
         report = self.doctor("end = time.time() + 1\nwhile time.time() < end: pass")
         self.assertEqual(report["ending"], "exited with code 0")
         self.assertIn("polls without waiting", report["limits"][0])
+
+    def test_calls_that_are_simulated_in_part_are_reported(self) -> None:
+        report = self.doctor("socket.socket().setsockopt(1, socket.SO_KEEPALIVE, 1)\n"
+                             "os.posix_fallocate(os.open('a', os.O_CREAT | os.O_RDWR), 0, 9)\n"
+                             "socket.socket(socket.AF_INET6)", code=1)
+        self.assertEqual([it.split()[0] for it in report["limits"]], ["opens", "reserves", "sets"])
+
+    def test_select_returns_the_remaining_time(self) -> None:
+        file = self.servers("rest = (ctypes.c_long * 2)(1, 0)\n"
+                            "ctypes.CDLL(None).select(0, None, None, None, rest)\nprint(*rest)")
+        self.assertEqual(self.printed(file), ["0 0"])
 
     def test_a_fatal_signal_is_reported(self) -> None:
         self.assertEqual(self.doctor("ctypes.string_at(8)", 1)["ending"], "was killed by SIGSEGV")
@@ -163,6 +174,20 @@ print(result, int(time.monotonic()) - 1000)"""
         steps = "sleep 2", "fault crash n1", "fault restart n1", "sleep 5"
         self.assertEqual(self.outcome(*steps), ["ConnectionResetError 3"])
 
+    def test_an_exit_closes_a_connection_on_which_a_thread_waits(self) -> None:
+        client = ("import threading\ntime.sleep(1)\nif os.fork() == 0:\n"
+                  "    link = socket.create_connection(('n1', 7))\n"
+                  "    threading.Thread(target=link.recv, args=[1]).start()\n"
+                  "    time.sleep(1), os._exit(0)")
+        self.assertEqual(self.printed(self.servers(self.ECHO + "\nprint('end')", client)), ["end"])
+
+    def test_a_sender_without_a_receiver_is_stopped(self) -> None:
+        client = ("link = socket.create_connection(('n1', 7))\ntime.sleep(2)\n"
+                  "while True: link.send(bytes(1 << 20)), time.sleep(0.01)")
+        text = self.partita("run", self.servers(self.ECHO, "time.sleep(1)\n" + client),
+                            "--with=sleep 2", "--with=" + self.CUT, "--with=sleep 9", code=4)
+        self.assertIn("send bound", text)
+
     def test_no_single_fault_changes_the_stream(self) -> None:
         file = self.servers(self.ECHO, "import signal\nsignal.alarm(20)\n" + self.CLIENT +
                             "\nassert result == 'abc'\nsignal.alarm(0)")
@@ -224,6 +249,29 @@ class Input(Case):
         events = "echo 1 :invoke :read nil; echo 1 :ok :read 5"
         file = self.cluster("node: true", f"final: sh -c '{events}'", "check: register")
         self.assertIn("no linearization", self.partita("run", file, "--property=history", code=1))
+
+    def test_a_history_without_a_check_does_not_hold(self) -> None:
+        file = self.cluster("node: cat", "client: echo 1 :invoke :read nil")
+        self.assertIn("has no check", self.partita("run", file, code=4))
+
+    def test_a_line_that_is_no_event_is_quoted(self) -> None:
+        file = self.cluster("node: cat", "client: echo {starting", "check: register")
+        text = " ".join(self.partita("run", file, code=1).split())
+        self.assertIn('c1 printed "{starting"', text)
+
+    def test_why_shows_the_history_that_clients_print(self) -> None:
+        events = ["1 :invoke :write 4", "1 :ok :write 4", "1 :invoke :read nil", "1 :ok :read 5"]
+        script = "; ".join("echo " + it for it in events)
+        self.cluster("node: sh -c 'echo up >&2; cat'", f"client: sh -c '{script}'",
+                     "check: register")
+        pathlib.Path("a").write_text("app processes cluster=a.cluster nodes=1\nsleep 1\n")
+        text = self.partita("why", "a", "--log-stderr", code=1)
+        self.assertRegex(text, r"> \d+ +c1 returns \(line 4\): process 1 read : ok 5")
+        self.assertIn("n1 prints up", self.partita("replay", "a", "--log-stderr", code=1))
+        bars = self.partita("why", "a", "--format=history-svg", code=1)
+        self.assertIn("1. process 1 write 4", bars)
+        pathlib.Path("a.edn").write_text(self.partita("why", "a", "--format=edn", code=1))
+        self.partita("check", "a.edn", "--model=register", code=1)
 
     def test_sleep_lasts_while_the_first_server_is_down(self) -> None:
         text = self.partita("run", self.cluster("node: cat"), "--with=fault crash n1")

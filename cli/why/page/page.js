@@ -6,8 +6,9 @@
  *   fault: boolean, minor: boolean, named: boolean, past: boolean}} TraceEvent
  * @typedef {{columns: {name: string, client: boolean}[], packed: unknown[][], total: number,
  *   spans: {kind: string, column: number, first: number, last: number}[],
- *   line?: string, fault?: boolean, verdict?: string, text?: string,
+ *   quote?: string, line?: string, fault?: boolean, verdict?: string, text?: string,
  *   active: number, difference?: number, original?: number}} Run
+ * @typedef {{event: number, node: string, key: string, value?: string}} StoredValue
  * @typedef {{name: string, file: string, text?: string}} Export
  */
 
@@ -15,7 +16,8 @@
 const at = (id) => document.getElementById(id);
 /**
  * @type {{headline: string, because: string, paragraphs: string[], chain: number[],
- *   schedule: string, replay: string, debugger: string, runs: Run[], exports: Export[]}}
+ *   schedule: string, replay: string, debugger: string, runs: Run[], exports: Export[],
+ *   storage: StoredValue[] | null}}
  */
 const data = JSON.parse(at("data").textContent);
 const runChoice = /** @type {HTMLSelectElement} */ (at("run"));
@@ -135,6 +137,17 @@ function fieldsOf(content) {
 }
 
 /** @param {TraceEvent} event */
+function storageAt(event) {
+  if (!data.storage || run !== data.runs[0]) return "not recorded";
+  const node = run.columns[event.column].name;
+  const changes = data.storage.filter((each) =>
+    event.kind !== "fault" && each.node === node && each.event <= event.number);
+  return [...new Map(changes.map(({ key, value }) => [key, value]))]
+    .filter(([, value]) => value !== undefined).map(([key, value]) => `${key} = ${value}`)
+    .join("\n") || "empty";
+}
+
+/** @param {TraceEvent} event */
 function describe(event) {
   const earlier = events.filter((each) =>
     event.kind !== "fault" && each.column === event.column && each.number <= event.number);
@@ -145,6 +158,7 @@ function describe(event) {
   at("fields").textContent = `${event.text} ${fieldsOf(event.content)}`;
   at("notes").textContent = latest(earlier.filter((each) => each.kind === "note")) || "none";
   at("disk").textContent = latest(earlier.filter((each) => each.kind.startsWith("disk"))) || "none";
+  at("storage").textContent = storageAt(event);
   at("debugging").hidden = !data.debugger || run !== data.runs[0];
   at("until").textContent = `${data.debugger} --until ${event.number}`;
 }
@@ -188,8 +202,11 @@ function step(press) {
  * @param {string} text
  */
 function setProse(element, text) {
-  element.replaceChildren(...text.split(/`([^`]*)`/).map((part, index) =>
-    index % 2 ? d3.create("code").text(part).node() : part));
+  // A line may contain backticks itself, so only whole lines count.
+  const quotes = data.runs.slice(1).map(({ quote }) => quote.replace(/[^\w\s]/g, "\\$&"));
+  const parts = quotes.length === 0 ? [text] : text.split(new RegExp(`(${quotes.join("|")})`));
+  element.replaceChildren(...parts.map((part, index) =>
+    index % 2 ? d3.create("code").text(part.slice(1, -1)).node() : part));
 }
 
 function showRows() {

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include <partita/checkers/history_codec.hpp>
 #include <partita/partita.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 #include <partita/trials/live_trial.hpp>
+#include <partita/trials/printed_history.hpp>
 
 #include "cluster_file.hpp"
 
@@ -21,9 +21,6 @@ struct program_start {
 struct program_output {
     std::string line;
 };
-struct history_line {
-    std::string line;
-};
 struct program_exit {
     bool is_failure = false;
     std::string description;
@@ -31,22 +28,25 @@ struct program_exit {
 struct start_final {};
 PARTITA_MESSAGE(program_start, name)
 PARTITA_MESSAGE(program_output, line)
-PARTITA_MESSAGE(history_line, line)
 PARTITA_MESSAGE(program_exit, is_failure, description)
 PARTITA_MESSAGE(start_final)
 
 constexpr std::string_view actor_name = "process";
+constexpr std::size_t logged_bytes_max = 1'000;
 
 class cluster_actor final : public process_actor {
    public:
-    cluster_actor(const cluster_process& process, bool logs)
+    cluster_actor(const cluster_process& process, const history_checker* checker, bool logs)
         : process_actor(process.program),
           name_(process.host.name),
           role_(process.role),
+          checker_(checker),
           logs_(logs) {}
 
     void on_start(context& self) override {
         if (role_ == process_role::server) self.note(program_start{name_});
+        if (const auto* const checker = std::exchange(checker_, nullptr))
+            self.note(history_check{checker->model, checker->consistency});
         if (role_ != process_role::final_client) process_actor::on_start(self);
     }
     handling on_envelope(context& self, const envelope& message) override {
@@ -72,6 +72,7 @@ class cluster_actor final : public process_actor {
 
     std::string name_;
     process_role role_;
+    const history_checker* checker_;  // null except on the first client
     bool logs_;
 };
 
@@ -98,8 +99,9 @@ void start_process(node& here, const settings& parameters) {
         for (const cluster_process& each : cluster.processes)
             process.program.hosts.push_back(each.host);
         process.program.traces_calls = parameters.is("calls", "on");
-        here.spawn_behaviour(actor_name,
-                             std::make_unique<cluster_actor>(process, parameters.is("logs", "on")));
+        const auto* const checker = here.id() == node_id("c1") ? cluster.checker : nullptr;
+        here.spawn_behaviour(actor_name, std::make_unique<cluster_actor>(
+                                             process, checker, parameters.is("logs", "on")));
     }
 }
 
@@ -157,12 +159,12 @@ std::optional<finding> check_exits(const evidence& facts) {
 
 std::optional<finding> check_history(const evidence& facts) {
     const history_checker* const checker = cluster_of(facts.settings).checker;
+    const auto operations = printed_history(facts.trace);
+    if (checker == nullptr && operations && !operations->empty())
+        throw bound_reached{"the clients print a history, but the cluster file has no check"};
     if (checker == nullptr) return std::nullopt;
-    std::string text;
-    for (const auto& each : facts.trace.notes<history_line>()) text += each.value.line + "\n";
-    if (text.empty()) throw bound_reached{"no client printed an operation"};
-    const auto operations =
-        parse_history(text, "output of the clients", {.form = form_of(text), .line_order = true});
+    if (facts.trace.notes<history_line>().empty())
+        throw bound_reached{"no client printed an operation"};
     if (operations &&
         std::ranges::count(*operations, response_kind::ok, &client_operation::outcome) == 0)
         throw bound_reached{"no operation of a client succeeded"};
@@ -204,8 +206,9 @@ application process_cluster() {
             .always("exits", "no server exits, and clients exit with code 0", check_exits)
             .always("history", "what the clients print passes the file's check", check_history)
             .tells<program_start>([](const program_start& it) { return "starts " + it.name; })
-            .tells<program_output>(
-                [](const program_output& it) { return "prints " + escaped(it.line); })
+            .tells<program_output>([](const program_output& it) {
+                return "prints " + without_controls(it.line, logged_bytes_max);
+            })
             .tells<program_limit>([](const program_limit& it) { return it.text; });
     cluster.outside_nodes = client_nodes;
     cluster.epilogue = finish_clients;
