@@ -104,6 +104,7 @@ class Findings(CommandTest):
                          "not initialised")
         refuses = self.scripted("echo", '"echo":"a"', '"type":"error","code":10')
         self.assertEqual(self.kind(refuses, "n1 echo a; n1 echo a"), "request refused")
+        self.trial(self.scripted("echo", "exit"), "n1 echo a", 4, "--property echo")
         unreadable = self.scripted("g-set", '"a":1', '"type":"error","code":14')
         self.assertIn("final read", self.trial(unreadable, "n1 add 1", 4))
 

@@ -144,6 +144,16 @@ std::optional<finding> check_protocol(const evidence& facts) {
     return finding{errors[0].value.kind, errors[0].node.name() + " " + errors[0].value.text};
 }
 
+/// With --property, nothing else would report programs that fail before any request succeeds.
+property unless_broken(property safety) {
+    safety.check = [check = safety.check](const evidence& facts) {
+        if (std::ranges::none_of(facts.history, has_succeeded) && check_protocol(facts))
+            throw bound_reached{"a program violates the protocol, and no request succeeded"};
+        return check(facts);
+    };
+    return safety;
+}
+
 std::optional<finding> check_availability(const evidence& facts) {
     const auto successes = std::ranges::count_if(facts.history, has_succeeded);
     const std::size_t total = facts.history.size();
@@ -181,7 +191,7 @@ application application_of(const workload& definition) {
             .clients_most(3)
             .always("protocol", "programs keep running and print only valid messages",
                     check_protocol)
-            .always({definition.safety})
+            .always({unless_broken(definition.safety)})
             .always("availability", "enough requests succeed", check_availability)
             .tells<logged>([](const logged& it) {
                 return "stderr: " + without_controls(it.line, logged_bytes_max);
