@@ -23,8 +23,7 @@ struct output_stream final : description {
             send({record_kind::output, number}, std::string(bytes.substr(done, record_bytes_max)));
         state().bytes_printed += bytes.size() + sizeof(record);
         if (state().bytes_printed > transfer_bytes_max) refuse("it printed 64 MiB without waiting");
-        // A loop that polls may log. Clock reads alone prove nothing: Python's print() makes one.
-        if (number == 1 || !this_thread().has_polled) this_thread().polling = 0;
+        if (number == 1) this_thread().polling = 0;
         return std::ssize(bytes);
     }
     unsigned events() override { return POLLOUT; }

@@ -44,6 +44,11 @@ class program_node final : public process_actor {
     }
 
     handling on_envelope(context& self, const envelope& input) override {
+        // A loop that reads the clock is paused, so its log is counted across timers.
+        if (!input.is_timer || self.now() - log_start_ >= std::chrono::seconds(1)) {
+            log_start_ = self.now();
+            log_lines_ = 0;
+        }
         handling status = handling::handled;
         take_turn(self, [&] { status = receive(self, input); });
         return status;
@@ -60,7 +65,7 @@ class program_node final : public process_actor {
     /// Stops a program that prints in an endless loop, long before the watchdog would.
     void take_turn(context& self, const std::function<void()>& action) {
         if (is_stopped_) return;
-        lines_in_turn_ = {};
+        lines_in_turn_ = 0;
         try {
             action();
             write_requests(self);
@@ -172,10 +177,10 @@ class program_node final : public process_actor {
         constexpr std::size_t bytes_max = 200;
         const bool is_log = stream == output_stream::standard_error;
         const std::size_t lines_max = is_log ? 20'000 : 1'000 + 100 * ids_.size();
-        if (++lines_in_turn_.at(is_log ? 1 : 0) > lines_max)
-            throw protocol_error{
-                "flood", "printed more than " + counted(lines_max, "line") +
-                             " without waiting; the last: " + without_controls(line, bytes_max)};
+        if (++(is_log ? log_lines_ : lines_in_turn_) > lines_max)
+            throw protocol_error{"flood", "printed more than " + counted(lines_max, "line") +
+                                              (is_log ? " in one second" : " without waiting") +
+                                              "; the last: " + without_controls(line, bytes_max)};
         if (is_log) {
             if (setup_.logs_stderr) self.note(logged{std::string(line)});
             return;
@@ -201,7 +206,9 @@ class program_node final : public process_actor {
     std::map<std::string, open_request> open_;              // by client
     std::uint64_t requests_written_ = 0;
     std::uint64_t lines_written_ = 0;
-    std::array<std::size_t, 2> lines_in_turn_{};  // of standard output and error
+    std::size_t lines_in_turn_ = 0;  // of standard output
+    std::size_t log_lines_ = 0;      // of standard error, since log_start_
+    time_point log_start_;
     bool is_stopped_ = false;
 };
 
