@@ -113,8 +113,13 @@ void write_file(const fs::path& file, std::string_view bytes) {
         if (!(output << bytes << std::flush)) refuse(file, "cannot be written", errno);
         return;
     }
-    const fs::path target = fs::is_symlink(file, status) ? fs::canonical(file, status) : file;
-    temporary_file temporary(target.empty() ? file : target);
+    constexpr int links_max = 40;
+    fs::path target = file;
+    for (int links = 0; fs::is_symlink(target, status); ++links) {
+        if (links == links_max) refuse(file, "cannot be written", ELOOP);
+        target = target.parent_path() / fs::read_symlink(target, status);
+    }
+    temporary_file temporary(target);
     temporary.write(bytes);
     temporary.commit();
 }

@@ -191,30 +191,35 @@ void group_micro_operations(client_operation& call) {
 }
 
 std::string why_edn(const diagnosis& why) {
-    std::map<std::size_t, std::string> lines;  // by event
+    std::multimap<std::uint64_t, std::string> lines;  // by position
     for (std::size_t index = 0; index < why.run.operations.size(); ++index) {
         client_operation client = why.run.operations[index];
         group_micro_operations(client);
-        const auto add = [&](std::size_t event, std::string_view type, const history_value& value) {
+        const bool is_printed = client.command.empty();  // its events may share a line
+        const auto add = [&](std::size_t event, std::uint64_t position, std::string_view type,
+                             const history_value& value) {
             if (event == 0) return;
             std::ostringstream out;
-            out << ":time " << as_json(why.run[event].at) << ", :process " << client.process
-                << ", :type :" << type << ", :f :" << as_identifier(client.function, '-');
+            if (!is_printed) out << ":time " << as_json(why.run[event].at) << ", ";
+            out << ":process " << client.process << ", :type :" << type
+                << ", :f :" << as_identifier(client.function, '-');
             if (!client.key.nothing()) out << ", :key " << edn_of(client.key);
-            lines[event] = out.str() + ", :value " + edn_of(value);
+            lines.emplace(is_printed ? position : event, out.str() + ", :value " + edn_of(value));
         };
         const auto [invocation, response] = why.run.operation_ends[index];
-        const bool ok = client.outcome == response_kind::ok;
-        add(invocation, "invoke", client.argument);
-        add(response,
-            ok                                      ? "ok"
-            : client.outcome == response_kind::fail ? "fail"
-                                                    : "info",
-            ok && !client.result.nothing() ? client.result : client.argument);
+        add(invocation, client.invoked, "invoke", client.argument);
+        if (client.outcome == response_kind::unknown) {
+            add(response, client.invoked, "info", client.argument);
+        } else if (client.outcome == response_kind::fail) {
+            add(response, client.responded, "fail", client.argument);
+        } else {
+            add(response != 0 ? response : invocation, client.responded, "ok",
+                client.result.nothing() ? client.argument : client.result);
+        }
     }
     std::string text;
     std::size_t index = 0;
-    for (const auto& [event, line] : lines)
+    for (const auto& [position, line] : lines)
         text += "{:index " + std::to_string(index++) + ", " + line + "}\n";
     return text;
 }

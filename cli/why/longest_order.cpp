@@ -125,7 +125,6 @@ valid_order order_of_legal_prefix(const history_check& name, client_history oper
     valid_order order{checker->check(operations, {}).value().witness};
     std::erase_if(order.operations,
                   [&](std::size_t it) { return operations[it].outcome != response_kind::ok; });
-    order.is_longest = !order.operations.empty();
     return order;
 }
 

@@ -10,7 +10,7 @@ namespace partita::cli {
 struct valid_order {
     std::vector<std::size_t> operations;  ///< indices
     bool is_one_key = false;              ///< other keys are left out
-    bool is_longest = false;              ///< false: the search reached its bound
+    bool is_longest = false;              ///< false: a longer order may exist
 };
 PARTITA_MESSAGE(valid_order, operations, is_one_key, is_longest)
 

@@ -138,11 +138,12 @@ void write_page(const std::string& file, const diagnosis& why) {
     const auto whole = [](const std::string& text) {
         return text.size() <= schedule_bytes_max ? text : "# left out: too long for this page";
     };
-    for (const std::string& word : why.subject.words) {
-        std::error_code ignored;
-        if (std::filesystem::equivalent(word, file, ignored))
-            throw failure("--html " + file + ": expected another file than the input");
-    }
+    // The file could be an input of the trial.
+    std::string start;
+    std::error_code ignored;
+    if (std::filesystem::is_regular_file(file, ignored)) std::ifstream(file) >> start;
+    if (!start.empty() && !start.starts_with('<'))
+        throw failure("--html " + file + ": expected a new file or an HTML page to replace");
     json_object data;
     data.raw("storage", why.storage ? as_json(*why.storage) : "null");
     data.text("headline", why.headline).text("because", why.because);

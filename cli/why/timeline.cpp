@@ -227,10 +227,12 @@ bool add_printed_operations(timeline& run, const trace& log) {
         if (each.type->hash == message_type_of<history_check>.hash) run[each.id.value].minor = true;
     }
     if (lines.size() > 1) run.operations = printed_history(log).value_or(client_history{});
+    // The records of an array on one line are numbered as if each had its own.
+    const auto event_of = [&](std::size_t line) { return lines[std::min(line, lines.size() - 1)]; };
     for (const client_operation& each : run.operations) {
-        run.operation_ends.push_back({lines.at(each.line), lines.at(each.response_line)});
+        run.operation_ends.push_back({event_of(each.line), event_of(each.response_line)});
         const auto label = [&](std::size_t line, const char* verb, const std::string& text) {
-            timeline_event& event = run[lines[line]];
+            timeline_event& event = run[event_of(line)];
             event.text =
                 run.columns[event.column].name + verb + " (line " + std::to_string(line) + "):";
             event.content = legible(text);

@@ -139,7 +139,7 @@ TEST(why, orders_only_the_key_that_fails) {
 
 TEST(why, writes_a_page_through_a_link_and_never_over_its_input) {
     const workplace here;
-    const std::filesystem::path page = here / here.write("page.html", "");
+    const std::filesystem::path page = here / "page.html";
     const std::filesystem::path link = here / "link.html";
     std::filesystem::create_symlink(page, link);
     EXPECT_EQ(why(here, lost_commit, "--html " + link.string()).code, 1);

@@ -273,6 +273,16 @@ class Input(Case):
         pathlib.Path("a.edn").write_text(self.partita("why", "a", "--format=edn", code=1))
         self.partita("check", "a.edn", "--model=register", code=1)
 
+    def test_why_exports_operations_that_share_a_line(self) -> None:
+        events = [{"process": 1, "type": kind, "f": "read", "value": value}
+                  for kind, value in [("invoke", None), ("ok", 5)]]
+        pathlib.Path("events").write_text(json.dumps(events) + "\n")
+        self.cluster("node: cat", "client: cat events", "check: register")
+        pathlib.Path("a").write_text("app processes cluster=a.cluster nodes=1\nsleep 1\n")
+        pathlib.Path("a.edn").write_text(self.partita("why", "a", "--format=edn", code=1))
+        self.partita("check", "a.edn", "--model=register", code=1)
+        self.partita("why", "a", "--html=a.cluster", code=2)
+
     def test_sleep_lasts_while_the_first_server_is_down(self) -> None:
         text = self.partita("run", self.cluster("node: cat"), "--with=fault crash n1")
         self.assertIn("n1 starts n1  (5000.000 ms)", text)

@@ -161,7 +161,14 @@ long reserve(int number, int mode, long offset, long length) {
     return real(SYS_ftruncate, file.content, file.status.st_size);
 }
 
+/// A file of the machine gets another inode when it is opened for writing.
+bool is_same_file(const open_file& one, const open_file& other) {
+    if (one.node->number != 0 && other.node->number != 0) return one.node == other.node;
+    return real_path(one.path) == real_path(other.path);
+}
+
 long lock_file(int number, int operation) {
+    if (description_of(number)->kind != open_file::own_kind) return 0;  // has one description
     auto& file = description_of<open_file>(number, EINVAL);
     const int mode = operation & ~LOCK_NB;
     if (mode != LOCK_SH && mode != LOCK_EX && mode != LOCK_UN) return -EINVAL;
@@ -172,8 +179,7 @@ long lock_file(int number, int operation) {
             if (entry.target->kind != open_file::own_kind) continue;
             const auto& other = static_cast<const open_file&>(*entry.target);
             if (other.lock == 0 || (other.lock == LOCK_SH && mode == LOCK_SH) ||
-                other.node->number != file.node->number ||
-                other.node->status.st_ino != file.node->status.st_ino)
+                !is_same_file(other, file))
                 continue;
             this_thread().restartable = true;
             return watch_until((operation & LOCK_NB) != 0 ? 0 : never, -EAGAIN);

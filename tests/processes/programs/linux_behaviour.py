@@ -117,6 +117,9 @@ def locks() -> None:
     show(subprocess.call, ["flock", "-n", "lock", "true"])
     threading.Timer(0.01, os.close, [first]).start()
     show(fcntl.flock, second, fcntl.LOCK_EX)
+    show(fcntl.flock, 2, fcntl.LOCK_SH)
+    for access in os.O_RDONLY, os.O_RDWR:
+        show(fcntl.flock, os.open("a.cluster", access), fcntl.LOCK_EX | fcntl.LOCK_NB)
 
 
 def refusals() -> None:
