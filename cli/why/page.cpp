@@ -77,7 +77,7 @@ std::string runs_data(const diagnosis& why) {
     const auto share = [](const neighbour_run& it) -> std::size_t {
         return it.fault && it.verdict == verdict::holds ? 16 : 1;
     };
-    std::size_t shares = 0;
+    std::size_t shares = 1;
     for (const neighbour_run& each : why.neighbours) shares += share(each);
     for (const neighbour_run& each : why.neighbours) {
         const auto [original, difference, result] = each.difference;
