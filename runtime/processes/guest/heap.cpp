@@ -67,6 +67,7 @@ void __throw_logic_error(const char*) { partita::guest::fail_call(EFAULT); }
 void __throw_out_of_range_fmt(const char*, ...) { partita::guest::fail_call(EINVAL); }
 bool _Sp_make_shared_tag::_S_eq(const type_info&) noexcept { return false; }
 }  // namespace std
+extern "C" void __cxa_pure_virtual() { partita::guest::refuse("the guest kernel failed"); }
 // NOLINTEND(bugprone-reserved-identifier, readability-identifier-naming)
 
 // In assembly, because a compiler turns the equivalent loops into calls of these functions.
