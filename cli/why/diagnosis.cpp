@@ -239,6 +239,8 @@ diagnosis describe_trial(why_subject input) {
         why.subject.notices.push_back("Not controlled: " + subject.app.uncontrolled);
     if (why.result.violation)
         why.because = clipped(legible(why.result.violation->explanation), 2'000);
+    why.is_deterministic =
+        !find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation);
     return why;
 }
 
@@ -248,8 +250,7 @@ diagnosis diagnose(why_subject input) {
     const bool hangs = why.result.violation && why.result.violation->kind == "hang";
     if (!subject.recorded && !hangs && why.run.events.size() < neighbour_events_max)
         why.storage = storage_log_of(subject.app, subject.schedule, why.result, subject.isolation);
-    if (find_nondeterminism(subject.app, subject.schedule, why.result, subject.isolation)) {
-        why.is_deterministic = false;
+    if (!why.is_deterministic) {
         why.subject.notices.emplace_back(
             "Two runs of this schedule differ, so no line was removed. Replay it for details.");
     } else if (!subject.recorded || compare_with_simulation(why)) {

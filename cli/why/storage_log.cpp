@@ -21,7 +21,8 @@ class storage_recorder final : public observer {
     event_id record(const trace_event& event) override {
         if (previous_ != event.node) compare(previous_, false);
         ++events_;
-        compare(previous_ = event.node, false);
+        previous_ = event.node;
+        compare(event.node, false);
         if (event.kind == event_kind::restart) disks_[event.node].restart = events_;
         if (event.kind == event_kind::crash) disks_[event.node].storage = nullptr;
         return event_id{events_};

@@ -126,6 +126,12 @@ class Isolation(Case):
         text = self.partita("explore", file, "--set=logs=on", "--trials=3", "--seed=1", code=3)
         self.assertRegex(" ".join(text.split()), r'thread: \d+, name: "read"')
 
+    def test_an_export_of_why_reports_nondeterminism(self) -> None:
+        os.symlink("/proc/sys/kernel/random/uuid", "changing")
+        self.cluster("node: sh -c 'sleep 1; cat changing; cat'")
+        pathlib.Path("a").write_text("app processes cluster=a.cluster nodes=1 logs=on\nsleep 2\n")
+        self.partita("why", "a", "--format=perfetto", code=3)
+
     def test_a_system_without_seccomp_is_refused_in_one_line(self) -> None:
         # A filter that fails prctl(PR_SET_SECCOMP) with EPERM.
         rules = [(32, 0, 0, 0), (21, 0, 3, 157), (32, 0, 0, 16), (21, 0, 1, 22),

@@ -139,9 +139,9 @@ function fieldsOf(content) {
 /** @param {TraceEvent} event */
 function storageAt(event) {
   if (!data.storage || run !== data.runs[0]) return "not recorded";
+  if (event.kind === "fault") return "this event has no node";
   const node = run.columns[event.column].name;
-  const changes = data.storage.filter((each) =>
-    event.kind !== "fault" && each.node === node && each.event <= event.number);
+  const changes = data.storage.filter((each) => each.node === node && each.event <= event.number);
   return [...new Map(changes.map(({ key, value }) => [key, value]))]
     .filter(([, value]) => value !== undefined).map(([key, value]) => `${key} = ${value}`)
     .join("\n") || "empty";
