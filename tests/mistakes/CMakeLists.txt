@@ -6,6 +6,7 @@ function(partita_refuses mistake sentence)
         COMMAND
             ${CMAKE_CXX_COMPILER} -std=c++20 -fsyntax-only -D${mistake}
             -I${PROJECT_SOURCE_DIR}/runtime/include -I${PROJECT_SOURCE_DIR}/text/include
+            -I${PROJECT_SOURCE_DIR}/runtime/messages/include
             ${CMAKE_CURRENT_SOURCE_DIR}/mistakes.cpp)
     set_tests_properties(
         mistakes.${name} PROPERTIES LABELS mistakes PASS_REGULAR_EXPRESSION ${sentence})

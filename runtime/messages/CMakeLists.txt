@@ -1,0 +1,1 @@
+partita_add_library(messages PUBLIC partita::text)
