@@ -3,8 +3,8 @@
 find_package(GTest 1.12 CONFIG REQUIRED)
 include(GoogleTest)
 
-# Test files reuse helper names, so they use precompiled headers instead of unity builds.
-set(CMAKE_UNITY_BUILD OFF)
+# Each test file has a namespace of its own, so that unity builds can combine them.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 set(PARTITA_PRECOMPILE ON)
 
 # Tests need little optimisation. g++ compiles them fastest with -Og, which clang treats as -O1.

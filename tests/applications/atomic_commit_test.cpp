@@ -11,7 +11,7 @@
 
 #include "trial_helpers.hpp"
 
-namespace {
+namespace atomic_commit_test {
 
 using namespace partita;
 using namespace partita::commit;
@@ -75,4 +75,4 @@ TEST(atomic_commit, gives_transactions_new_numbers_after_a_restart) {
     EXPECT_EQ(responses(seen), (std::vector<std::string>{"OK", "OK"}));
 }
 
-}  // namespace
+}  // namespace atomic_commit_test

@@ -14,7 +14,7 @@
 
 #include "causal/causal_order.hpp"
 
-namespace {
+namespace causal_broadcast_test {
 
 using namespace partita;
 using namespace partita::causal_broadcast;
@@ -107,4 +107,4 @@ TEST(causal_broadcast, a_trial_without_faults_ends_quiescent) {
     EXPECT_EQ(run(of, it).verdict, verdict::holds);
 }
 
-}  // namespace
+}  // namespace causal_broadcast_test

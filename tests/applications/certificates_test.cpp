@@ -8,7 +8,7 @@
 
 #include "brute_force.hpp"
 
-namespace {
+namespace certificates_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -97,4 +97,4 @@ INSTANTIATE_TEST_SUITE_P(stock, certificate_of, testing::ValuesIn(talkative()),
                              return name;
                          });
 
-}  // namespace
+}  // namespace certificates_test

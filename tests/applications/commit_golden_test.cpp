@@ -7,7 +7,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace commit_golden_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -204,4 +204,4 @@ TEST(commit_explore, finds_the_bug_whatever_the_batches_do) {
     EXPECT_EQ(one.executions, other.executions);
 }
 
-}  // namespace
+}  // namespace commit_golden_test

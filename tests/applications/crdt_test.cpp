@@ -14,7 +14,7 @@
 
 #include "crdt/object.hpp"
 
-namespace {
+namespace crdt_test {
 
 using namespace partita;
 using namespace partita::crdt;
@@ -188,4 +188,4 @@ TEST(crdt, a_trial_without_faults_ends_quiescent) {
     }
 }
 
-}  // namespace
+}  // namespace crdt_test

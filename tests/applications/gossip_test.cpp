@@ -16,7 +16,7 @@
 
 #include "gossip/database.hpp"
 
-namespace {
+namespace gossip_test {
 
 using namespace partita;
 using namespace partita::gossip;
@@ -193,4 +193,4 @@ TEST(gossip, of_hundreds_reaches_all_and_costs_some_messages_a_node) {
     }
 }
 
-}  // namespace
+}  // namespace gossip_test

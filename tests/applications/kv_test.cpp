@@ -21,7 +21,7 @@
 #include "kv/ring.hpp"
 #include "kv/store.hpp"
 
-namespace {
+namespace kv_test {
 
 using namespace partita;
 using namespace partita::kv;
@@ -430,4 +430,4 @@ TEST(kv_store, says_what_is_wrong_with_a_fault_it_does_not_know) {
                 testing::HasSubstr("expected bitflip or diskloss, not 'bitrot'"));
 }
 
-}  // namespace
+}  // namespace kv_test

@@ -10,7 +10,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace membership_test {
 
 using namespace partita;
 
@@ -125,4 +125,4 @@ TEST(strategy_of_a_user, runs_by_its_name_and_is_tested_by_the_model) {
     EXPECT_FALSE(done.found) << to_text(*done.found) << done.report->violation->explanation;
 }
 
-}  // namespace
+}  // namespace membership_test

@@ -10,7 +10,7 @@
 
 #include "trial_helpers.hpp"
 
-namespace {
+namespace overlays_test {
 
 using namespace partita;
 
@@ -80,4 +80,4 @@ INSTANTIATE_TEST_SUITE_P(applications, over, testing::ValuesIn(hunted()), [](con
     return name;
 });
 
-}  // namespace
+}  // namespace overlays_test

@@ -16,7 +16,7 @@
 #include "raft/replica.hpp"
 #include "trial_helpers.hpp"
 
-namespace {
+namespace raft_test {
 
 using namespace partita;
 using namespace partita::raft;
@@ -230,4 +230,4 @@ TEST(raft_hunt, finds_the_plainest_mistakes_at_once) {
     }
 }
 
-}  // namespace
+}  // namespace raft_test

@@ -10,7 +10,7 @@
 
 #include "trial_helpers.hpp"
 
-namespace {
+namespace replication_test {
 
 using namespace partita;
 using namespace partita::replication;
@@ -83,4 +83,4 @@ TEST(primary_backup, comes_back_from_its_disk) {
     }
 }
 
-}  // namespace
+}  // namespace replication_test

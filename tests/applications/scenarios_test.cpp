@@ -15,7 +15,7 @@
 #include <partita/trials/run.hpp>
 #include <partita/trials/scenario.hpp>
 
-namespace {
+namespace scenarios_test {
 
 using namespace partita;
 
@@ -88,4 +88,4 @@ TEST_P(scenarios, are_stories_of_a_dozen_lines) {
 
 INSTANTIATE_TEST_SUITE_P(all, scenarios, testing::ValuesIn(files()), test_name);
 
-}  // namespace
+}  // namespace scenarios_test

@@ -11,7 +11,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace zoo_test {
 
 using namespace partita;
 
@@ -127,4 +127,4 @@ TEST(zoo, has_correct_variants_without_a_bug) {
     }
 }
 
-}  // namespace
+}  // namespace zoo_test

@@ -12,8 +12,7 @@
 #include <relay_application.hpp>
 #include <temporary_directory.hpp>
 
-namespace partita::cli {
-namespace {
+namespace partita::cli::campaign_test {
 
 using test::any_below;
 
@@ -110,5 +109,4 @@ TEST(campaign, of_any_words_is_read_or_refused_in_one_line) {
     });
 }
 
-}  // namespace
-}  // namespace partita::cli
+}  // namespace partita::cli::campaign_test

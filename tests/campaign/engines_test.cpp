@@ -8,8 +8,7 @@
 #include <cli/campaign/engines.hpp>
 #include <cli/report/failure.hpp>
 
-namespace partita::cli {
-namespace {
+namespace partita::cli::engines_test {
 
 using variables = std::map<std::string, std::string>;
 
@@ -95,5 +94,4 @@ TEST(shards, are_read_as_people_write_them) {
         EXPECT_THROW((void)parse_shard("--shard", wrong), failure) << wrong;
 }
 
-}  // namespace
-}  // namespace partita::cli
+}  // namespace partita::cli::engines_test

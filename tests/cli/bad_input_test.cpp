@@ -5,8 +5,7 @@
 
 #include <algorithm>
 
-namespace partita::test {
-namespace {
+namespace partita::test::bad_input_test {
 
 void expect_refused(const workplace& here, const std::vector<std::string>& call,
                     const std::vector<std::string>& said) {
@@ -188,5 +187,4 @@ TEST(bad_input, output_that_cannot_be_written) {
     EXPECT_TRUE(contains(run.err, "standard output: cannot be written")) << run;
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::bad_input_test

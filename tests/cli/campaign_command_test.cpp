@@ -5,8 +5,7 @@
 
 #include "background_program.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::campaign_command_test {
 
 using nlohmann::json;
 
@@ -195,5 +194,4 @@ TEST_F(campaign_command, an_engine_says_which_shard_it_is) {
     EXPECT_TRUE(contains(nobody.err, "expected --shard 3/8")) << nobody;
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::campaign_command_test

@@ -5,8 +5,7 @@
 
 #include "program_runs.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::check_command_test {
 
 std::string event(int process, const std::string& type, const std::string& function,
                   const std::string& entries) {
@@ -350,5 +349,4 @@ TEST(check_command, every_model_allows_what_is_right_and_finds_what_is_wrong) {
     }
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::check_command_test

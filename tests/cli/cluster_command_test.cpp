@@ -12,8 +12,7 @@
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
 
-namespace partita::test {
-namespace {
+namespace partita::test::cluster_command_test {
 
 using nlohmann::json;
 
@@ -327,5 +326,4 @@ TEST(cluster_command, bad_schedules_are_one_line) {
     }
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::cluster_command_test

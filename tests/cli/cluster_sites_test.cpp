@@ -8,8 +8,7 @@
 #include <partita/partita.hpp>
 #include <partita/runtime/disk_operation.hpp>
 
-namespace partita::test {
-namespace {
+namespace partita::test::cluster_sites_test {
 
 using nlohmann::json;
 using namespace std::chrono_literals;
@@ -203,5 +202,4 @@ TEST(cluster_sites, faults_of_files_are_reported_as_without_effect) {
     EXPECT_NE(run.out.find("not met: crash n1 at sync db #1"), std::string::npos) << run;
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::cluster_sites_test

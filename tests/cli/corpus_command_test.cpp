@@ -4,8 +4,7 @@
 
 #include <sqlite3.h>
 
-namespace partita::test {
-namespace {
+namespace partita::test::corpus_command_test {
 
 using nlohmann::json;
 
@@ -304,5 +303,4 @@ TEST_F(corpus_command, a_file_that_cannot_be_written_whole_is_not_begun) {
     EXPECT_TRUE(std::filesystem::is_empty(here / "texts"));
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::corpus_command_test

@@ -4,8 +4,7 @@
 
 #include "program_runs.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::debugging_test {
 
 TEST(debugging, without_a_debugger_the_table_ends_at_the_event) {
     const workplace here;
@@ -60,5 +59,4 @@ TEST(debugging, stops_at_the_event_under_a_debugger) {
     EXPECT_EQ(WEXITSTATUS(status), 1);
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::debugging_test

@@ -7,8 +7,7 @@
 #include <memory>
 #include <string>
 
-namespace partita::test {
-namespace {
+namespace partita::test::event_log_test {
 
 std::string printed_somehow(std::span<const std::byte>) { return "as the worker prints it"; }
 
@@ -46,5 +45,4 @@ TEST(event_log, a_type_that_only_the_worker_met_reaches_its_parent_by_name) {
     EXPECT_EQ(told.message_text(event), "3 bytes of an unknown type");
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::event_log_test

@@ -5,8 +5,7 @@
 
 #include "background_program.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::exhaust_command_test {
 
 using nlohmann::json;
 
@@ -354,5 +353,4 @@ TEST(exhaust_command, saves_no_more_than_asked) {
     EXPECT_EQ(here.call(words("corpus list --json")).json().size(), 1u);
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::exhaust_command_test

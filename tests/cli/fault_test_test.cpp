@@ -10,7 +10,7 @@
 #include <partita/applications/commit.hpp>
 #include <partita/partita.hpp>
 
-namespace {
+namespace fault_test_test {
 
 using namespace partita;
 
@@ -128,4 +128,4 @@ TEST(fault_test_macro, makes_a_failed_assertion_a_failed_trial) {
     }
 }
 
-}  // namespace
+}  // namespace fault_test_test

@@ -10,8 +10,7 @@
 
 #include "background_program.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::interruption_test {
 
 using nlohmann::json;
 
@@ -133,5 +132,4 @@ TEST(interruption, regress_tells_what_it_replayed_and_what_not) {
     EXPECT_TRUE(contains(text_of(here / "report.xml"), "message=\"interrupted\""));
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::interruption_test

@@ -15,7 +15,7 @@
 
 #include <partita/workers/isolation.hpp>
 
-namespace {
+namespace isolation_determinism_test {
 
 using namespace std::chrono_literals;
 using namespace partita;
@@ -167,4 +167,4 @@ TEST(string_hashing, is_left_alone) {
     dlclose(library);
 }
 
-}  // namespace
+}  // namespace isolation_determinism_test

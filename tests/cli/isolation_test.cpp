@@ -23,7 +23,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/search.hpp>
 
-namespace {
+namespace isolation_test {
 
 using namespace std::chrono_literals;
 using namespace partita;
@@ -495,4 +495,4 @@ TEST(isolation, reports_an_exception_out_of_a_property_as_a_violation) {
     EXPECT_EQ(run_once(broken, undisturbed(broken)).trace_hash, made.trace_hash);
 }
 
-}  // namespace
+}  // namespace isolation_test

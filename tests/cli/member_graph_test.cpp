@@ -7,8 +7,7 @@
 
 #include <sstream>
 
-namespace partita::test {
-namespace {
+namespace partita::test::member_graph_test {
 
 using cli::cluster_view;
 using testing::ElementsAre;
@@ -109,5 +108,4 @@ TEST(member_graph, is_drawn_by_graphviz_and_read_by_machines) {
               R"("silent":[],"findings":[{"kind":"silent","node":"e","explanation":"why"}]})");
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::member_graph_test

@@ -8,8 +8,7 @@
 #include <partita/cli/program.hpp>
 #include <partita/partita.hpp>
 
-namespace partita::test {
-namespace {
+namespace partita::test::node_command_test {
 
 std::vector<std::string> node_words(const std::string& name,
                                     const std::vector<std::string>& more = {}) {
@@ -339,5 +338,4 @@ TEST(node_command, bad_input_is_one_line) {
     EXPECT_TRUE(contains(nothing.err, "--app")) << nothing;
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::node_command_test

@@ -6,8 +6,7 @@
 
 #include <partita/cli/program.hpp>
 
-namespace partita::test {
-namespace {
+namespace partita::test::program_test {
 
 using nlohmann::json;
 
@@ -187,5 +186,4 @@ TEST(program, explore_that_finds_nothing_holds) {
     EXPECT_FALSE(std::filesystem::exists(here / "partita.db"));
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::program_test

@@ -13,8 +13,7 @@
 
 #include <cli/cluster/recording.hpp>
 
-namespace partita::test {
-namespace {
+namespace partita::test::recording_test {
 
 using nlohmann::json;
 
@@ -263,5 +262,4 @@ TEST(recording, survives_its_file_form) {
     EXPECT_EQ(read.nodes[0].events[0].payload, event.payload);
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::recording_test

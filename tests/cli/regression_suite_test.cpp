@@ -10,8 +10,7 @@ PARTITA_REGRESSION_SUITE(kept_counterexamples,
                          std::string(partita::test::source_dir) + "/tests/cli/regressions",
                          partita::commit::lampson_2pc(), partita::commit::skeen_3pc())
 
-namespace partita::test {
-namespace {
+namespace partita::test::regression_suite_test {
 
 TEST(regression_suite, registers_a_test_for_each_file) {
     const auto& all = *testing::UnitTest::GetInstance();
@@ -59,5 +58,4 @@ TEST(regression_suite, a_directory_without_counterexamples_is_a_failing_test) {
     }
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::regression_suite_test

@@ -3,8 +3,7 @@
 #include <cli/report/json_report.hpp>
 #include <cli/report/layout.hpp>
 
-namespace partita::cli {
-namespace {
+namespace partita::cli::report_test {
 
 struct timing {
     duration time_ns{1'500};
@@ -40,5 +39,4 @@ TEST(report, wrapping_breaks_only_long_lines_and_only_at_spaces) {
     EXPECT_EQ(wrapped(word + word), word + word + "\n");
 }
 
-}  // namespace
-}  // namespace partita::cli
+}  // namespace partita::cli::report_test

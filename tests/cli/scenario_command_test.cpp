@@ -2,8 +2,7 @@
 
 #include "program_runs.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::scenario_command_test {
 
 constexpr const char* commit_lost =
     "# A commit is lost.\n"
@@ -122,5 +121,4 @@ TEST(scenario_command, a_cluster_refuses_checks_between_steps) {
     EXPECT_NE(run.err.find("'check reliable-broadcast'"), std::string::npos) << run;
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::scenario_command_test

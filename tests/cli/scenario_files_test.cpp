@@ -6,7 +6,7 @@
 
 #include "test_paths.hpp"
 
-namespace {
+namespace scenario_files_test {
 
 using partita::scenario_tests;
 
@@ -21,4 +21,4 @@ TEST(scenario_suite, of_a_directory_without_scenarios_says_so) {
     EXPECT_EQ(tests[0].run(), "/nonexistent: No such file or directory");
 }
 
-}  // namespace
+}  // namespace scenario_files_test

@@ -7,8 +7,7 @@
 #include <partita/sim/trace_table.hpp>
 #include <partita/trials/run.hpp>
 
-namespace partita {
-namespace {
+namespace partita::trace_table_test {
 
 outcome run_text(const std::string& text) {
     const auto read = parse_schedule(text);
@@ -161,5 +160,4 @@ TEST(trace_table, all_shows_what_stays_on_a_node) {
 
 TEST(trace_table, equal_traces_give_equal_bytes) { EXPECT_EQ(table(lost), table(lost)); }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::trace_table_test

@@ -4,7 +4,7 @@
 
 #include "program_runs.hpp"
 
-namespace {
+namespace twin_test {
 
 using namespace partita::test;
 
@@ -23,4 +23,4 @@ TEST(twin, notices_what_a_trial_takes_from_its_process) {
     }
 }
 
-}  // namespace
+}  // namespace twin_test

@@ -10,8 +10,7 @@
 
 #include "background_program.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::user_input_test {
 
 using namespace std::chrono_literals;
 using ::testing::HasSubstr;
@@ -244,5 +243,4 @@ TEST_F(user_input, a_new_project_overwrites_nothing_and_needs_a_usable_name) {
     expect_refusal(here.call({"new", "test"}), "choose another");
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::user_input_test

@@ -10,8 +10,7 @@
 #include <partita/partita.hpp>
 #include <partita/testing/regression_suite.hpp>
 
-namespace partita::test {
-namespace {
+namespace partita::test::user_program_test {
 
 using namespace std::chrono_literals;
 
@@ -339,5 +338,4 @@ TEST(user_program, a_report_is_well_formed_whatever_the_application_says) {
     EXPECT_NO_THROW((void)call(here, shouts, "run pings --json").json());
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::user_program_test

@@ -4,8 +4,7 @@
 
 #include <map>
 
-namespace partita::test {
-namespace {
+namespace partita::test::versions_test {
 
 using nlohmann::json;
 
@@ -100,5 +99,4 @@ TEST_F(versions, what_is_no_such_program_is_told) {
     EXPECT_TRUE(contains(stock.out, "unknown application 'keeping'")) << stock;
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::versions_test

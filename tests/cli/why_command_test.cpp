@@ -13,8 +13,7 @@
 #include <cli/why/pictures.hpp>
 #include "program_runs.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::why_command_test {
 
 using testing::HasSubstr;
 using testing::Not;
@@ -259,5 +258,4 @@ TEST(why, failing_tests_publish_a_page_and_a_summary) {
     EXPECT_EQ(count_of(text_of(here / "summary.md"), "```mermaid\nsequenceDiagram"), 5U);
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::why_command_test

@@ -6,8 +6,7 @@
 
 #include "program_runs.hpp"
 
-namespace partita::test {
-namespace {
+namespace partita::test::zoo_command_test {
 
 using nlohmann::json;
 
@@ -103,5 +102,4 @@ TEST(zoo_command, of_an_unknown_name_is_bad_input) {
     EXPECT_EQ(here.call({"zoo", "raft", "unicorn", "--list"}).code, 2);
 }
 
-}  // namespace
-}  // namespace partita::test
+}  // namespace partita::test::zoo_command_test

@@ -9,8 +9,7 @@
 
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::campaign_results_test {
 
 using test::any_below;
 using test::any_chance;
@@ -145,5 +144,4 @@ TEST(campaign_results, that_lack_a_unit_or_are_none_are_named) {
                     .ends_with("plain.db: a corpus without campaign results (use corpus merge)"));
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::campaign_results_test

@@ -5,8 +5,7 @@
 
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::corpus_test {
 
 using test::finding;
 using test::message_of;
@@ -218,5 +217,4 @@ RC_GTEST_PROP(corpus, lists_exactly_what_was_added, ()) {
     RC_ASSERT(store.list() == in_order);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::corpus_test

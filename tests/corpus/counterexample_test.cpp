@@ -4,8 +4,7 @@
 
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::counterexample_test {
 
 using test::finding;
 
@@ -65,5 +64,4 @@ RC_GTEST_PROP(counterexample, has_a_json_form_whatever_bytes_are_in_it,
     RC_ASSERT(parse_schedule_json(object["schedule"].dump()) == any.schedule);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::counterexample_test

@@ -3,8 +3,7 @@
 
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::counterexample_text_test {
 
 using test::finding;
 using test::message_of;
@@ -187,5 +186,4 @@ RC_GTEST_PROP(counterexample_text, survives_any_edit_of_a_byte, (const counterex
     }
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::counterexample_text_test

@@ -13,8 +13,7 @@
 #include "../../corpus/src/rows.hpp"
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::durability_test {
 
 namespace fs = std::filesystem;
 using test::finding;
@@ -387,5 +386,4 @@ TEST(durability, a_limit_on_the_size_of_files_is_told) {
     EXPECT_EQ(answer, (scratch / "a").string() + ": reading or writing failed");
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::durability_test

@@ -6,8 +6,7 @@
 
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::merge_test {
 
 using test::finding;
 using test::message_of;
@@ -194,5 +193,4 @@ RC_GTEST_PROP(merge, is_associative, ()) {
     RC_ASSERT(dump(scratch / "a") == dump(scratch / "aa"));
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::merge_test

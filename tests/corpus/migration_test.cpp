@@ -5,8 +5,7 @@
 #include "../../corpus/src/opening.hpp"
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::migration_test {
 
 using detail::store::migration;
 using detail::store::open_corpus_file;
@@ -95,5 +94,4 @@ TEST(migration, is_not_for_readers) {
     EXPECT_EQ(scratch.contents(), before);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::migration_test

@@ -9,8 +9,7 @@
 #include "../../corpus/src/opening.hpp"
 #include "findings.hpp"
 
-namespace partita {
-namespace {
+namespace partita::opening_test {
 
 namespace fs = std::filesystem;
 using test::finding;
@@ -374,5 +373,4 @@ TEST(opening, says_when_the_directory_may_not_be_written) {
     EXPECT_TRUE(scratch.contents().empty());
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::opening_test

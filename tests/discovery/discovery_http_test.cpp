@@ -11,7 +11,7 @@
 
 #include <partita/discovery/discovery.hpp>
 
-namespace {
+namespace discovery_http_test {
 
 using namespace std::chrono_literals;
 using partita::discover;
@@ -178,4 +178,4 @@ TEST(discovery_http, an_agent_stops_while_it_waits_for_an_answer) {
     // Its destructor must not wait for an hour: the test would not end.
 }
 
-}  // namespace
+}  // namespace discovery_http_test

@@ -10,7 +10,7 @@
 #include "discovery_message.hpp"
 #include "dns_server.hpp"
 
-namespace {
+namespace discovery_test {
 
 using namespace std::chrono_literals;
 using partita::discover;
@@ -521,4 +521,4 @@ TEST(discovery_agent, ends_while_it_waits) {
     EXPECT_EQ(server.asked("kv.test", dns_type::a), 1);
 }
 
-}  // namespace
+}  // namespace discovery_test

@@ -7,7 +7,7 @@
 
 #include <partita/discovery/discovery.hpp>
 
-namespace {
+namespace discovery_text_test {
 
 using namespace std::chrono_literals;
 using partita::discovery_options;
@@ -159,4 +159,4 @@ RC_GTEST_PROP(discovery_text, no_text_breaks_the_parser, ()) {
     if (options) RC_ASSERT((parse_discovery(to_text(*options)) == options));
 }
 
-}  // namespace
+}  // namespace discovery_text_test

@@ -14,7 +14,7 @@
 
 #include "test_paths.hpp"
 
-namespace {
+namespace table_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -347,4 +347,4 @@ TEST(weaker, goes_from_crash_by_isolation_and_omission_to_delay) {
               "delay n1 -> n2 commit #1 by 3s\n");
 }
 
-}  // namespace
+}  // namespace table_test

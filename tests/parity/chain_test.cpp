@@ -2,8 +2,7 @@
 
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::chain_test {
 
 class parity_of_a_chain : public parity {
    protected:
@@ -117,5 +116,4 @@ TEST_P(parity_of_a_chain, a_topic_reaches_its_subscribers_over_a_node_that_is_no
     EXPECT_EQ(said("n2"), texts{});
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::chain_test

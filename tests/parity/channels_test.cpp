@@ -4,8 +4,7 @@
 
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::channels_test {
 
 class parity_of_channels : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_channels, both_places, place_name);
@@ -158,5 +157,4 @@ TEST_P(parity_of_channels, compression_changes_nothing_that_an_actor_sees) {
     EXPECT_EQ(said("n1", 8), (texts{"0", "0", "300", "300", "5000", "5000", "1000000", "1000000"}));
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::channels_test

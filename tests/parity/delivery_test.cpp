@@ -4,8 +4,7 @@
 #include "causal_messages.hpp"
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::delivery_test {
 
 class parity_of_delivery : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_delivery, both_places, place_name);
@@ -187,5 +186,4 @@ TEST_P(parity_of_delivery, hooks_are_installed_and_removed_while_messages_flow) 
     EXPECT_EQ(said("n2"), numbers({1, 30, 4}));
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::delivery_test

@@ -5,8 +5,7 @@
 
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::disk_test {
 
 class parity_of_disks : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_disks, both_places, place_name);
@@ -81,5 +80,4 @@ TEST_P(parity_of_disks, batches_become_durable_in_their_order_and_a_fiber_waits_
     EXPECT_EQ(said("n1", 5).back(), "b, c, d, x c");
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::disk_test

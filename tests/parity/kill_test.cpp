@@ -20,7 +20,7 @@
 // what they say to it, and comes back at the same address. It writes down what reaches it.
 
 namespace partita::parity {
-namespace {
+namespace kill_test {
 
 using namespace std::chrono_literals;
 using test::number;
@@ -200,7 +200,7 @@ TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_life_and_none_ou
     }
 }
 
-}  // namespace
+}  // namespace kill_test
 
 int live_until_killed(const std::vector<std::string>& arguments) {
     if (arguments.size() != 4) return 2;

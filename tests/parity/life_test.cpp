@@ -2,8 +2,7 @@
 
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::life_test {
 
 class parity_of_lives : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_lives, both_places, place_name);
@@ -191,5 +190,4 @@ TEST_P(parity_of_lives, a_supervisor_starts_again_what_another_node_ended) {
               (texts{"a 1, b 1, c 1, ", "exit: broken", "a 1, b 2, c 2, ", "shutdown"}));
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::life_test

@@ -4,8 +4,7 @@
 
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::messages_test {
 
 class parity_of_messages : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_messages, both_places, place_name);
@@ -168,5 +167,4 @@ TEST_P(parity_of_messages, a_server_answers_calls_and_takes_casts_in_order) {
     EXPECT_EQ(said("n1", 3), (texts{"number{value: 2}", "number{value: 5}", "number{value: 4}"}));
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::messages_test

@@ -11,8 +11,7 @@
 // Two nodes with a bad network between them: n1 says numbers to n2, and all of them arrive, once
 // and in order.
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::network_test {
 
 using namespace std::chrono_literals;
 using testing::eventually;
@@ -197,5 +196,4 @@ TEST_F(two_nodes_on_a_bad_network, a_port_that_somebody_else_has_is_one_clear_er
     EXPECT_TRUE(socket_node::open(options, {})) << "the port of a node that stopped is free";
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::network_test

@@ -1,7 +1,6 @@
 #include "parity_program.hpp"
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::overlay_test {
 
 class parity_of_overlays : public parity {
    protected:
@@ -104,5 +103,4 @@ TEST_P(parity_of_overlays, clients_reach_each_other_over_servers_and_over_anothe
     EXPECT_EQ(said("n3", 3), (texts{"1 relayed", "2 relayed", "3 relayed"}));
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::overlay_test

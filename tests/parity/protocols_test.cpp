@@ -12,8 +12,7 @@
 
 // The stock protocols under one schedule, in a simulated world and on sockets.
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::protocols_test {
 
 struct what_happened {
     partita::verdict verdict = verdict::holds;
@@ -74,5 +73,4 @@ TEST(protocols_on_sockets, skeen_3pc_commits_by_itself_when_a_commit_is_lost) {
     expect_the_same(commit::skeen_3pc(), lost_commit, verdict::holds);
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::protocols_test

@@ -21,8 +21,7 @@
 // they stop and come back: order and delivery hold, and nothing grows. `tools/soak SECONDS` runs it
 // for longer.
 
-namespace partita::parity {
-namespace {
+namespace partita::parity::soak_test {
 
 using namespace std::chrono_literals;
 using test::tick;
@@ -341,5 +340,4 @@ TEST(soak, keeps_its_promises_and_its_size) {
     EXPECT_LE(resident_megabytes(), memory + memory_slack_megabytes);
 }
 
-}  // namespace
-}  // namespace partita::parity
+}  // namespace partita::parity::soak_test

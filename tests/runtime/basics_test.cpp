@@ -12,7 +12,7 @@
 
 #include "live_node.hpp"
 
-namespace {
+namespace basics_test {
 
 using partita::actor_id;
 using partita::node_id;
@@ -175,4 +175,4 @@ TEST(live_node, is_small_enough_to_be_made_quickly) {
     EXPECT_LE(sizeof(partita::detail::live_node), 1032U);
 }
 
-}  // namespace
+}  // namespace basics_test

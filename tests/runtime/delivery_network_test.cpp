@@ -18,7 +18,7 @@
 
 // Two to four delivery_core machines on a channel that loses, repeats and reorders, between nodes
 // that restart; and an oracle that knows what happened before what by keeping whole histories.
-namespace {
+namespace delivery_network_test {
 
 using namespace partita;
 using namespace partita::detail;
@@ -445,4 +445,4 @@ TEST(delivery_network, the_disturbances_happen) {
     EXPECT_GT(ran.given_up(), 0U);
 }
 
-}  // namespace
+}  // namespace delivery_network_test

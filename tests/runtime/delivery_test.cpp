@@ -15,7 +15,7 @@
 
 #include "delivery/core.hpp"
 
-namespace {
+namespace delivery_test {
 
 using namespace partita;
 using namespace partita::detail;
@@ -410,4 +410,4 @@ TEST(delivery_stamp, survives_the_wire) {
     }
 }
 
-}  // namespace
+}  // namespace delivery_test

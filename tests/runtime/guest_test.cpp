@@ -5,7 +5,7 @@
 
 #include <overlay_cluster.hpp>
 
-namespace {
+namespace guest_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -119,4 +119,4 @@ RC_GTEST_PROP(guest, hears_what_it_missed, (std::uint64_t seed)) {
     for (const int number : {3, 4, 5, 6}) RC_ASSERT(it.members(number) == nodes({1, 2, number}));
 }
 
-}  // namespace
+}  // namespace guest_test

@@ -6,7 +6,7 @@
 
 #include <partita/runtime/interposition.hpp>
 
-namespace {
+namespace interposition_test {
 
 using partita::direction;
 using partita::disposition;
@@ -133,4 +133,4 @@ TEST(interposition, hooks_learn_the_direction) {
     EXPECT_TRUE(with.apply(direction::receive).dropped);
 }
 
-}  // namespace
+}  // namespace interposition_test

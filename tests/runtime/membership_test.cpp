@@ -7,7 +7,7 @@
 
 #include "node_peers.hpp"
 
-namespace {
+namespace membership_test {
 
 using namespace partita;
 using words = std::vector<std::string>;
@@ -116,4 +116,4 @@ TEST(membership_messages, print_their_fields) {
               "node_down{node: n1, reason: \"node down\"}");
 }
 
-}  // namespace
+}  // namespace membership_test

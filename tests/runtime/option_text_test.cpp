@@ -2,7 +2,7 @@
 
 #include <partita/runtime/overlay.hpp>
 
-namespace {
+namespace option_text_test {
 
 using namespace partita;
 
@@ -23,4 +23,4 @@ TEST(overlay_text, has_the_options_of_strategies) {
     EXPECT_FALSE(parse_overlay("full-mesh:active=4"));
 }
 
-}  // namespace
+}  // namespace option_text_test

@@ -10,7 +10,7 @@
 
 // What one member can do to the others by what it says of members.
 
-namespace {
+namespace overlay_claims_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -84,4 +84,4 @@ TEST(gossiped_mesh, believes_in_so_many_members_as_it_can_look_for) {
     EXPECT_TRUE(std::binary_search(members.begin(), members.end(), n(2))) << "it is there";
 }
 
-}  // namespace
+}  // namespace overlay_claims_test

@@ -7,7 +7,7 @@
 #include <overlay_cluster.hpp>
 #include <overlays/gossip.hpp>
 
-namespace {
+namespace overlay_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -597,4 +597,4 @@ TEST(static_overlay, a_link_outlives_a_lost_connection_and_a_crash_of_who_was_jo
     EXPECT_EQ(it.members(2), nodes({1, 2}));
 }
 
-}  // namespace
+}  // namespace overlay_test

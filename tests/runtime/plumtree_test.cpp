@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-namespace {
+namespace plumtree_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -259,4 +259,4 @@ TEST(plumtree, prefers_a_much_shorter_way) {
     EXPECT_FALSE(tree.is_eager(node_id("far"), {}));
 }
 
-}  // namespace
+}  // namespace plumtree_test

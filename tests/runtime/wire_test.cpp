@@ -13,7 +13,7 @@
 #include <partita/runtime/message.hpp>
 #include <partita/runtime/payload.hpp>
 
-namespace {
+namespace wire_test {
 
 using partita::decode;
 using partita::encode;
@@ -301,4 +301,4 @@ TEST(envelope_pool, a_copy_has_its_own_payload) {
     EXPECT_EQ(pool.in_use(), 2U);
 }
 
-}  // namespace
+}  // namespace wire_test

@@ -5,7 +5,7 @@
 #include <function_trials.hpp>
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace background_test {
 
 using namespace partita;
 
@@ -87,4 +87,4 @@ TEST(background, a_shrink_brings_forward_what_need_not_be_there) {
     EXPECT_TRUE(shrunk.minimal);
 }
 
-}  // namespace
+}  // namespace background_test

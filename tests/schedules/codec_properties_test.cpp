@@ -6,7 +6,7 @@
 
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace codec_properties_test {
 
 using partita::command;
 using partita::deviation;
@@ -210,4 +210,4 @@ RC_GTEST_PROP(codec, mutated_json_never_crashes_it, ()) {
     check_json(text);
 }
 
-}  // namespace
+}  // namespace codec_properties_test

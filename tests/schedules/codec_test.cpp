@@ -2,7 +2,7 @@
 
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace codec_test {
 
 using namespace std::chrono_literals;
 using partita::command;
@@ -349,4 +349,4 @@ TEST(codec, every_bound_is_an_error_that_names_it) {
     EXPECT_EQ(error_within(std::string(65, '#')), "s:1:1: more than 64 bytes");
 }
 
-}  // namespace
+}  // namespace codec_test

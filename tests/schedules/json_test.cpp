@@ -2,7 +2,7 @@
 
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace json_test {
 
 using namespace std::chrono_literals;
 using partita::command;
@@ -217,4 +217,4 @@ TEST(json, depth_and_size_bombs_are_refused_on_the_way) {
     EXPECT_EQ(error_within(std::string(501, ' ')), "s:1:1: more than 500 bytes");
 }
 
-}  // namespace
+}  // namespace json_test

@@ -7,7 +7,7 @@
 #include <function_trials.hpp>
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace replay_test {
 
 using partita::label_list;
 using partita::parse_schedule;
@@ -371,4 +371,4 @@ RC_GTEST_PROP(replay, a_repaired_schedule_replays_exactly_and_no_schedule_is_tri
     }
 }
 
-}  // namespace
+}  // namespace replay_test

@@ -12,8 +12,7 @@
 #include <decision_runner.hpp>
 #include <partita/schedules/search.hpp>
 
-namespace partita {
-namespace {
+namespace partita::search_bounds_test {
 
 using counts = std::vector<std::uint64_t>;
 using oracle::commit_runner;
@@ -403,5 +402,4 @@ TEST(exhaust_sampled, of_one_execution_is_complete) {
     EXPECT_EQ(found.trials, 1U);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::search_bounds_test

@@ -11,8 +11,7 @@
 #include <commit_runner.hpp>
 #include <partita/schedules/search.hpp>
 
-namespace partita {
-namespace {
+namespace partita::search_golden_test {
 
 using counts = std::vector<std::uint64_t>;
 using oracle::commit_runner;
@@ -201,5 +200,4 @@ TEST(exhaust_dynamic, counts_ctp) {
     EXPECT_EQ(found.minimal_by_decisions[4], 54u);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::search_golden_test

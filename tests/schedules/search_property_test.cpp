@@ -13,8 +13,7 @@
 #include <decision_runner.hpp>
 #include <partita/schedules/search.hpp>
 
-namespace partita {
-namespace {
+namespace partita::search_property_test {
 
 using test::decision_runner;
 
@@ -420,5 +419,4 @@ RC_GTEST_PROP(exhaust, is_complete_exactly_when_nothing_was_left_out, ()) {
     }
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::search_property_test

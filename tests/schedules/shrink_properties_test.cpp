@@ -9,7 +9,7 @@
 #include <function_trials.hpp>
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace shrink_properties_test {
 
 using partita::command;
 using partita::deviation;
@@ -258,4 +258,4 @@ RC_GTEST_PROP(shrink, a_bound_leaves_a_failing_schedule_that_is_no_longer, ()) {
     }
 }
 
-}  // namespace
+}  // namespace shrink_properties_test

@@ -6,7 +6,7 @@
 #include <function_trials.hpp>
 #include <partita/schedules/codec.hpp>
 
-namespace {
+namespace shrink_test {
 
 using namespace std::chrono_literals;
 using partita::schedule;
@@ -338,4 +338,4 @@ TEST(shrink, the_report_is_that_of_the_smallest) {
               "the explanation of " + to_text(outcome.smallest));
 }
 
-}  // namespace
+}  // namespace shrink_test

@@ -7,7 +7,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/signature.hpp>
 
-namespace {
+namespace signature_test {
 
 using partita::schedule;
 using partita::signature_of;
@@ -131,4 +131,4 @@ RC_GTEST_PROP(signature, skeleton_survives_a_renaming_of_nodes_and_any_order_of_
     RC_ASSERT(skeleton(canonical(plain)) == skeleton(canonical(renamed)));
 }
 
-}  // namespace
+}  // namespace signature_test

@@ -4,7 +4,7 @@
 #include <partita/schedules/schedule.hpp>
 #include <partita/schedules/site.hpp>
 
-namespace {
+namespace site_test {
 
 using partita::deviation;
 using partita::site_hasher;
@@ -80,4 +80,4 @@ RC_GTEST_PROP(site, label_and_identity_agree_on_blanks, (const std::vector<std::
     RC_ASSERT(site_label(site_label(narrow).text()).text() == site_label(narrow).text());
 }
 
-}  // namespace
+}  // namespace site_test

@@ -4,8 +4,7 @@
 
 #include <partita/text/hash.hpp>
 
-namespace partita::detail {
-namespace {
+namespace partita::detail::spill_queue_test {
 
 TEST(spill_queue, keeps_the_order_while_it_grows_and_shrinks) {
     spill_queue queue;
@@ -27,5 +26,4 @@ TEST(spill_queue, counts_distinct_digests_that_do_not_fit_in_memory) {
     }
 }
 
-}  // namespace
-}  // namespace partita::detail
+}  // namespace partita::detail::spill_queue_test

@@ -11,8 +11,7 @@
 #include <commit_runner.hpp>
 #include <partita/schedules/worklist.hpp>
 
-namespace partita {
-namespace {
+namespace partita::worklist_golden_test {
 
 using oracle::commit_runner;
 using oracle::protocol;
@@ -163,5 +162,4 @@ TEST(exhaust_worklist, finds_the_failure_of_each_protocol) {
     EXPECT_EQ(in_ctp.failing_by_decisions[21], 1u);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::worklist_golden_test

@@ -13,8 +13,7 @@
 #include <commit_runner.hpp>
 #include <partita/schedules/worklist.hpp>
 
-namespace partita {
-namespace {
+namespace partita::worklist_test {
 
 using counts = std::vector<std::uint64_t>;
 using oracle::commit_runner;
@@ -282,5 +281,4 @@ TEST(exhaust_worklist, counts_the_powerset_when_told_nothing) {
     EXPECT_EQ(found.minimal, 3u);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::worklist_test

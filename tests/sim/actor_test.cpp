@@ -5,7 +5,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace actor_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -487,4 +487,4 @@ TEST(handler_actor, a_hundred_thousand_of_them_live_in_one_world) {
     EXPECT_EQ(reached, count);
 }
 
-}  // namespace
+}  // namespace actor_test

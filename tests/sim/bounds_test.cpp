@@ -13,7 +13,7 @@
 #endif
 #endif
 
-namespace {
+namespace bounds_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -173,4 +173,4 @@ TEST(failure, a_fiber_that_overran_its_stack_is_found_out) {
 }
 #endif
 
-}  // namespace
+}  // namespace bounds_test

@@ -9,7 +9,7 @@
 #include <partita/runtime/overlay.hpp>
 #include <small_world.hpp>
 
-namespace {
+namespace broadcast_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -248,4 +248,4 @@ TEST(topic, is_passed_on_by_servers_to_those_clients_that_want_it) {
     EXPECT_EQ(sent(it, "number") - before, 3U) << "to the server, and from it to two";
 }
 
-}  // namespace
+}  // namespace broadcast_test

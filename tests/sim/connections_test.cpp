@@ -7,7 +7,7 @@
 #include <partita/runtime/overlay.hpp>
 #include <small_world.hpp>
 
-namespace {
+namespace connections_test {
 
 using namespace partita;
 using partita::detail::connection_table;
@@ -119,4 +119,4 @@ TEST(membership, a_connection_made_anew_does_not_die_of_the_silence_before) {
     EXPECT_EQ(it->find(n2)->connected(), std::vector{n1});
 }
 
-}  // namespace
+}  // namespace connections_test

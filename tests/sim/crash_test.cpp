@@ -5,7 +5,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace crash_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -262,4 +262,4 @@ TEST(pause, again_while_catching_up) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3, 4}));
 }
 
-}  // namespace
+}  // namespace crash_test

@@ -6,7 +6,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace delivery_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -335,4 +335,4 @@ TEST(causal, does_not_repeat_even_where_reliable_messages_may) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3}));
 }
 
-}  // namespace
+}  // namespace delivery_test

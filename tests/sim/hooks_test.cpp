@@ -9,7 +9,7 @@
 
 // Effects of a node's hooks and clock on its messages and actors, other than loss.
 
-namespace {
+namespace hooks_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -279,4 +279,4 @@ TEST(when_idle, is_asked_when_nothing_is_left_and_may_make_something_happen) {
     EXPECT_FALSE((*it)->step());
 }
 
-}  // namespace
+}  // namespace hooks_test

@@ -10,7 +10,7 @@
 #include <lanes.hpp>
 #include <small_world.hpp>
 
-namespace {
+namespace lanes_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -594,4 +594,4 @@ TEST(link_model, bad_texts_are_refused_with_one_line) {
     EXPECT_FALSE(parse_bandwidth("unlimited/s").has_value());
 }
 
-}  // namespace
+}  // namespace lanes_test

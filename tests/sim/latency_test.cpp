@@ -7,7 +7,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace latency_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -190,4 +190,4 @@ TEST(network, the_channel_is_in_the_address_of_every_message) {
     }
 }
 
-}  // namespace
+}  // namespace latency_test

@@ -9,7 +9,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace links_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -463,4 +463,4 @@ TEST(link, worlds_of_the_same_ends_have_the_same_hash) {
     EXPECT_EQ(hash(), hash());
 }
 
-}  // namespace
+}  // namespace links_test

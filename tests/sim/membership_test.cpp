@@ -11,7 +11,7 @@
 #include <partita/runtime/overlay.hpp>
 #include <small_world.hpp>
 
-namespace {
+namespace membership_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -588,4 +588,4 @@ TEST(ring, messages_go_round_and_past_who_is_down) {
     EXPECT_EQ(it.numbers("n3"), (numbers{1, 4}));
 }
 
-}  // namespace
+}  // namespace membership_test

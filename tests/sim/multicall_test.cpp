@@ -5,7 +5,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace multicall_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -310,4 +310,4 @@ TEST(multicall, worlds_of_the_same_calls_have_the_same_hash) {
     EXPECT_EQ(hash(), hash());
 }
 
-}  // namespace
+}  // namespace multicall_test

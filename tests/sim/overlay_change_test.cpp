@@ -15,7 +15,7 @@
 #include <partita/runtime/interposition.hpp>
 #include <small_world.hpp>
 
-namespace {
+namespace overlay_change_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -231,4 +231,4 @@ TEST(overlay_change, that_cannot_be_says_why) {
     EXPECT_FALSE(switch_overlay(*plain->find(node_id("n1")), "hyparview"));
 }
 
-}  // namespace
+}  // namespace overlay_change_test

@@ -10,7 +10,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace server_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -248,4 +248,4 @@ TEST(state_machine, ends_when_it_postpones_too_much) {
     EXPECT_EQ(it.texts(event_kind::exit), texts{"exit: too many postponed events"});
 }
 
-}  // namespace
+}  // namespace server_test

@@ -8,7 +8,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace supervisor_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -393,4 +393,4 @@ TEST(supervisor, worlds_of_the_same_failures_have_the_same_hash) {
     EXPECT_EQ(hash(), hash());
 }
 
-}  // namespace
+}  // namespace supervisor_test

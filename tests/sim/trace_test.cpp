@@ -10,7 +10,7 @@
 
 #include <small_world.hpp>
 
-namespace {
+namespace trace_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -288,4 +288,4 @@ TEST(timer_id, is_the_same_whatever_the_memory_was_used_for) {
     EXPECT_EQ(std::set<std::uint64_t>(first.begin(), first.end()).size(), 5U);
 }
 
-}  // namespace
+}  // namespace trace_test

@@ -12,7 +12,7 @@
 
 // Strangers, broken peers and slow ones: each costs its connection and a line, never the node.
 
-namespace {
+namespace abuse_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -292,4 +292,4 @@ TEST_F(a_node_on_sockets, gives_up_a_peer_that_says_nothing) {
     EXPECT_TRUE(eventually([&] { return deaf.greeted() >= 2; })) << "it is dialled again";
 }
 
-}  // namespace
+}  // namespace abuse_test

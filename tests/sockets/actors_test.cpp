@@ -12,7 +12,7 @@
 
 #include <socket_cluster.hpp>
 
-namespace {
+namespace actors_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -133,4 +133,4 @@ TEST_F(socket_actors, hear_that_a_node_is_gone) {
     EXPECT_EQ(told.get_future().get(), "down, node down");
 }
 
-}  // namespace
+}  // namespace actors_test

@@ -10,7 +10,7 @@
 
 // Nodes that listen everywhere do not know by which address others reach them.
 
-namespace {
+namespace addresses_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -107,4 +107,4 @@ TEST(nodes_that_join_each_other_at_once, are_neighbours_though_each_is_known_alr
     }
 }
 
-}  // namespace
+}  // namespace addresses_test

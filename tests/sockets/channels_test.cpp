@@ -5,7 +5,7 @@
 
 #include "protocol/type_table.hpp"
 
-namespace {
+namespace channels_test {
 
 using namespace partita::detail;
 
@@ -25,4 +25,4 @@ TEST(net_channels, that_are_declared_have_a_place_whatever_peers_invent) {
     EXPECT_EXIT(invent_too_many(), ::testing::ExitedWithCode(0), "");
 }
 
-}  // namespace
+}  // namespace channels_test

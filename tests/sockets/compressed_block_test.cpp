@@ -4,8 +4,7 @@
 
 #include <partita/runtime/compression.hpp>
 
-namespace partita {
-namespace {
+namespace partita::compressed_block_test {
 
 TEST(compressed_block, decompresses_to_its_input) {
     for (const std::size_t size : {0, 1, 100'000}) {
@@ -20,5 +19,4 @@ TEST(compressed_block, is_an_error_if_truncated) {
         EXPECT_THROW((void)decompress_block(std::span(block).first(size)), std::runtime_error);
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::compressed_block_test

@@ -10,7 +10,7 @@
 #include "storage/file_log.hpp"
 #include "storage_directory.hpp"
 
-namespace {
+namespace file_storage_damage_test {
 
 using namespace partita::detail;
 using namespace partita::storage_test;
@@ -171,4 +171,4 @@ TEST(file_storage_damage, a_value_that_holds_its_own_log_is_not_taken_for_record
     EXPECT_EQ(*found, (entries{{"a", "1"}}));
 }
 
-}  // namespace
+}  // namespace file_storage_damage_test

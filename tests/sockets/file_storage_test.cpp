@@ -24,7 +24,7 @@
 #include "storage/file_storage.hpp"
 #include "storage_directory.hpp"
 
-namespace {
+namespace file_storage_test {
 
 using namespace partita::detail;
 using namespace partita::storage_test;
@@ -87,13 +87,13 @@ class watched_disk {
     std::map<ino_t, std::string> bytes_;
 };
 
-}  // namespace
+}  // namespace file_storage_test
 
 // In place of the C library's, for this whole program: there is no other way to a failing flush.
 extern "C" int fsync(int file) { return watched_disk::flush(file, SYS_fsync); }
 extern "C" int fdatasync(int file) { return watched_disk::flush(file, SYS_fdatasync); }
 
-namespace {
+namespace file_storage_test {
 
 /// What sync() throws.
 std::string sync_error(storage_port& storage) {
@@ -534,4 +534,4 @@ TEST(file_storage, a_new_log_whose_name_may_not_last_takes_no_more_records) {
     EXPECT_EQ(contents(directory.path()), (entries{{"a", "small"}}));
 }
 
-}  // namespace
+}  // namespace file_storage_test

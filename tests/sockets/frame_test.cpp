@@ -9,7 +9,7 @@
 
 #include "protocol/frame.hpp"
 
-namespace {
+namespace frame_test {
 
 using namespace partita::detail;
 using partita::actor_id;
@@ -328,4 +328,4 @@ TEST(net_type_name, is_refused_when_empty_too_long_cut_or_not_what_its_hash_says
     }
 }
 
-}  // namespace
+}  // namespace frame_test

@@ -12,7 +12,7 @@
 // Guests are clients that are not nodes. The node survives any guest input, and either returns an
 // error or closes the connection.
 
-namespace {
+namespace guest_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -215,4 +215,4 @@ TEST_F(node_with_guests, is_found_gone_before_the_next_question) {
     EXPECT_TRUE(eventually([&] { return !(*guest)->is_connected(); }));
 }
 
-}  // namespace
+}  // namespace guest_test

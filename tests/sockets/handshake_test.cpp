@@ -16,7 +16,7 @@
 #include <partita/runtime/security.hpp>
 #include "protocol/handshake.hpp"
 
-namespace {
+namespace handshake_test {
 
 using namespace partita::detail;
 using testing::HasSubstr;
@@ -565,4 +565,4 @@ RC_GTEST_PROP(net_handshake, frames_of_honest_nodes_in_any_other_order_never_con
     }
 }
 
-}  // namespace
+}  // namespace handshake_test

@@ -14,7 +14,7 @@
 // Nodes that come back: with a clock that is behind, at another address, or while another of their
 // name runs.
 
-namespace {
+namespace incarnations_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -312,4 +312,4 @@ TEST_F(nodes_that_come_back, are_kept_no_more_bytes_for_than_may_wait) {
     EXPECT_TRUE(eventually([&] { return told == 40; })) << told;
 }
 
-}  // namespace
+}  // namespace incarnations_test

@@ -11,7 +11,7 @@
 
 #include "socket_cluster.hpp"
 
-namespace {
+namespace node_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -473,4 +473,4 @@ TEST_F(socket_nodes, hear_what_they_tell_themselves_when_a_timer_is_all_that_hap
     EXPECT_FALSE(reason.get().empty());
 }
 
-}  // namespace
+}  // namespace node_test

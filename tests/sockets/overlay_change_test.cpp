@@ -11,7 +11,7 @@
 
 #include <socket_cluster.hpp>
 
-namespace {
+namespace overlay_change_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -118,4 +118,4 @@ TEST(overlay_change, on_sockets_loses_no_letter_and_misses_nobody) {
     EXPECT_EQ(missed, 0) << log.text();
 }
 
-}  // namespace
+}  // namespace overlay_change_test

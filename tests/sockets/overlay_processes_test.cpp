@@ -22,7 +22,7 @@
 
 #include <partita/runtime/context.hpp>
 
-namespace {
+namespace overlay_processes_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -202,4 +202,4 @@ TEST(hyparview_processes, survive_the_loss_of_half) {
     EXPECT_TRUE(all_hear(all, 2));
 }
 
-}  // namespace
+}  // namespace overlay_processes_test

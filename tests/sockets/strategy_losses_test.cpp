@@ -12,7 +12,7 @@
 #include "reserved_port.hpp"
 #include "socket_cluster.hpp"
 
-namespace {
+namespace strategy_losses_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -208,4 +208,4 @@ TEST_F(strategy_losses, are_none_where_neither_side_asks_and_the_connection_ends
     EXPECT_FALSE(is_connected(*n1, node_id("n2")) || is_connected(*n2, node_id("n1")));
 }
 
-}  // namespace
+}  // namespace strategy_losses_test

@@ -14,7 +14,7 @@
 
 // What a connection does with messages between its two ends, without a socket.
 
-namespace {
+namespace stream_test {
 
 using namespace partita;
 using namespace partita::detail;
@@ -239,4 +239,4 @@ TEST(net_stream, refuses_what_says_it_grows_beyond_the_limit) {
     EXPECT_EQ(*error, frame_error::undecodable_compression);
 }
 
-}  // namespace
+}  // namespace stream_test

@@ -10,7 +10,7 @@
 
 #include "socket_cluster.hpp"
 
-namespace {
+namespace threads_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -331,4 +331,4 @@ TEST_F(socket_nodes_of_several_threads, refuse_causal_order_for_one_message) {
     EXPECT_EQ(why.get_future().get(), "causal order needs a node of one thread");
 }
 
-}  // namespace
+}  // namespace threads_test

@@ -25,7 +25,7 @@
 #include "protocol/byte_stream.hpp"
 #include "protocol/tls.hpp"
 
-namespace {
+namespace tls_stream_test {
 
 using namespace partita::detail;
 using namespace partita::testing;
@@ -506,4 +506,4 @@ TEST(net_plain, says_that_it_would_block_is_closed_or_failed) {
     EXPECT_EQ(gone.failure, "Broken pipe");
 }
 
-}  // namespace
+}  // namespace tls_stream_test

@@ -6,7 +6,7 @@
 #include "raw_peer.hpp"
 #include "socket_cluster.hpp"
 
-namespace {
+namespace tls_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -171,4 +171,4 @@ TEST_F(socket_nodes_with_tls, connect_again_when_a_peer_comes_back) {
     EXPECT_TRUE(is_mirrored(*n2, content_of(200'000)));
 }
 
-}  // namespace
+}  // namespace tls_test

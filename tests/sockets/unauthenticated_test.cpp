@@ -14,7 +14,7 @@
 
 // An unauthenticated peer uses few resources and does not block other peers.
 
-namespace {
+namespace unauthenticated_test {
 
 using namespace partita;
 using namespace partita::testing;
@@ -153,4 +153,4 @@ TEST(strangers, are_told_when_there_are_as_many_members_as_may_be) {
         << log.text();
 }
 
-}  // namespace
+}  // namespace unauthenticated_test

@@ -10,7 +10,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace application_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -55,4 +55,4 @@ TEST(sqlite, trials_in_one_process_do_not_see_each_other) {
     EXPECT_EQ(searched({}, 50).digest, digest);
 }
 
-}  // namespace
+}  // namespace application_test

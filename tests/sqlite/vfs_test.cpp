@@ -25,7 +25,7 @@ extern "C" int fsync(int descriptor) {
     return static_cast<int>(::syscall(SYS_fsync, descriptor));
 }
 
-namespace {
+namespace vfs_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -226,4 +226,4 @@ TEST_F(sqlite_on_a_real_node, syncs_the_name_of_its_directory) {
     });
 }
 
-}  // namespace
+}  // namespace vfs_test

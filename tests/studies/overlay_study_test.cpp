@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace {
+namespace overlay_study_test {
 
 using namespace partita;
 
@@ -75,4 +75,4 @@ TEST(overlay_study, sees_a_message_to_each_where_all_know_all) {
     EXPECT_EQ(seen.parents, std::vector<view_graph::place>(10, 4));
 }
 
-}  // namespace
+}  // namespace overlay_study_test

@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-namespace {
+namespace tables_test {
 
 using namespace partita;
 
@@ -85,4 +85,4 @@ TEST(published_tables, hyparview_heals_within_cycles) {
     expect_within(0, 3, rows, "80 % crash: cycles until all get it");
 }
 
-}  // namespace
+}  // namespace tables_test

@@ -11,7 +11,7 @@
 
 #include <partita/text/digest_table.hpp>
 
-namespace {
+namespace digest_table_test {
 
 using partita::digest_table;
 
@@ -70,4 +70,4 @@ RC_GTEST_PROP(digest_table, does_what_a_map_does, ()) {
     }
 }
 
-}  // namespace
+}  // namespace digest_table_test

@@ -5,7 +5,7 @@
 
 #include <partita/text/duration.hpp>
 
-namespace {
+namespace duration_test {
 
 using namespace std::chrono_literals;
 using partita::parse_duration;
@@ -101,4 +101,4 @@ RC_GTEST_PROP(duration, never_crashes_on_any_text, (const std::string& text)) {
     }
 }
 
-}  // namespace
+}  // namespace duration_test

@@ -9,7 +9,7 @@
 #include <partita/text/json.hpp>
 #include <partita/text/utf8.hpp>
 
-namespace {
+namespace json_test {
 
 using namespace partita;
 
@@ -155,4 +155,4 @@ RC_GTEST_PROP(json, never_crashes_on_any_text, (const std::string& text)) {
     if (!read) RC_ASSERT(read.error().message.find('\n') == std::string::npos);
 }
 
-}  // namespace
+}  // namespace json_test

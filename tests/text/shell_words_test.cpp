@@ -10,8 +10,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/text/shell_words.hpp>
 
-namespace partita {
-namespace {
+namespace partita::shell_words_test {
 
 using test::any_below;
 using all_lines = std::vector<word_line>;
@@ -86,5 +85,4 @@ TEST(shell_words, of_any_bytes_are_words_or_one_line_of_error) {
     });
 }
 
-}  // namespace
-}  // namespace partita
+}  // namespace partita::shell_words_test

@@ -14,7 +14,7 @@
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
 
-namespace {
+namespace words_test {
 
 using namespace partita;
 using namespace std::string_literals;
@@ -194,4 +194,4 @@ TEST(hash, is_the_published_one) {
     static_assert(mix_bits(golden_step) == 0x6e789e6aa1b965f4ULL);
 }
 
-}  // namespace
+}  // namespace words_test

@@ -9,7 +9,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace background_commands_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -127,4 +127,4 @@ TEST(background_commands, of_random_workloads_are_as_many_at_once_as_the_applica
     EXPECT_EQ(most, 3U);
 }
 
-}  // namespace
+}  // namespace background_commands_test

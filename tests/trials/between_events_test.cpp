@@ -12,7 +12,7 @@
 #include <partita/trials/run.hpp>
 
 /// Bugs that need a fault between two events, and their fixed twins.
-namespace {
+namespace between_events_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -83,4 +83,4 @@ INSTANTIATE_TEST_SUITE_P(all, between_events, testing::ValuesIn(between_events_c
                              return name;
                          });
 
-}  // namespace
+}  // namespace between_events_test

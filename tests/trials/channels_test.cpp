@@ -4,7 +4,7 @@
 
 #include <relay_application.hpp>
 
-namespace {
+namespace channels_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -182,4 +182,4 @@ TEST(channels, options_out_of_range_are_refused_by_the_builder) {
     EXPECT_EQ(refused({.name = "bulk", .parallelism = 64}), "");
 }
 
-}  // namespace
+}  // namespace channels_test

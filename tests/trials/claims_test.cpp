@@ -11,7 +11,7 @@
 
 #include "relay_application.hpp"
 
-namespace {
+namespace claims_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -181,4 +181,4 @@ TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
     EXPECT_EQ(built_in.error().code, error_code::unknown_name);
 }
 
-}  // namespace
+}  // namespace claims_test

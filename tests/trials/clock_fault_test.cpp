@@ -5,7 +5,7 @@
 
 #include <relay_application.hpp>
 
-namespace {
+namespace clock_fault_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -115,4 +115,4 @@ TEST(clock_fault, is_found_and_shrinks_to_the_least_shift_that_matters) {
               "partita schedule 1\napp lease\nfault clock n1 +187ms\nn1 lend\n");
 }
 
-}  // namespace
+}  // namespace clock_fault_test

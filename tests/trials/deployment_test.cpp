@@ -2,7 +2,7 @@
 
 #include <partita/trials/deployment.hpp>
 
-namespace {
+namespace deployment_test {
 
 using partita::deployed_settings_of;
 using partita::node_id;
@@ -59,4 +59,4 @@ TEST(deployment, what_is_no_list_of_nodes_is_told) {
     EXPECT_NE(error_of("a,b,c,d").find("expected a number from 2 to 3"), std::string::npos);
 }
 
-}  // namespace
+}  // namespace deployment_test

@@ -8,7 +8,7 @@
 
 #include <relay_application.hpp>
 
-namespace {
+namespace disk_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -271,4 +271,4 @@ TEST(disk, a_random_search_finds_the_torn_note_and_shrinks_it) {
               "keep n1 at write db #2\n");
 }
 
-}  // namespace
+}  // namespace disk_test

@@ -8,7 +8,7 @@
 #include <partita/applications/replication.hpp>
 #include <relay_application.hpp>
 
-namespace {
+namespace exhaustive_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -210,4 +210,4 @@ TEST(exhaustive, sees_the_same_executions_as_run) {
     EXPECT_EQ(first.offers.size(), 4U);
 }
 
-}  // namespace
+}  // namespace exhaustive_test

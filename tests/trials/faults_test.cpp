@@ -5,7 +5,7 @@
 
 #include <relay_application.hpp>
 
-namespace {
+namespace faults_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -277,4 +277,4 @@ TEST(faults, times_without_end_do_not_wrap) {
               1U);
 }
 
-}  // namespace
+}  // namespace faults_test

@@ -6,7 +6,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace foreign_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -99,4 +99,4 @@ TEST(settling, ends_when_the_world_only_repeats_itself) {
     EXPECT_GE(restless.counters.virtual_time, 19s);
 }
 
-}  // namespace
+}  // namespace foreign_test

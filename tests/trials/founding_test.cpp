@@ -11,7 +11,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/founding.hpp>
 
-namespace {
+namespace founding_test {
 
 using namespace partita;
 
@@ -92,4 +92,4 @@ TEST(founding, of_four_nodes_no_two_sets_are_the_first) {
     EXPECT_LT(settled, 200U) << "nobody ever chose differently";
 }
 
-}  // namespace
+}  // namespace founding_test

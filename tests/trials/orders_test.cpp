@@ -13,7 +13,7 @@
 #include <partita/trials/run.hpp>
 
 /// Searches for orders of messages, and the reductions on top of them.
-namespace {
+namespace orders_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -263,4 +263,4 @@ TEST(reductions, refuse_nodes_that_are_not_alike) {
         << found.asymmetry;
 }
 
-}  // namespace
+}  // namespace orders_test

@@ -9,7 +9,7 @@
 #include <partita/trials/live_trial.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace outside_nodes_test {
 
 using namespace partita;
 
@@ -58,4 +58,4 @@ TEST(outside_nodes, are_refused_on_real_nodes) {
     EXPECT_FALSE(deployed_settings_of(with_service(), {}));
 }
 
-}  // namespace
+}  // namespace outside_nodes_test

@@ -10,7 +10,7 @@
 #include <partita/schedules/codec.hpp>
 #include <small_world.hpp>
 
-namespace {
+namespace overlay_faults_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -154,4 +154,4 @@ TEST(partition, during_the_join_heals) {
     for (const char* id : {"n1", "n2", "n3", "n4"}) EXPECT_EQ(members(id), 4U);
 }
 
-}  // namespace
+}  // namespace overlay_faults_test

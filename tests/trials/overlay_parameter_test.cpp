@@ -4,7 +4,7 @@
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace overlay_parameter_test {
 
 using namespace partita;
 
@@ -39,4 +39,4 @@ TEST(overlay_parameter, static_links_are_between_all) {
     EXPECT_EQ(made.verdict, verdict::holds);
 }
 
-}  // namespace
+}  // namespace overlay_parameter_test

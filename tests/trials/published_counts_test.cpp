@@ -14,7 +14,7 @@
 
 /// Numbers of executions that others publish, and the same programs here. See
 /// docs/published-counts.md.
-namespace {
+namespace published_counts_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -145,4 +145,4 @@ TEST(published_counts, states_of_an_abortable_two_phase_commit) {
     EXPECT_EQ(states.size(), 288U);
 }
 
-}  // namespace
+}  // namespace published_counts_test

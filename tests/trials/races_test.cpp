@@ -13,7 +13,7 @@
 
 /// The search over orders is compared with an independent enumeration, and with a search in which
 /// every message waits.
-namespace {
+namespace races_test {
 
 using namespace partita;
 
@@ -261,4 +261,4 @@ TEST(races, a_wait_that_names_its_event_has_the_same_trace) {
     }
 }
 
-}  // namespace
+}  // namespace races_test

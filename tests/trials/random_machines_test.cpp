@@ -13,7 +13,7 @@
 #include <random_machine.hpp>
 
 /// The exhaustive search is compared with brute force on randomly generated applications.
-namespace {
+namespace random_machines_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -150,4 +150,4 @@ TEST(many_random_machines, DISABLED_message_after_any_later_event_is_searched) {
     compare_many(compare_late_messages);
 }
 
-}  // namespace
+}  // namespace random_machines_test

@@ -10,7 +10,7 @@
 #include <partita/runtime/interposition.hpp>
 #include <relay_application.hpp>
 
-namespace {
+namespace run_test {
 
 using namespace partita;
 using namespace partita::test;
@@ -266,4 +266,4 @@ TEST(reliable_broadcast, holds_when_all_or_none_delivered_as_told) {
     EXPECT_EQ(said(response::unknown("node down"), {"n2"}), "");
 }
 
-}  // namespace
+}  // namespace run_test

@@ -4,7 +4,7 @@
 
 #include <partita/applications/commit.hpp>
 
-namespace {
+namespace scenario_test {
 
 using namespace partita;
 
@@ -95,4 +95,4 @@ TEST(scenario, errors_name_the_line_of_the_file) {
     EXPECT_EQ(error_of("app a\nn1 go }\n"), "s:2:7: unmatched } (quote it to use it as a word)");
 }
 
-}  // namespace
+}  // namespace scenario_test

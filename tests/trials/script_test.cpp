@@ -11,7 +11,7 @@
 #include <partita/trials/live_trial.hpp>
 #include <partita/trials/run.hpp>
 
-namespace {
+namespace script_test {
 
 using namespace partita;
 
@@ -195,4 +195,4 @@ TEST(sometimes, has_room_for_64) {
     EXPECT_THROW(full.reachable("64", ""), std::invalid_argument);
 }
 
-}  // namespace
+}  // namespace script_test

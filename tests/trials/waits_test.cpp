@@ -10,7 +10,7 @@
 #include <published_programs.hpp>
 
 /// What a message can wait for, and which orders searches reach that way.
-namespace {
+namespace waits_test {
 
 using namespace partita;
 using namespace std::chrono_literals;
@@ -165,4 +165,4 @@ TEST(connections, come_up_with_the_first_message_after_a_partition) {
         "+-a+-");
 }
 
-}  // namespace
+}  // namespace waits_test
