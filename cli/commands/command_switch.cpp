@@ -34,12 +34,11 @@ overlay_answer send_request(client& node, const overlay_request& request) {
 }
 
 int switch_cluster(const switch_arguments& args) {
-    using clock = std::chrono::steady_clock;
     const auto node = client::open(args.security.for_client(args.address, args.name));
     if (!node) throw failure(node.error());
-    const clock::time_point deadline = clock::now() + args.wait.value_or(duration{0});
+    const auto deadline = std::chrono::steady_clock::now() + args.wait.value_or(duration{0});
     overlay_answer state = send_request(**node, {args.overlay, args.servers});
-    while (state.is_moving && clock::now() < deadline) {
+    while (state.is_moving && std::chrono::steady_clock::now() < deadline) {
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
         state = send_request(**node, {});
     }

@@ -90,8 +90,10 @@ class watched_disk {
 }  // namespace file_storage_test
 
 // In place of the C library's, for this whole program: there is no other way to a failing flush.
-extern "C" int fsync(int file) { return watched_disk::flush(file, SYS_fsync); }
-extern "C" int fdatasync(int file) { return watched_disk::flush(file, SYS_fdatasync); }
+extern "C" int fsync(int file) { return file_storage_test::watched_disk::flush(file, SYS_fsync); }
+extern "C" int fdatasync(int file) {
+    return file_storage_test::watched_disk::flush(file, SYS_fdatasync);
+}
 
 namespace file_storage_test {
 
