@@ -27,11 +27,11 @@ bool message_waits::admits(envelope_ptr& message, std::uint64_t lane) {
         message = std::move(arrival.message);
         return true;
     }
-    outside_.events->record({event_kind::delay, outside_.now(), arrival.node, content.source,
-                             &content, content.cause, "held"});
+    environment_.events->record({event_kind::delay, environment_.now(), arrival.node,
+                                 content.source, &content, content.cause, "held"});
     arrival.has_waited = true;
     if (is_behind) {
-        if (outside_.arrivals != nullptr) outside_.arrivals->queued(content);
+        if (environment_.arrivals != nullptr) environment_.arrivals->queued(content);
         queues_[{content.destination.node, lane}].push_back(std::move(arrival));
     } else {
         waiting_.push_back(std::move(arrival));
@@ -53,10 +53,10 @@ envelope_ptr message_waits::take_next(node_id node) {
         if (each.condition == waits_for::count) name(each, to_text(each.last_event));
         // A long wait counts as an active fault, and properties may ask when the last one ended.
         if (each.condition != waits_for::lane &&
-            outside_.now() - each.since >= std::chrono::seconds(5)) {
+            environment_.now() - each.since >= std::chrono::seconds(5)) {
             const std::string text = "release " + to_text(label_of(*each.message));
-            outside_.events->record(
-                {event_kind::fault, outside_.now(), node, {}, nullptr, {}, text});
+            environment_.events->record(
+                {event_kind::fault, environment_.now(), node, {}, nullptr, {}, text});
         }
         overtake(each);
         envelope_ptr message = std::move(each.message);
@@ -111,14 +111,14 @@ action_id message_waits::choose(waiting_message& entry) {
     const lazy_site question(arrival_of(entry.id, entry.events), message.ordinal,
                              [&] { return to_text(label_of(message)); });
     const action_id answer = may_begin_ ? chooser_->choose(question, alternatives) : action_id{};
-    if (outside_.arrivals != nullptr) {
-        outside_.arrivals->ready({.message = message,
-                                  .id = entry.id,
-                                  .lane = entry.lane,
-                                  .question = question.id,
-                                  .alternatives = alternatives,
-                                  .has_waited = entry.has_waited,
-                                  .waits = static_cast<bool>(answer)});
+    if (environment_.arrivals != nullptr) {
+        environment_.arrivals->ready({.message = message,
+                                      .id = entry.id,
+                                      .lane = entry.lane,
+                                      .question = question.id,
+                                      .alternatives = alternatives,
+                                      .has_waited = entry.has_waited,
+                                      .waits = static_cast<bool>(answer)});
     }
     entry.events_min = entry.events + 1;
     entry.progress = progress_;
@@ -138,10 +138,10 @@ void message_waits::begin(waiting_message& entry, action_id answer) {
     } else {
         entry.until = action->arguments.message;
         const node_id* const node = past_.find(entry.until.value);
-        const bool is_past = node != nullptr && (*node == entry.node || outside_.wake);
+        const bool is_past = node != nullptr && (*node == entry.node || environment_.wake);
         entry.condition = is_past ? waits_for::nothing : waits_for::event;
     }
-    entry.since = outside_.now();
+    entry.since = environment_.now();
     ++(entry.alone ? reorders_ : holds_);
 }
 
@@ -156,7 +156,8 @@ void message_waits::happened(const event_label& event) {
     for (waiting_message& each : waiting_) {
         const bool is_here = each.node == event.node;
         // A real node knows only its own events.
-        if (each.condition == waits_for::event && each.until == id && (is_here || outside_.wake)) {
+        if (each.condition == waits_for::event && each.until == id &&
+            (is_here || environment_.wake)) {
             each.condition = waits_for::nothing;
             wake(each.node);
         }
@@ -174,8 +175,8 @@ void message_waits::lose(node_id node) {
         const bool is_unchanged = each.events < each.events_min || each.needs_overtake;
         if (each.condition == waits_for::chooser && is_unchanged) waited_in_vain(node);
         const envelope& message = *each.message;
-        outside_.events->record({event_kind::drop, outside_.now(), node, message.destination,
-                                 &message, message.cause, "node crashed"});
+        environment_.events->record({event_kind::drop, environment_.now(), node,
+                                     message.destination, &message, message.cause, "node crashed"});
         return true;
     };
     std::erase_if(waiting_, drop);
@@ -238,11 +239,11 @@ void message_waits::name(const waiting_message& entry, const std::string& event)
 }
 
 void message_waits::waited_in_vain(node_id cause) const {
-    if (outside_.arrivals != nullptr) outside_.arrivals->waited_in_vain(cause);
+    if (environment_.arrivals != nullptr) environment_.arrivals->waited_in_vain(cause);
 }
 
 void message_waits::wake(node_id node) const {
-    if (outside_.wake) outside_.wake(node);
+    if (environment_.wake) environment_.wake(node);
 }
 
 }  // namespace partita

@@ -13,16 +13,16 @@ void node_faults::crash(node_id id) {
     std::erase(returning_, id);
     last_crashes_.insert_or_assign(id, ++crash_count_);
     waits_.lose(id);
-    outside_.control->crash(id);
+    environment_.control->crash(id);
 }
 
 void node_faults::restart_at_once(node_id id) {
-    if (outside_.recorded) return crash(id);  // the recording has the restart
+    if (environment_.recorded) return crash(id);  // the recording has the restart
     std::erase(crashed_, id);
     std::erase(returning_, id);
     last_crashes_.insert_or_assign(id, ++crash_count_);
     waits_.lose(id);
-    outside_.control->restart_at_once(id);
+    environment_.control->restart_at_once(id);
 }
 
 bool node_faults::returns_when_quiet(node_id id) const {
@@ -32,23 +32,23 @@ bool node_faults::returns_when_quiet(node_id id) const {
 void node_faults::restart(node_id id) {
     std::erase(crashed_, id);
     std::erase(returning_, id);
-    outside_.control->restart(id);
+    environment_.control->restart(id);
 }
 
-void node_faults::pause(node_id id) { outside_.control->pause(id); }
+void node_faults::pause(node_id id) { environment_.control->pause(id); }
 
 void node_faults::resume(node_id id) {
     std::erase_if(stalls_, [id](const auto& each) { return each.first == id; });
-    outside_.control->resume(id);
+    environment_.control->resume(id);
 }
 
 void node_faults::stall(node_id id, duration time) {
     pause(id);
-    stalls_.emplace_back(id, later(outside_.now(), time));
+    stalls_.emplace_back(id, later(environment_.now(), time));
 }
 
 duration node_faults::stalled_for(node_id here) const {
-    const time_point now = outside_.now();
+    const time_point now = environment_.now();
     for (const auto& [node, until] : stalls_) {
         if (node == here && until > now) return until - now;
     }
@@ -58,13 +58,13 @@ duration node_faults::stalled_for(node_id here) const {
 void node_faults::restart_oldest() {
     const node_id next = returning_.front();
     returning_.erase(returning_.begin());
-    if (!outside_.control->is_up(next)) restart(next);
+    if (!environment_.control->is_up(next)) restart(next);
 }
 
 void node_faults::restart_all() {
     returning_.clear();
     for (const node_id id : std::exchange(crashed_, {})) {
-        if (!outside_.control->is_up(id)) outside_.control->restart(id);
+        if (!environment_.control->is_up(id)) environment_.control->restart(id);
     }
 }
 

@@ -7,9 +7,9 @@
 
 #include <partita/text/result.hpp>
 
-/// The table of faults. A new kind is a row here, and a file faults/src/NAME.cpp that defines
-/// `const fault_row NAME_row` (fault_row.hpp); everything else reads these: the text form, plans,
-/// searches, shrinking, certificates, real nodes, the documentation.
+/// The table of faults. A new kind is a row here, and a file faults/src/kinds/NAME.cpp that
+/// defines `const fault_row NAME_row` (fault_row.hpp); the text form, plans, searches,
+/// shrinking, certificates, real nodes and the documentation are derived from these two.
 // clang-format off
 #define PARTITA_FAULTS(row) \
     row(omission) \

@@ -54,7 +54,7 @@ class message_waits {
    public:
     /// Both must outlive this.
     message_waits(const nemesis_environment& environment, const action_table& actions)
-        : outside_(environment), actions_(actions) {}
+        : environment_(environment), actions_(actions) {}
     void ask(chooser& choices) { chooser_ = &choices; }
     /// Offers the waits that this plan allows. It must outlive this.
     void offer(const fault_plan& plan) {
@@ -125,7 +125,7 @@ class message_waits {
     void wake(node_id) const;
     [[nodiscard]] std::uint64_t bound_of(fault_kind) const;
 
-    const nemesis_environment& outside_;
+    const nemesis_environment& environment_;
     const action_table& actions_;
     chooser* chooser_ = nullptr;
     const fault_plan* plan_ = nullptr;      // null: nothing is offered

@@ -10,8 +10,8 @@ namespace partita {
 /// Tracks which nodes a nemesis has crashed or paused, and when they return.
 class node_faults {
    public:
-    node_faults(const nemesis_environment& outside, message_waits& waits)
-        : outside_(outside), waits_(waits) {}
+    node_faults(const nemesis_environment& environment, message_waits& waits)
+        : environment_(environment), waits_(waits) {}
 
     void crash(node_id);
     void restart(node_id);
@@ -36,7 +36,7 @@ class node_faults {
     [[nodiscard]] duration stalled_for(node_id) const;
 
    private:
-    const nemesis_environment& outside_;
+    const nemesis_environment& environment_;
     message_waits& waits_;
     std::vector<node_id> crashed_;
     std::vector<node_id> returning_;  // restart when quiescent

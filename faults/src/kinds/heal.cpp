@@ -5,8 +5,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 
-#include "inject_or_note.hpp"
-
 namespace partita {
 namespace {
 
@@ -17,7 +15,7 @@ constexpr std::array heal_sites{site_form{
     .argument = fault_word::none,
     .required = false,
     .own = nullptr,
-    .about = "every partition is lifted just before",
+    .about = "all partitions end just before the event",
     .offered = offered_by_size<fault_kind::heal>,
     .fits =
         [](const fault_arguments&, const passing& context) {
@@ -28,7 +26,7 @@ constexpr std::array heal_sites{site_form{
         },
     .act =
         [](const fault_arguments&, const passing&, nemesis& injector) {
-            inject_or_note(injector, heal());
+            injector.apply(heal());
             return disposition::pass();
         },
     .weaker = nothing_weaker}};

@@ -19,8 +19,8 @@ constexpr std::array overlay_windows{
                 .own = &overlay_word,
                 .usual_time = {},
                 .about = "the node switches the cluster to another overlay",
-                .effect = on_nodes{[](const fault_arguments& words, nemesis& injector) {
-                                       injector.change_overlay(words.node, words.text);
+                .effect = on_nodes{[](const fault_arguments& arguments, nemesis& injector) {
+                                       injector.change_overlay(arguments.node, arguments.text);
                                    },
                                    [](const fault_arguments&, nemesis&) {}},
                 .weaker = nothing_weaker}};

@@ -8,10 +8,11 @@ namespace partita {
 namespace {
 
 /// Delays each message with probability 1/2 (seeded).
-disposition let_overtake(const fault_arguments& words, const passing& context) {
-    if (!context.is_sent() || !context.touches(words) || words.time == duration{0}) return {};
+disposition delay_at_random(const fault_arguments& arguments, const passing& context) {
+    if (!context.is_sent() || !context.touches(arguments) || arguments.time == duration{0})
+        return {};
     if (!context.random.chance(1, 2)) return {};
-    const auto delay_max = static_cast<std::uint64_t>(words.time.count());
+    const auto delay_max = static_cast<std::uint64_t>(arguments.time.count());
     return disposition::reorder(
         duration(static_cast<std::int64_t>(context.random.below(delay_max) + 1)), "overtaken");
 }
@@ -22,13 +23,13 @@ constexpr std::array reordering_windows{
                 .words = {fault_word::node, fault_word::peer, fault_word::time},
                 .own = nullptr,
                 .usual_time = std::chrono::milliseconds(10),
-                .about = "every other message that the node sends waits up to that long while "
-                         "others overtake it",
-                .effect = on_messages{let_overtake},
+                .about = "each message that the node sends has a 50% chance to be delayed by up to "
+                         "the duration; others overtake it",
+                .effect = on_messages{delay_at_random},
                 .weaker = nothing_weaker}};
 
 constexpr auto reordering_waits =
-    waits_of("reorder", "only it waits until that has happened; others overtake it");
+    waits_of("reorder", "holds only this message until the event; others overtake it");
 constexpr std::array reordering_sites{
     site_form{.verb = "reorder",
               .place = site_place::leaving,
@@ -39,8 +40,8 @@ constexpr std::array reordering_sites{
               .about = "delays only this message; others overtake it",
               .offered = offered_by_own_size<fault_kind::reordering>,
               .fits = fits_every_message,
-              .act = [](const fault_arguments& words, const passing&,
-                        nemesis&) { return disposition::reorder(words.time, "overtaken"); },
+              .act = [](const fault_arguments& arguments, const passing&,
+                        nemesis&) { return disposition::reorder(arguments.time, "overtaken"); },
               .weaker = nothing_weaker},
     reordering_waits[0], reordering_waits[1]};
 

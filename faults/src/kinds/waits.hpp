@@ -32,7 +32,7 @@ namespace partita {
                       .argument = fault_word::bit,
                       .required = true,
                       .own = nullptr,
-                      .about = "the same; until this many events of its node have happened",
+                      .about = "the same, until N events of the receiving node have happened",
                       .offered = none,
                       .fits = fits_every_message,
                       .act = pass,

@@ -4,9 +4,10 @@
 namespace partita {
 namespace {
 
-constexpr site_form silent(std::string_view verb, std::string_view summary,
-                           disposition (*act)(const fault_arguments&, const passing&, nemesis&),
-                           std::string_view keyword = {}) {
+constexpr site_form silent_fault(std::string_view verb, std::string_view summary,
+                                 disposition (*act)(const fault_arguments&, const passing&,
+                                                    nemesis&),
+                                 std::string_view keyword = {}) {
     return {.verb = verb,
             .place = site_place::writing,
             .keyword = keyword,
@@ -22,26 +23,25 @@ constexpr site_form silent(std::string_view verb, std::string_view summary,
 }
 
 constexpr std::array disk_corruption_sites{
-    silent("lose", "the write reports success but is discarded",
-           [](const fault_arguments&, const passing& context, nemesis&) {
-               if (context.operation != nullptr) context.operation->lost = true;
-               return disposition::pass();
-           }),
-    silent(
+    silent_fault("lose", "the write reports success but is discarded",
+                 [](const fault_arguments&, const passing& context, nemesis&) {
+                     if (context.operation != nullptr) context.operation->lost = true;
+                     return disposition::pass();
+                 }),
+    silent_fault(
         "misdirect", "the write goes to that offset; by default, directly after the intended range",
-        [](const fault_arguments& words, const passing& context, nemesis&) {
+        [](const fault_arguments& arguments, const passing& context, nemesis&) {
             disk_operation* const operation = context.operation;
             if (operation != nullptr)
-                operation->offset = words.bit.value_or(operation->offset + operation->bytes);
+                operation->offset = arguments.bit.value_or(operation->offset + operation->bytes);
             return disposition::pass();
         },
         "to"),
-    silent(
-        "rot",
-        "one bit of it is another one when it is read; without `bit`, one chosen by the site",
-        [](const fault_arguments& words, const passing& context, nemesis&) {
+    silent_fault(
+        "rot", "one bit of the data is flipped when it is read; without `bit`, the site selects it",
+        [](const fault_arguments& arguments, const passing& context, nemesis&) {
             if (context.operation != nullptr)
-                context.operation->flipped = words.bit.value_or(context.site.value);
+                context.operation->flipped = arguments.bit.value_or(context.site.value);
             return disposition::pass();
         },
         "bit")};

@@ -1,8 +1,6 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 
-#include "inject_or_note.hpp"
-
 namespace partita {
 namespace {
 
@@ -42,18 +40,18 @@ constexpr std::array custom_sites{site_form{
         },
     .fits = fits_every_message,
     .act =
-        [](const fault_arguments& words, const passing& context, nemesis& injector) {
+        [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
             if (injector.is_settling()) return disposition::pass();
             read_fault fault;
-            fault.name = words.words.front();
+            fault.name = arguments.words.front();
             fault.form = &custom_windows.front();
-            fault.arguments.words.assign(words.words.begin() + 1, words.words.end());
+            fault.arguments.words.assign(arguments.words.begin() + 1, arguments.words.end());
             fault.words = {fault.name, fault.arguments.words};
-            if (words.text == "NODE") {
+            if (arguments.text == "NODE") {
                 fault.arguments.node = context.here;
                 fault.words.arguments.insert(fault.words.arguments.begin(), context.here.name());
             }
-            inject_or_note(injector, fault);
+            injector.apply(fault);
             return disposition::pass();
         },
     .weaker = nothing_weaker}};

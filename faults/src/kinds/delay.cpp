@@ -4,13 +4,14 @@ namespace partita {
 namespace {
 
 template <direction way>
-disposition hold(const fault_arguments& words, const passing& context) {
-    if (context.way != way || !context.touches(words)) return {};
-    return disposition::hold(words.time, way == direction::send ? "egress delay" : "ingress delay");
+disposition hold(const fault_arguments& arguments, const passing& context) {
+    if (context.way != way || !context.touches(arguments)) return {};
+    return disposition::hold(arguments.time,
+                             way == direction::send ? "egress delay" : "ingress delay");
 }
-disposition hold_both(const fault_arguments& words, const passing& context) {
-    return context.is_sent() ? hold<direction::send>(words, context)
-                             : hold<direction::receive>(words, context);
+disposition hold_both(const fault_arguments& arguments, const passing& context) {
+    return context.is_sent() ? hold<direction::send>(arguments, context)
+                             : hold<direction::receive>(arguments, context);
 }
 
 constexpr window_form window(std::string_view name, std::string_view summary, on_messages effect) {
@@ -26,8 +27,8 @@ constexpr window_form window(std::string_view name, std::string_view summary, on
 constexpr std::array delay_windows{
     window("egress_delay", "messages that the node sends are late; lanes keep their order",
            {hold<direction::send>}),
-    window("ingress_delay", "messages that it receives are late", {hold<direction::receive>}),
-    window("link_delay", "both", {hold_both})};
+    window("ingress_delay", "messages that the node receives are late", {hold<direction::receive>}),
+    window("link_delay", "messages that the node sends or receives are late", {hold_both})};
 
 constexpr std::array delay_sites{
     site_form{.verb = "delay",
@@ -39,8 +40,8 @@ constexpr std::array delay_sites{
               .about = "delays the message and later ones in its lane",
               .offered = offered_by_own_size<fault_kind::delay>,
               .fits = fits_every_message,
-              .act = [](const fault_arguments& words, const passing&,
-                        nemesis&) { return disposition::hold(words.time, "delayed"); },
+              .act = [](const fault_arguments& arguments, const passing&,
+                        nemesis&) { return disposition::hold(arguments.time, "delayed"); },
               .weaker = nothing_weaker}};
 
 constexpr std::array delay_sizes{duration(std::chrono::seconds(3))};

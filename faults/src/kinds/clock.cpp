@@ -8,8 +8,6 @@
 #include <partita/text/duration.hpp>
 #include <partita/text/number.hpp>
 
-#include "inject_or_note.hpp"
-
 namespace partita {
 namespace {
 
@@ -104,47 +102,46 @@ constexpr std::array clock_windows{window_form{
     .words = {fault_word::node, fault_word::own, fault_word::none},
     .own = &clock_word,
     .usual_time = {},
-    .about =
-        "its clock is ahead (`+3s`), behind (`-2s`) or fast (`x1.01`); timers that run are not "
-        "moved; of several the last one counts",
-    .effect = on_ports{[](const fault_arguments& words, node& target, bool enabled) {
-        const auto error = parse_clock_error(words.text);
+    .about = "the node's clock is ahead (`+3s`), behind (`-2s`) or fast (`x1.01`); running timers "
+             "do not move; the newest clock fault applies",
+    .effect = on_ports{[](const fault_arguments& arguments, node& target, bool enabled) {
+        const auto error = parse_clock_error(arguments.text);
         target.set_clock(enabled ? std::make_shared<wrong_clock>(target.real_clock(), *error)
                                  : nullptr);
     }},
-    .weaker = [](const fault_arguments& words, const std::vector<node_id>&) {
-        const auto half = half_of(words.text);
-        return half ? std::vector{fault_step{"clock", {words.node.name(), *half}}}
+    .weaker = [](const fault_arguments& arguments, const std::vector<node_id>&) {
+        const auto half = half_of(arguments.text);
+        return half ? std::vector{fault_step{"clock", {arguments.node.name(), *half}}}
                     : std::vector<fault_step>{};
     }}};
 
-constexpr std::array clock_sites{site_form{
-    .verb = "skew",
-    .place = site_place::node,
-    .keyword = "by",
-    .argument = fault_word::own,
-    .required = true,
-    .own = &clock_word,
-    .about = "the node's clock is off from just before",
-    .offered =
-        [](const site_offer& offer) {
-            std::vector<fault_arguments> both(2);
-            both[0].text = "+" + to_text(offer.plan.size_of(fault_kind::clock));
-            both[1].text = "-" + to_text(offer.plan.size_of(fault_kind::clock));
-            return both;
-        },
-    .fits = fits_every_message,
-    .act =
-        [](const fault_arguments& words, const passing& context, nemesis& injector) {
-            inject_or_note(injector, fault_step{"clock", {context.here.name(), words.text}});
-            return disposition::pass();
-        },
-    .weaker =
-        [](const fault_arguments& words, const site_label& site, const site_label&) {
-            const auto half = half_of(words.text);
-            return half ? std::vector{deviation{"skew", site, {"by", *half}}}
-                        : std::vector<deviation>{};
-        }}};
+constexpr std::array clock_sites{
+    site_form{.verb = "skew",
+              .place = site_place::node,
+              .keyword = "by",
+              .argument = fault_word::own,
+              .required = true,
+              .own = &clock_word,
+              .about = "the node's clock is wrong from this event on",
+              .offered =
+                  [](const site_offer& offer) {
+                      std::vector<fault_arguments> both(2);
+                      both[0].text = "+" + to_text(offer.plan.size_of(fault_kind::clock));
+                      both[1].text = "-" + to_text(offer.plan.size_of(fault_kind::clock));
+                      return both;
+                  },
+              .fits = fits_every_message,
+              .act =
+                  [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
+                      injector.apply(fault_step{"clock", {context.here.name(), arguments.text}});
+                      return disposition::pass();
+                  },
+              .weaker =
+                  [](const fault_arguments& arguments, const site_label& site, const site_label&) {
+                      const auto half = half_of(arguments.text);
+                      return half ? std::vector{deviation{"skew", site, {"by", *half}}}
+                                  : std::vector<deviation>{};
+                  }}};
 
 constexpr std::array clock_sizes{duration(std::chrono::seconds(3))};
 

@@ -13,10 +13,12 @@ constexpr std::array crash_windows{window_form{
     .usual_time = {},
     .about = "the node stops and loses its memory; `restart` starts it from its storage",
     .effect = on_nodes{
-        [](const fault_arguments& words, nemesis& injector) { injector.crash(words.node); },
-        [](const fault_arguments& words, nemesis& injector) { injector.restart(words.node); }},
-    .weaker = [](const fault_arguments& words, const std::vector<node_id>& nodes) {
-        return nodes.size() > 1 ? std::vector{isolation(words.node, nodes)}
+        [](const fault_arguments& arguments, nemesis& injector) { injector.crash(arguments.node); },
+        [](const fault_arguments& arguments, nemesis& injector) {
+            injector.restart(arguments.node);
+        }},
+    .weaker = [](const fault_arguments& arguments, const std::vector<node_id>& nodes) {
+        return nodes.size() > 1 ? std::vector{isolation(arguments.node, nodes)}
                                 : std::vector<fault_step>{};
     }}};
 
@@ -31,19 +33,19 @@ disposition crash_here(const passing& context, nemesis& injector) {
     return disposition::drop("node crashed");
 }
 
-enum class back : std::uint8_t { in_time, when_quiet, at_once };
+enum class restart_time : std::uint8_t { after_delay, when_quiet, at_once };
 
-template <back when>
+template <restart_time wanted>
 std::vector<fault_arguments> crashes(const site_offer& offer) {
     std::vector<fault_arguments> all;
     for (const duration each : offer.plan.sizes_of(fault_kind::crash)) {
-        const back mode = each == until_quiet ? back::when_quiet
-                          : each == at_once   ? back::at_once
-                                              : back::in_time;
-        if (mode != when) continue;
+        const restart_time mode = each == until_quiet ? restart_time::when_quiet
+                                  : each == at_once   ? restart_time::at_once
+                                                      : restart_time::after_delay;
+        if (mode != wanted) continue;
         fault_arguments& arguments = all.emplace_back();
-        if (when == back::in_time) arguments.time = each;
-        if (when == back::when_quiet) arguments.text = "quiet";
+        if (wanted == restart_time::after_delay) arguments.time = each;
+        if (wanted == restart_time::when_quiet) arguments.text = "quiet";
     }
     return all;
 }
@@ -57,20 +59,22 @@ constexpr std::array crash_sites{
         .required = false,
         .own = nullptr,
         .about = "the node crashes just before the event, and restarts after that time or never",
-        .offered = crashes<back::in_time>,
+        .offered = crashes<restart_time::after_delay>,
         .fits = fits_every_message,
         .act =
-            [](const fault_arguments& words, const passing& context, nemesis& injector) {
+            [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
                 const disposition drop = crash_here(context, injector);
-                if (words.time > duration{0}) injector.restart_after(context.here, words.time);
+                if (arguments.time > duration{0})
+                    injector.restart_after(context.here, arguments.time);
                 return drop;
             },
         .weaker =
-            [](const fault_arguments& words, const site_label& site, const site_label&) {
+            [](const fault_arguments& arguments, const site_label& site, const site_label&) {
                 std::vector<deviation> all{{"restart", site, {}}};
-                if (words.time == duration{0}) all.push_back({"crash", site, {"for", "5s"}});
+                if (arguments.time == duration{0}) all.push_back({"crash", site, {"for", "5s"}});
                 all.push_back({"isolate", site, {}});
-                if (words.time > duration{0}) all.back().arguments = {"for", to_text(words.time)};
+                if (arguments.time > duration{0})
+                    all.back().arguments = {"for", to_text(arguments.time)};
                 return all;
             }},
     site_form{.verb = "crash",
@@ -80,7 +84,7 @@ constexpr std::array crash_sites{
               .required = true,
               .own = &quiet_word,
               .about = "the same; the node restarts when the world is quiescent",
-              .offered = crashes<back::when_quiet>,
+              .offered = crashes<restart_time::when_quiet>,
               .fits = fits_every_message,
               .act =
                   [](const fault_arguments&, const passing& context, nemesis& injector) {
@@ -99,10 +103,9 @@ constexpr std::array crash_sites{
               .argument = fault_word::none,
               .required = false,
               .own = nullptr,
-              .about =
-                  "the node loses its memory just before, or after, and runs again at once; one "
-                  "that is down until quiet comes back",
-              .offered = crashes<back::at_once>,
+              .about = "the node crashes and restarts immediately; also restarts a node that is "
+                       "down `until quiet`",
+              .offered = crashes<restart_time::at_once>,
               .fits = fits_every_message,
               .act =
                   [](const fault_arguments&, const passing& context, nemesis& injector) {

@@ -4,13 +4,13 @@ namespace partita {
 namespace {
 
 template <direction way>
-disposition lose(const fault_arguments& words, const passing& context) {
-    if (context.way != way || !context.touches(words)) return {};
+disposition lose(const fault_arguments& arguments, const passing& context) {
+    if (context.way != way || !context.touches(arguments)) return {};
     return disposition::drop(way == direction::send ? "send omission" : "receive omission");
 }
-disposition lose_both(const fault_arguments& words, const passing& context) {
-    return context.is_sent() ? lose<direction::send>(words, context)
-                             : lose<direction::receive>(words, context);
+disposition lose_both(const fault_arguments& arguments, const passing& context) {
+    return context.is_sent() ? lose<direction::send>(arguments, context)
+                             : lose<direction::receive>(arguments, context);
 }
 
 constexpr std::array target{fault_word::node, fault_word::peer, fault_word::none};
@@ -23,9 +23,9 @@ constexpr std::array omission_windows{
                 .about = "messages that the node sends or receives are lost",
                 .effect = on_messages{lose_both},
                 .weaker =
-                    [](const fault_arguments& words, const std::vector<node_id>&) {
-                        const std::string node = words.node.name();
-                        const std::string peer = words.peer ? words.peer->name() : "";
+                    [](const fault_arguments& arguments, const std::vector<node_id>&) {
+                        const std::string node = arguments.node.name();
+                        const std::string peer = arguments.peer ? arguments.peer->name() : "";
                         return std::vector{send_omission(node, peer), receive_omission(node, peer)};
                     }},
     window_form{.name = "send_omission",
@@ -33,7 +33,7 @@ constexpr std::array omission_windows{
                 .words = target,
                 .own = nullptr,
                 .usual_time = {},
-                .about = "messages that it sends are lost",
+                .about = "messages that the node sends are lost",
                 .effect = on_messages{lose<direction::send>},
                 .weaker = nothing_weaker},
     window_form{.name = "receive_omission",
@@ -41,7 +41,7 @@ constexpr std::array omission_windows{
                 .words = target,
                 .own = nullptr,
                 .usual_time = {},
-                .about = "messages that it receives are lost",
+                .about = "messages that the node receives are lost",
                 .effect = on_messages{lose<direction::receive>},
                 .weaker = nothing_weaker}};
 

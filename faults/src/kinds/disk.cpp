@@ -16,27 +16,27 @@ constexpr window_form window(std::string_view name, std::string_view summary, on
             .weaker = nothing_weaker};
 }
 
-bool needs_room(const disk_operation& operation) {
+bool needs_space(const disk_operation& operation) {
     return !operation.unsynced &&
            (operation.verb == disk_verb::write || operation.verb == disk_verb::create);
 }
 
 constexpr std::array disk_windows{
     window("slow_disk", "each disk operation of the node takes this much longer",
-           {[](const fault_arguments& words, disk_operation& operation) {
-               if (!operation.unsynced) operation.delay += words.time;
+           {[](const fault_arguments& arguments, disk_operation& operation) {
+               if (!operation.unsynced) operation.delay += arguments.time;
            }},
            fault_word::time),
-    window("failing_disk", "nothing can be done to its disk but read",
+    window("failing_disk", "all disk operations of the node fail, except reads",
            {[](const fault_arguments&, disk_operation& operation) {
                if (!operation.unsynced) operation.error = disk_error::failed;
            }}),
     window("full_disk", "the disk is full", {[](const fault_arguments&, disk_operation& operation) {
-               if (needs_room(operation)) operation.error = disk_error::full;
+               if (needs_space(operation)) operation.error = disk_error::full;
            }})};
 
 template <disk_error error>
-disposition refuse(const fault_arguments&, const passing& context, nemesis&) {
+disposition fail_with(const fault_arguments&, const passing& context, nemesis&) {
     if (context.operation != nullptr) context.operation->error = error;
     return disposition::pass();
 }
@@ -48,13 +48,13 @@ constexpr std::array disk_sites{
               .argument = fault_word::time,
               .required = true,
               .own = nullptr,
-              .about = "it takes that much longer: a fiber actor waits, and others go on; for the "
-                       "handler of a message all of the node stalls",
+              .about = "the operation takes this much longer; it blocks a fiber actor, or the "
+                       "whole node if a handler calls it",
               .offered = offered_by_size<fault_kind::disk>,
               .fits = fits_every_message,
               .act =
-                  [](const fault_arguments& words, const passing& context, nemesis&) {
-                      if (context.operation != nullptr) context.operation->delay += words.time;
+                  [](const fault_arguments& arguments, const passing& context, nemesis&) {
+                      if (context.operation != nullptr) context.operation->delay += arguments.time;
                       return disposition::pass();
                   },
               .weaker = nothing_weaker},
@@ -67,7 +67,7 @@ constexpr std::array disk_sites{
               .about = "the operation fails; after a failed sync, later syncs skip its data",
               .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
               .fits = fits_every_message,
-              .act = refuse<disk_error::failed>,
+              .act = fail_with<disk_error::failed>,
               .weaker = nothing_weaker},
     site_form{.verb = "fill",
               .place = site_place::writing,
@@ -78,7 +78,7 @@ constexpr std::array disk_sites{
               .about = "the operation fails because the disk is full",
               .offered = [](const site_offer&) { return std::vector<fault_arguments>(1); },
               .fits = fits_every_message,
-              .act = refuse<disk_error::full>,
+              .act = fail_with<disk_error::full>,
               .weaker = nothing_weaker}};
 
 constexpr std::array disk_sizes{duration(std::chrono::seconds(3))};

@@ -28,11 +28,11 @@ std::optional<sector_range> parse_range(std::string_view word) {
 }
 
 /// Parses comma-separated ranges.
-std::optional<sector_list> parse_sectors(std::string_view words) {
+std::optional<sector_list> parse_sectors(std::string_view text) {
     sector_list all;
-    for (std::size_t from = 0; from <= words.size();) {
-        const std::size_t to = std::min(words.find(',', from), words.size());
-        const auto range = parse_range(words.substr(from, to - from));
+    for (std::size_t from = 0; from <= text.size();) {
+        const std::size_t to = std::min(text.find(',', from), text.size());
+        const auto range = parse_range(text.substr(from, to - from));
         if (!range) return std::nullopt;
         all.push_back(*range);
         from = to + 1;
@@ -77,8 +77,8 @@ constexpr std::array writeback_sites{site_form{
     .argument = fault_word::own,
     .required = false,
     .own = &sectors_word,
-    .about = "a crash leaves this, though it was not synced; of a torn write, some sectors of 512 "
-             "bytes",
+    .about =
+        "this unsynced change survives a crash; with `sectors`, only those 512-byte sectors do",
     .offered =
         [](const site_offer&) {
             std::vector<fault_arguments> all(4);
@@ -88,14 +88,14 @@ constexpr std::array writeback_sites{site_form{
             return all;
         },
     .fits =
-        [](const fault_arguments& words, const passing& context) {
-            const std::uint64_t sectors_min = words.text == all_but_the_second ? 3 : 2;
-            return words.text.empty() || context.operation->sectors() >= sectors_min;
+        [](const fault_arguments& arguments, const passing& context) {
+            const std::uint64_t sectors_min = arguments.text == all_but_the_second ? 3 : 2;
+            return arguments.text.empty() || context.operation->sectors() >= sectors_min;
         },
     .act =
-        [](const fault_arguments& words, const passing& context, nemesis& injector) {
+        [](const fault_arguments& arguments, const passing& context, nemesis& injector) {
             if (context.operation == nullptr) return disposition::pass();
-            keep(*context.operation, parse_sectors(words.text).value_or(sector_list{{}}));
+            keep(*context.operation, parse_sectors(arguments.text).value_or(sector_list{{}}));
             injector.note("the disk of " + context.here.name() + " keeps " +
                           std::string(to_text(context.operation->verb)) + " " +
                           std::string(context.operation->file) + " #" +
@@ -103,9 +103,9 @@ constexpr std::array writeback_sites{site_form{
             return disposition::pass();
         },
     .weaker =
-        [](const fault_arguments& words, const site_label& site, const site_label&) {
-            return words.text.empty() ? std::vector<deviation>{}
-                                      : std::vector{deviation{"keep", site, {}}};
+        [](const fault_arguments& arguments, const site_label& site, const site_label&) {
+            return arguments.text.empty() ? std::vector<deviation>{}
+                                          : std::vector{deviation{"keep", site, {}}};
         }}};
 
 }  // namespace

@@ -3,14 +3,12 @@
 #include <partita/faults/fault_row.hpp>
 #include <partita/faults/nemesis.hpp>
 
-#include "inject_or_note.hpp"
-
 namespace partita {
 namespace {
 
 using node_groups = std::vector<std::vector<node_id>>;
 
-fault_step cut(std::string_view name, const node_groups& groups) {
+fault_step partition_step(std::string_view name, const node_groups& groups) {
     fault_step fault{std::string(name), {}};
     for (const auto& group : groups) {
         fault.arguments.emplace_back("{");
@@ -31,18 +29,19 @@ std::size_t group_of(const node_groups& groups, node_id node) {
 }
 
 template <bool one_way>
-disposition sever(const fault_arguments& words, const passing& context) {
+disposition drop_between_groups(const fault_arguments& arguments, const passing& context) {
     if (!context.is_sent()) return {};
-    const std::size_t from = group_of(words.groups, context.message.link_from);
-    const std::size_t to = group_of(words.groups, context.message.link_to);
-    const std::size_t none = words.groups.size();
+    const std::size_t from = group_of(arguments.groups, context.message.link_from);
+    const std::size_t to = group_of(arguments.groups, context.message.link_to);
+    const std::size_t none = arguments.groups.size();
     if (from == none || to == none || from == to || (one_way && from != 0)) return {};
     return disposition::drop("partition");
 }
 
 /// A full partition is easier to understand than a one-way partition, so shrink to it.
-std::vector<fault_step> whole(const fault_arguments& words, const std::vector<node_id>&) {
-    return {cut("partition", words.groups)};
+std::vector<fault_step> as_full_partition(const fault_arguments& arguments,
+                                          const std::vector<node_id>&) {
+    return {partition_step("partition", arguments.groups)};
 }
 
 constexpr std::array group_words{fault_word::groups, fault_word::none, fault_word::none};
@@ -53,63 +52,64 @@ constexpr std::array partition_windows{
         .words = group_words,
         .own = nullptr,
         .usual_time = {},
-        .about = "nothing passes between different groups; nodes in no group are not touched",
-        .effect = on_messages{sever<false>},
+        .about = "messages between different groups are lost; nodes in no group are not affected",
+        .effect = on_messages{drop_between_groups<false>},
         .weaker = nothing_weaker},
     window_form{.name = "one_way",
                 .ended_by = {},
                 .words = group_words,
                 .own = nullptr,
                 .usual_time = {},
-                .about = "nothing passes from the first group to the others",
-                .effect = on_messages{sever<true>},
-                .weaker = whole}};
+                .about = "messages from the first group to the others are lost",
+                .effect = on_messages{drop_between_groups<true>},
+                .weaker = as_full_partition}};
 
 // ---- at the events of a node ----
 
 /// Returns the node's group and the group of all other nodes.
-node_groups sides(const passing& context, const fault_arguments& words,
+node_groups sides(const passing& context, const fault_arguments& arguments,
                   const std::vector<node_id>& nodes) {
     node_groups groups{{context.here}, {}};
     for (const node_id each : nodes) {
         if (each == context.here) continue;
-        const bool same_side = !words.groups.empty() && has_node(words.groups.front(), each);
+        const bool same_side =
+            !arguments.groups.empty() && has_node(arguments.groups.front(), each);
         groups[same_side ? 0 : 1].push_back(each);
     }
     return groups;
 }
 
-disposition begin_cut(const fault_arguments& words, nemesis& injector, const fault_step& fault) {
+disposition begin_cut(const fault_arguments& arguments, nemesis& injector,
+                      const fault_step& fault) {
     // In the settle phase, drop this message but do not begin a partition.
-    if (!injector.is_settling()) {
-        inject_or_note(injector, fault);
-        if (words.time > duration{0}) injector.end_after(words.time, fault);
-    }
+    if (!injector.is_settling()) injector.apply(fault, arguments.time);
     return disposition::drop("partition");
 }
 
-disposition isolate(const fault_arguments& words, const passing& context, nemesis& injector) {
-    return begin_cut(words, injector,
-                     cut("partition", sides(context, words, injector.control().nodes())));
+disposition isolate(const fault_arguments& arguments, const passing& context, nemesis& injector) {
+    return begin_cut(
+        arguments, injector,
+        partition_step("partition", sides(context, arguments, injector.control().nodes())));
 }
 
 /// Drops either the outgoing or the incoming messages of the node.
 template <direction lost>
-disposition cut_one_way(const fault_arguments& words, const passing& context, nemesis& injector) {
-    node_groups groups = sides(context, words, injector.control().nodes());
+disposition cut_one_way(const fault_arguments& arguments, const passing& context,
+                        nemesis& injector) {
+    node_groups groups = sides(context, arguments, injector.control().nodes());
     if (lost == direction::receive) std::swap(groups[0], groups[1]);
-    const disposition answer = begin_cut(words, injector, cut("one_way", groups));
+    const disposition answer = begin_cut(arguments, injector, partition_step("one_way", groups));
     return context.way == lost ? answer : disposition::pass();
 }
 
 /// Until when active partitions separate a node from most others, by direction.
-struct cut_ways {
+struct partition_ends {
     time_point sends{};
     time_point receives{};
 };
 
-cut_ways cut_now(const passing& context) {
-    cut_ways cut;
+partition_ends active_partition_ends(const passing& context) {
+    partition_ends ends;
     for (const read_fault& each : context.lasting) {
         const node_groups& groups = each.arguments.groups;
         const std::size_t side = group_of(groups, context.here);
@@ -118,46 +118,47 @@ cut_ways cut_now(const passing& context) {
         for (const auto& group : groups) total += group.size();
         if (2 * groups[side].size() > total) continue;
         const bool one_way = each.form->name == "one_way";
-        if (!one_way || side == 0) cut.sends = std::max(cut.sends, each.until);
-        if (!one_way || side != 0) cut.receives = std::max(cut.receives, each.until);
+        if (!one_way || side == 0) ends.sends = std::max(ends.sends, each.until);
+        if (!one_way || side != 0) ends.receives = std::max(ends.receives, each.until);
     }
-    return cut;
+    return ends;
 }
 
 /// Whether the partition would block anything that active ones do not. False at disk operations:
 /// partitioning at the next message is equivalent.
 template <bool sends, bool receives>
-bool cuts_more(const fault_arguments& words, const passing& context) {
+bool cuts_more(const fault_arguments& arguments, const passing& context) {
     if (context.operation != nullptr) return false;
-    const cut_ways now = cut_now(context);
+    const partition_ends ends = active_partition_ends(context);
     const time_point until =
-        words.time == duration{0} ? time_point::max() : later(context.now, words.time);
-    return (sends && now.sends < until) || (receives && now.receives < until);
+        arguments.time == duration{0} ? time_point::max() : later(context.now, arguments.time);
+    return (sends && ends.sends < until) || (receives && ends.receives < until);
 }
 
 /// One entry per size in the plan. In the settle phase every partition drops the same single
 /// message, so only the first isolation, marked here, is offered.
-std::vector<fault_arguments> cuts(const site_offer& offer) {
+std::vector<fault_arguments> offered_cuts(const site_offer& offer) {
     std::vector<fault_arguments> all = offered_by_size<fault_kind::partition>(offer);
     all.front().text = "first";
     return all;
 }
 
 template <bool sends, bool receives>
-bool fits_one_way(const fault_arguments& words, const passing& context) {
-    return !context.settling && cuts_more<sends, receives>(words, context);
+bool fits_one_way(const fault_arguments& arguments, const passing& context) {
+    return !context.settling && cuts_more<sends, receives>(arguments, context);
 }
-bool fits_isolation(const fault_arguments& words, const passing& context) {
-    return (!context.settling || !words.text.empty()) && cuts_more<true, true>(words, context);
+bool fits_isolation(const fault_arguments& arguments, const passing& context) {
+    return (!context.settling || !arguments.text.empty()) &&
+           cuts_more<true, true>(arguments, context);
 }
-bool fits_group(const fault_arguments& words, const passing& context) {
-    return !context.settling && !has_node(words.groups.front(), context.here) &&
-           cuts_more<true, true>(words, context);
+bool fits_group(const fault_arguments& arguments, const passing& context) {
+    return !context.settling && !has_node(arguments.groups.front(), context.here) &&
+           cuts_more<true, true>(arguments, context);
 }
 
 /// Groups that, with one more node, are at most half of the cluster and at most three nodes. Larger
 /// groups would be too many to try.
-std::vector<fault_arguments> companions(const site_offer& offer) {
+std::vector<fault_arguments> offered_groups(const site_offer& offer) {
     const std::vector<node_id>& nodes = offer.nodes;
     std::vector<fault_arguments> all;
     for (std::size_t one = 0; nodes.size() >= 4 && one < nodes.size(); ++one) {
@@ -168,10 +169,10 @@ std::vector<fault_arguments> companions(const site_offer& offer) {
     return all;
 }
 
-std::vector<deviation> weaker_cut(std::string_view verb, const fault_arguments& words,
+std::vector<deviation> weaker_cut(std::string_view verb, const fault_arguments& arguments,
                                   const site_label& site, const site_label& message) {
     std::vector<deviation> all;
-    if (words.time == duration{0}) all.push_back({std::string(verb), site, {"for", "5s"}});
+    if (arguments.time == duration{0}) all.push_back({std::string(verb), site, {"for", "5s"}});
     all.push_back({"omit", message, {}});
     return all;
 }
@@ -189,43 +190,45 @@ constexpr site_form cut_site(std::string_view verb, std::string_view summary,
             .required = false,
             .own = nullptr,
             .about = summary,
-            .offered = cuts,
+            .offered = offered_cuts,
             .fits = fits,
             .act = act,
             .weaker = weaker};
 }
 
 constexpr std::array partition_sites{
-    cut_site("isolate",
-             "the node is cut off from all others from then on, for that long or permanently",
-             fits_isolation, isolate,
-             [](const fault_arguments& words, const site_label& site, const site_label& message) {
-                 return weaker_cut("isolate", words, site, message);
-             }),
+    cut_site(
+        "isolate", "cuts the node off from all others, for the duration or permanently",
+        fits_isolation, isolate,
+        [](const fault_arguments& arguments, const site_label& site, const site_label& message) {
+            return weaker_cut("isolate", arguments, site, message);
+        }),
     site_form{.verb = "isolate",
               .place = site_place::node,
               .keyword = "with",
               .argument = fault_word::groups,
               .required = true,
               .own = nullptr,
-              .about = "the node and these are cut off from the others",
-              .offered = companions,
+              .about = "cuts the node and the listed nodes off from the others",
+              .offered = offered_groups,
               .fits = fits_group,
               .act = isolate,
               .weaker =
                   [](const fault_arguments&, const site_label& site, const site_label&) {
                       return std::vector{deviation{"isolate", site, {}}};
                   }},
-    cut_site("mute", "all later messages from the node are lost", fits_one_way<true, false>,
-             cut_one_way<direction::send>,
-             [](const fault_arguments& words, const site_label& site, const site_label& message) {
-                 return weaker_cut("mute", words, site, message);
-             }),
-    cut_site("deafen", "all later messages to the node are lost", fits_one_way<false, true>,
-             cut_one_way<direction::receive>,
-             [](const fault_arguments& words, const site_label& site, const site_label& message) {
-                 return weaker_cut("deafen", words, site, message);
-             })};
+    cut_site(
+        "mute", "all later messages from the node are lost", fits_one_way<true, false>,
+        cut_one_way<direction::send>,
+        [](const fault_arguments& arguments, const site_label& site, const site_label& message) {
+            return weaker_cut("mute", arguments, site, message);
+        }),
+    cut_site(
+        "deafen", "all later messages to the node are lost", fits_one_way<false, true>,
+        cut_one_way<direction::receive>,
+        [](const fault_arguments& arguments, const site_label& site, const site_label& message) {
+            return weaker_cut("deafen", arguments, site, message);
+        })};
 
 constexpr std::array<duration, 2> partition_sizes{duration{0}, std::chrono::seconds(5)};
 
@@ -254,22 +257,23 @@ constinit const fault_row partition_row{
             groups[1].push_back(groups[0].back());
             groups[0].pop_back();
         }
-        return cut(draw.bits % 8 == 0 ? "one_way" : "partition", groups);
+        return partition_step(draw.bits % 8 == 0 ? "one_way" : "partition", groups);
     }};
 
 fault_step partition(std::initializer_list<std::string_view> first,
                      std::initializer_list<std::string_view> second) {
-    return cut("partition", {{first.begin(), first.end()}, {second.begin(), second.end()}});
+    return partition_step("partition",
+                          {{first.begin(), first.end()}, {second.begin(), second.end()}});
 }
 fault_step isolation(node_id isolated, const std::vector<node_id>& nodes) {
     node_groups groups{{isolated}, {}};
     std::ranges::copy_if(nodes, std::back_inserter(groups[1]),
                          [isolated](node_id each) { return each != isolated; });
-    return cut("partition", groups);
+    return partition_step("partition", groups);
 }
 fault_step one_way_partition(std::initializer_list<std::string_view> from,
                              std::initializer_list<std::string_view> to) {
-    return cut("one_way", {{from.begin(), from.end()}, {to.begin(), to.end()}});
+    return partition_step("one_way", {{from.begin(), from.end()}, {to.begin(), to.end()}});
 }
 
 }  // namespace partita

@@ -3,8 +3,8 @@
 namespace partita {
 namespace {
 
-disposition repeat(const fault_arguments& words, const passing& context) {
-    if (!context.is_sent() || !context.touches(words)) return {};
+disposition repeat(const fault_arguments& arguments, const passing& context) {
+    if (!context.is_sent() || !context.touches(arguments)) return {};
     return disposition::duplicate(1, "duplicated");
 }
 
@@ -14,7 +14,7 @@ constexpr std::array duplication_windows{
                 .words = {fault_word::node, fault_word::peer, fault_word::none},
                 .own = nullptr,
                 .usual_time = {},
-                .about = "messages that the node sends arrive once more",
+                .about = "messages that the node sends arrive twice",
                 .effect = on_messages{repeat},
                 .weaker = nothing_weaker}};
 

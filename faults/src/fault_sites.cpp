@@ -1,0 +1,347 @@
+#include <partita/faults/fault_sites.hpp>
+
+#include <algorithm>
+
+#include <partita/faults/cluster_boundary.hpp>
+#include <partita/faults/nemesis.hpp>
+#include <partita/runtime/context.hpp>
+
+#include "event_label.hpp"
+
+namespace partita {
+namespace {
+
+/// `NODE at send|receive MESSAGE`.
+auto site_at(node_id here, direction way, const envelope& message) {
+    return lazy_site(node_site(here, way, message), message.ordinal, [here, way, &message] {
+        return here.name() + (way == direction::send ? " at send " : " at receive ") +
+               to_text(label_of(message));
+    });
+}
+
+/// Whether the operation waits for a storage batch. Only a crash of the node can affect that.
+bool finishes_batch(const disk_operation& operation) {
+    return operation.file.empty() && operation.verb == disk_verb::sync;
+}
+
+}  // namespace
+
+void asked_sites::add(site_place place) {
+    const bool is_unsynced = place == site_place::unsynced;
+    add(asked_sites{.messages = place == site_place::leaving,
+                    .nodes = place >= site_place::node && place <= site_place::moment,
+                    .arrivals = place == site_place::arriving,
+                    .disks = place >= site_place::node && !is_unsynced,
+                    .unsynced = is_unsynced});
+}
+
+void asked_sites::add(const asked_sites& other) {
+    messages = messages || other.messages;
+    arrivals = arrivals || other.arrivals;
+    nodes = nodes || other.nodes;
+    disks = disks || other.disks;
+    unsynced = unsynced || other.unsynced;
+}
+
+asked_sites asked_sites::of(std::span<const decision> decisions, const action_table& actions) {
+    asked_sites sites;
+    for (const decision& each : decisions) {
+        // The table has all actions except the waits that a search chooses.
+        const site_action* const action = actions.find(each.action);
+        sites.add(action == nullptr ? site_place::arriving : action->form->place);
+    }
+    return sites;
+}
+
+fault_sites::fault_sites(nemesis& injector, const std::vector<message_rewrite>& rewrites,
+                         const action_table& actions)
+    : injector_(injector),
+      environment_(injector.environment_),
+      active_(injector.active_),
+      nodes_(injector.nodes_),
+      waits_(injector.waits_),
+      offers_(injector.offers_),
+      rewrites_(rewrites),
+      actions_(actions),
+      random_(environment_.seed) {}
+
+// ---- calling the chooser -----------------------------------------------------------------------
+
+passing fault_sites::context_of(node_id here, direction way, const envelope& message, site_id id) {
+    return {here, way, message, id, random_, rewrites_, active_.all(), injector_.is_settling()};
+}
+
+/// Calls the chooser until it has no more answers, and adds their effects to `sum`.
+void fault_sites::decide(const site& point, passing context, site_place here, disposition& sum) {
+    const bool at_node = here >= site_place::node;
+    if (at_node) context.now = environment_.now();
+    const bool offers = !sum.dropped && offers_.covers(context, at_node);
+    // Collect all answers first: applying one may reach other sites.
+    std::vector<const site_action*> answers;
+    for (;;) {
+        const action_id answer = chooser_->choose(
+            point, offers ? offers_.at(context, here, answers) : std::span<const action_id>{});
+        if (!answer) break;
+        const site_action* const action = actions_.find(answer);
+        if (action == nullptr) continue;
+        answers.push_back(action);
+        offers_.take(*action, context);
+        if (environment_.arrivals != nullptr) environment_.arrivals->deviated(context.here);
+    }
+    if (answers.empty()) return;
+    const bool was_up = at_node && environment_.control->is_up(context.here);
+    for (const site_action* const action : answers) {
+        const bool stops = action->kind == fault_kind::crash || action->kind == fault_kind::pause;
+        const bool is_up = stops ? environment_.control->is_up(context.here) : was_up;
+        const bool possible = here == site_place::unsynced ||
+                              nodes_.returns_when_quiet(context.here) ||
+                              (at_node ? is_up : !sum.dropped);
+        if (!possible) continue;
+        const bool outer = std::exchange(is_acting_, true);
+        combine(sum, action->form->act(action->arguments, context, injector_));
+        is_acting_ = outer;
+    }
+}
+
+void fault_sites::decide(const site& point, const passing& context, site_place here) {
+    disposition ignored;
+    decide(point, context, here, ignored);
+}
+
+void fault_sites::strike(node_id here, const site_action& action) {
+    const envelope none{};
+    injector_.expect_faulty(here);
+    (void)action.form->act(action.arguments, context_of(here, direction::receive, none, {}),
+                           injector_);
+}
+
+// ---- messages ----------------------------------------------------------------------------------
+
+void fault_sites::attach(node& target) {
+    const node_id here = target.id();
+    const auto hook = [this, here](direction way, const envelope& message) {
+        if (!awaited_.empty() && std::erase(awaited_, std::pair(here, message_site(message))) != 0)
+            (void)environment_.find(here)->release(message_site(message).value);
+        const bool matters = asked_.nodes || !active_.empty() || nodes_.any_stalled() ||
+                             (way == direction::send ? asked_.messages : asked_.arrivals);
+        return matters ? at_message(here, way, message) : disposition{};
+    };
+    auto* const boundary = dynamic_cast<cluster_boundary*>(environment_.control);
+    if (boundary == nullptr) {
+        target.hooks().install("nemesis", hook);
+    } else {
+        target.hooks().install("nemesis", [=, this](direction way, const envelope& message) {
+            return boundary->is_crossed_by(message) ? at_outside_message(here, way, message)
+                                                    : hook(way, message);
+        });
+    }
+    active_.apply_to(target);
+    if (!follows_events()) return;
+    event_gate& gate = *this;
+    static_cast<running_node&>(target).set_gate(boundary ? boundary->around(gate) : gate);
+    if (environment_.wake && target.incarnation() > 1)
+        happened(numbered({.kind = event_kind::restart, .node = here}));
+}
+
+disposition fault_sites::hold(const passing& context, site_id other) {
+    if (injector_.is_settling()) return {};
+    awaited_.emplace_back(context.here, other);
+    return disposition::wait(other.value, "held");
+}
+
+void fault_sites::release_held() {
+    for (const auto& [id, message] : std::exchange(awaited_, {}))
+        if (node* const target = environment_.find(id)) (void)target->release(message.value);
+}
+
+/// A message from or to a node outside the cluster is not a site, but its arrival is an event.
+disposition fault_sites::at_outside_message(node_id here, direction way, const envelope& message) {
+    if (way == direction::receive) {
+        if (environment_.arrivals != nullptr)
+            environment_.arrivals->happened(label_of(message), {});
+        happened(label_of(message));
+    }
+    const duration stall_time = nodes_.stalled_for(here);
+    return stall_time > duration{0} ? disposition::hold(stall_time, "paused") : disposition{};
+}
+
+disposition fault_sites::at_message(node_id here, direction way, const envelope& message) {
+    // A message has sites only at its endpoints, not at relays.
+    const bool sent_here = way == direction::send && message.relays == 0;
+    const bool arrives = way == direction::receive && here == message.destination.node;
+    disposition sum;
+    if ((sent_here || arrives) && !message.is_copy && asked_.nodes) {
+        const auto point = site_at(here, way, message);
+        decide(point, context_of(here, way, message, point.id), site_place::node, sum);
+        if (sum.dropped) return sum;
+    }
+    if (!active_.empty()) combine(sum, active_.effect_on(context_of(here, way, message, {})));
+    if (sent_here && !message.is_copy && asked_.nodes && environment_.wake)
+        choose_between_sent_to(message);
+    if (sent_here && asked_.messages) {
+        const lazy_site point(message_site(message), message.ordinal,
+                              [&] { return to_text(label_of(message)); });
+        // Nothing is offered for a dropped message: each fault would give the same execution.
+        decide(point, context_of(here, way, message, point.id), site_place::leaving, sum);
+    }
+    if (arrives && !sum.dropped && follows_events()) happened(label_of(message));
+    if (!sum.dropped && nodes_.any_stalled()) {
+        const duration stall_time = nodes_.stalled_for(here);
+        if (stall_time > duration{0}) combine(sum, disposition::hold(stall_time, "paused"));
+    }
+    return sum;
+}
+
+bool fault_sites::admits(envelope_ptr& message, std::uint64_t lane) {
+    return !asked_.arrivals || waits_.admits(message, lane);
+}
+
+/// A node may crash between two messages sent to it, and restart to receive the second.
+void fault_sites::choose_between_sent_to(const envelope& message) {
+    const node_id target = message.destination.node;
+    if (environment_.find(target) == nullptr && !nodes_.returns_when_quiet(target)) return;
+    if (std::ranges::find(sent_to_, target) == sent_to_.end()) return sent_to_.push_back(target);
+    choose_at_moment(target, site_at(target, direction::send, message), message);
+}
+
+// ---- other events ------------------------------------------------------------------------------
+
+event_label fault_sites::numbered(event_label event) {
+    // A search over orders only counts events.
+    if (!asked_.nodes && environment_.arrivals != nullptr && !actions_.names_events()) return event;
+    const std::uint64_t key = mix_bits(event.node.bits() ^ mix_bits(event.other.bits())) +
+                              (event.type == nullptr ? 0 : event.type->hash) +
+                              static_cast<std::uint64_t>(event.kind);
+    auto count = std::ranges::lower_bound(ordinals_, key, {}, &event_counts::value_type::first);
+    if (count == ordinals_.end() || count->first != key) count = ordinals_.emplace(count, key, 0);
+    event.ordinal = ++count->second;
+    return event;
+}
+
+void fault_sites::happened(const event_label& event, event_id cause) {
+    if (asked_.nodes) event_ = event;
+    if (environment_.arrivals != nullptr && event.kind != event_kind::deliver)
+        environment_.arrivals->happened(event, cause);
+    if (asked_.arrivals) waits_.happened(event);
+}
+
+void fault_sites::at_timer(node_id here, const envelope& timer) {
+    if (!follows_events() || !is_timer_of_actor(timer)) return;
+    const event_label event = numbered(
+        {.kind = event_kind::fire, .node = here, .channel = timer.channel, .type = timer.type});
+    if (asked_.nodes) {
+        const lazy_site point(id_of(event), event.ordinal, [&] { return to_text(event); });
+        decide(point, context_of(here, direction::receive, timer, point.id), site_place::node);
+        if (!environment_.control->is_up(here)) return;
+    }
+    happened(event);
+    if (nodes_.stalled_for(here) > duration{0}) event_.reset();  // it is not handled yet
+}
+
+void fault_sites::before_local(const envelope& message) {
+    const node_id here = message.destination.node;
+    if (!environment_.wake) at_timer(here, message);
+    if (message.is_timer && message.type != &message_type_of<written>) return;
+    happened(numbered({.kind = event_kind::local, .node = here, .type = message.type}),
+             message.cause);
+}
+
+void fault_sites::at_peer(node_id here, node_id peer) {
+    offers_.forget_crash_offers();  // a connected peer would detect a crash
+    if (follows_events())
+        happened(numbered({.kind = event_kind::arrive, .node = here, .other = peer}));
+}
+
+void fault_sites::after_command(node_id here, std::uint64_t number) {
+    if (!follows_events()) return;
+    happened({.kind = event_kind::invoke, .node = here, .ordinal = number});
+    after_event();
+    handled(here);
+}
+
+void fault_sites::handled(node_id here) {
+    if (environment_.wake) return;
+    after_event();
+    while (envelope_ptr next = waits_.take_next(here)) {
+        static_cast<running_node*>(environment_.find(here))->deliver_admitted(std::move(next));
+        after_event();
+    }
+}
+
+void fault_sites::after_event() {
+    sent_to_.clear();
+    if (!event_) return;
+    const event_label event = *std::exchange(event_, std::nullopt);
+    const envelope none{};
+    const auto choose_at = [&](node_id id) {
+        constexpr std::uint64_t after = site_hasher::hash_of("after");
+        const lazy_site point(id_of(event, site_hasher{}.hashed(word_of(id)).hashed(after)),
+                              event.ordinal,
+                              [&] { return id.name() + " after " + to_text(event); });
+        choose_at_moment(id, point, none);
+    };
+    if (!environment_.after_others) return choose_at(event.node);
+    // The progress of other nodes at the time of a restart matters.
+    for (const node_id each : environment_.control->nodes()) choose_at(each);
+}
+
+void fault_sites::choose_at_moment(node_id target, const site& point, const envelope& message) {
+    if (!environment_.control->is_up(target) && !nodes_.returns_when_quiet(target)) return;
+    decide(point, context_of(target, direction::send, message, point.id), site_place::moment);
+}
+
+void fault_sites::at_disk(node_id here, disk_operation& operation) {
+    if (finishes_batch(operation)) {
+        if (asked_.nodes) choose_at_disk(here, operation);
+        return;
+    }
+    active_.apply_to(here, operation);
+    if (operation.unsynced ? asked_.unsynced : asked_.disks) choose_at_disk(here, operation);
+    if (!operation.awaited || operation.unsynced) return;
+    const duration stall_time = nodes_.stalled_for(here);
+    const duration time = std::max(operation.delay, stall_time);
+    node* const target = time > duration{0} ? environment_.find(here) : nullptr;
+    if (target == nullptr || target->delay_fiber(time) || operation.delay <= stall_time) return;
+    // A handler cannot be suspended, so stall the whole node.
+    injector_.stall(here, operation.delay);
+    injector_.resume_after(here, operation.delay);
+}
+
+void fault_sites::choose_at_disk(node_id here, disk_operation& operation) {
+    const site_place place = operation.unsynced                   ? site_place::unsynced
+                             : finishes_batch(operation)          ? site_place::node_end
+                             : operation.verb == disk_verb::write ? site_place::writing
+                                                                  : site_place::disk;
+    const std::string label = here.name() + " at " + label_of(operation);
+    const site_id id = site_id_of(label);
+    const lazy_site point(operation.unsynced ? unsynced_of(id) : id, operation.ordinal,
+                          [&] { return label; });
+    const envelope none{};
+    passing context = context_of(here, direction::send, none, point.id);
+    context.operation = &operation;
+    decide(point, context, place);
+}
+
+/// Visits a site of each running node. Only faults of whole nodes apply there.
+void fault_sites::choose_at_each_node(const std::string& event, std::uint64_t ordinal) {
+    for (const node_id here : environment_.control->nodes()) {
+        if (!environment_.control->is_up(here)) continue;
+        const std::string label = here.name() + " at " + event + " #" + std::to_string(ordinal);
+        const lazy_site point(site_id_of(label), ordinal, [&] { return label; });
+        const envelope none{};
+        decide(point, context_of(here, direction::send, none, point.id), site_place::node_end);
+    }
+}
+
+bool fault_sites::at_end() {
+    if (!injector_.is_settling() || !asked_.nodes || std::exchange(has_ended_, true)) return false;
+    const std::uint64_t old_crashes = nodes_.crash_count();
+    offers_.allow_restarts(false);  // nothing happened since the last event
+    choose_at_each_node("end", 1);
+    offers_.allow_restarts(true);
+    return nodes_.crash_count() != old_crashes;
+}
+
+void fault_sites::before_command(std::uint64_t number) { choose_at_each_node("command", number); }
+
+}  // namespace partita
