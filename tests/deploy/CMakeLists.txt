@@ -1,4 +1,4 @@
-# Clusters as people run them: real processes with names of their own.
+# Tests of clusters of real processes.
 find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 add_test(
     NAME deploy.restarts_and_scaling_lose_no_acknowledged_write
@@ -6,13 +6,13 @@ add_test(
             $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/rolling_restart)
 set_tests_properties(
     deploy.restarts_and_scaling_lose_no_acknowledged_write PROPERTIES PROCESSORS 2 TIMEOUT 180)
-# Skipped where it may make no network namespaces. tools/soak kv is the same for longer.
+# Skipped if it cannot create network namespaces. `tools/soak kv` runs it for longer.
 add_test(
-    NAME deploy.what_clients_see_is_linearizable_whatever_befalls_the_nodes
-    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/hardship.py
-            $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/hardship 20)
+    NAME deploy.history_is_linearizable_under_kills_and_partitions
+    COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/kv_soak.py
+            $<TARGET_FILE:partita_program> ${CMAKE_CURRENT_BINARY_DIR}/kv_soak 20)
 set_tests_properties(
-    deploy.what_clients_see_is_linearizable_whatever_befalls_the_nodes
+    deploy.history_is_linearizable_under_kills_and_partitions
     PROPERTIES PROCESSORS 2 SKIP_RETURN_CODE 77 TIMEOUT 300)
 # Once is enough: it takes a minute.
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL Release AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
@@ -26,13 +26,13 @@ endif()
 
 # deploy/campaign/on_kubernetes against a stand-in for kubectl. Skipped where Python has no YAML.
 if(TARGET partita_program)
-    add_test(NAME deploy.a_campaign_on_kubernetes_comes_home
+    add_test(NAME deploy.a_kubernetes_campaign_returns_its_results
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_kubernetes.py
                      ${PROJECT_SOURCE_DIR} $<TARGET_FILE:partita_program>)
     add_test(NAME deploy.discovery_trusts_only_the_authority_of_the_account
              COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check_authority.py
                      $<TARGET_FILE:partita_program>)
-    set_tests_properties(deploy.a_campaign_on_kubernetes_comes_home
+    set_tests_properties(deploy.a_kubernetes_campaign_returns_its_results
                          deploy.discovery_trusts_only_the_authority_of_the_account
                          PROPERTIES LABELS deploy SKIP_RETURN_CODE 77 TIMEOUT 120)
 endif()

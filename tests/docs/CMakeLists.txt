@@ -4,13 +4,13 @@ find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
 
 if(PARTITA_INSTALL AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_test(
-        NAME docs.tutorials_do_what_they_say
+        NAME docs.tutorial_examples_match_their_output
         COMMAND
             bash ${CMAKE_CURRENT_SOURCE_DIR}/check_tutorial.sh ${Python3_EXECUTABLE}
             ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} ${PROJECT_BINARY_DIR}-tutorial
             CXX=${CMAKE_CXX_COMPILER}
             "CMAKE_CXX_COMPILER_LAUNCHER=${CMAKE_CXX_COMPILER_LAUNCHER}")
-    set_tests_properties(docs.tutorials_do_what_they_say PROPERTIES LABELS docs PROCESSORS 2
+    set_tests_properties(docs.tutorial_examples_match_their_output PROPERTIES LABELS docs PROCESSORS 2
                                                                     TIMEOUT 900)
     # tools/test installs doxygen; without it, this test is left out.
     find_program(PARTITA_DOXYGEN doxygen)

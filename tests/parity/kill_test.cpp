@@ -203,6 +203,7 @@ TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_life_and_none_ou
 }  // namespace kill_test
 
 int live_until_killed(const std::vector<std::string>& arguments) {
+    using namespace kill_test;
     if (arguments.size() != 4) return 2;
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     testing::log_lines log;

@@ -338,8 +338,9 @@ def findings_of(path, text):
             prose = plain_language.message_in(prose) if path.startswith(TOPS) else ""
         for message in plain_language.word_findings(prose):
             yield text.count("\n", 0, match.start()) + 1, message
-    if path.startswith(TOPS):
+    if path.startswith((*TOPS, "examples")):
         yield from plain_language.name_findings(code_lines)
+    yield from plain_language.test_name_findings("\n".join(code_lines))
     if path.endswith(".hpp") and not any("#pragma once" in line for line in raw_lines):
         yield 1, "no #pragma once; begin the header with it"
 
@@ -416,6 +417,10 @@ def self_cases():
     yield "word", False, "sim/src/a.cpp", 'f("no sign of life");'
     yield "word", True, "docs/a.md", "It waits for ever."
     yield "word", False, "docs/a.md", "```\nfor ever\n```"
+    yield "word", True, "docs/a.md", "```cpp\n// for ever\n```"
+    yield "word", True, "tests/sim/a_test.cpp", "TEST(a, nobody_replies) {}"
+    yield "word", False, "tests/sim/a_test.cpp", "TEST(a, no_node_replies) {}"
+    yield "name", True, "docs/a.md", "```cpp\nconst auto told = f();\n```"
     yield "name", True, "sim/src/a.cpp", "void f(const application& of);"
     yield "name", False, "sim/src/a.cpp", "const auto offset = target.of;"
     yield "tab", True, "sim/src/a.cpp", "\tint x;"

@@ -33,6 +33,7 @@ STORED_TEXTS = (
     "each life for one", "no sign of life", "a life that never was", "life of its node",
     "life of this node",
 )
+TEST_NAME = re.compile(r"^(?:TEST(?:_[FP])?|RC_GTEST_\w+|PARTITA_PROPERTY)\(\s*\w+,\s*(\w+)", re.M)
 QUOTED = re.compile(r"`[^`]*`|'\w+'")
 # Members are left out: their names are public or appear in traces.
 VAGUE_NAME = re.compile(
@@ -53,6 +54,12 @@ def word_findings(text: str) -> Iterator[str]:
                 yield f"'{match.group()}' is not plain English; use: {replacement}"
 
 
+def test_name_findings(code: str) -> Iterator[tuple[int, str]]:
+    for match in TEST_NAME.finditer(code):
+        for message in word_findings(match.group(1).replace("_", " ")):
+            yield code.count("\n", 0, match.start(1)) + 1, message
+
+
 def name_findings(code_lines: list[str]) -> Iterator[tuple[int, str]]:
     for number, line in enumerate(code_lines, 1):
         for name in VAGUE_NAME.findall(line):
@@ -60,9 +67,13 @@ def name_findings(code_lines: list[str]) -> Iterator[tuple[int, str]]:
 
 
 def page_findings(lines: list[str]) -> Iterator[tuple[int, str]]:
-    """Checks the prose of a Markdown page, but not its code blocks."""
-    is_fenced = False
+    """Checks the prose and the fenced C++ of a Markdown page, but not printed output."""
+    fence = ""
     for number, line in enumerate(lines, 1):
-        is_fenced ^= line.startswith("```")
-        if not is_fenced and not line.startswith("    "):
+        if line.startswith("```"):
+            fence = "" if fence else line
+        is_code = fence.startswith(("```cpp", "```diff"))
+        if is_code:
+            yield from ((number, message) for _, message in name_findings([line]))
+        if is_code or not (fence or line.startswith("    ")):
             yield from ((number, message) for message in word_findings(line))

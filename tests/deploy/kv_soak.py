@@ -1,6 +1,6 @@
 """Five nodes of `kv`, killed, restarted and cut off from each other while 32 clients ask them.
 
-    hardship.py PARTITA FOLDER SECONDS [PARAM=VALUE...]
+    kv_soak.py PARTITA FOLDER SECONDS [PARAM=VALUE...]
 
 One node is killed and restarted every ten seconds. For half of the time, nftables partitions two
 nodes from the other three. The first node is never killed, so that leaks accumulate there.
@@ -158,6 +158,6 @@ def main(partita, folder, seconds, parameters):
 
 if __name__ == "__main__":
     if len(sys.argv) < 4 or not sys.argv[3].isdigit():
-        sys.exit("expected: hardship.py PARTITA FOLDER SECONDS [PARAM=VALUE...]")
+        sys.exit("expected: kv_soak.py PARTITA FOLDER SECONDS [PARAM=VALUE...]")
     cut_network.enter()
     sys.exit(main(sys.argv[1], pathlib.Path(sys.argv[2]), int(sys.argv[3]), sys.argv[4:]))

@@ -1,15 +1,15 @@
-# Puts what a header declares into the group of its room, include/partita/ROOM/. What stands right
-# before the namespace is about the file. Lines keep their numbers.
-function opened() { return "/** \\addtogroup " room " */ /** @{ */" }
+# Puts the declarations of a header into the group of its library, include/partita/LIBRARY/. A
+# comment directly above the namespace describes the file. Line numbers do not change.
+function opened() { return "/** \\addtogroup " library " */ /** @{ */" }
 function print_held(at) {
     for (at = 1; at <= held; ++at) print lines[at]
     held = 0
 }
 /^#pragma once$/ {
-    room = FILENAME
-    sub(/\/[^\/]*$/, "", room)
-    sub(/.*\//, "", room)
-    if (room == "partita") room = "trials"
+    library = FILENAME
+    sub(/\/[^\/]*$/, "", library)
+    sub(/.*\//, "", library)
+    if (library == "partita") library = "trials"
     print opened()
     next
 }
