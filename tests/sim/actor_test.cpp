@@ -16,16 +16,16 @@ struct question {
 };
 PARTITA_MESSAGE(question, value)
 
-/// Answers a question with its value, plus one for each it had before.
+/// Answers a question with its value plus the number of earlier questions.
 struct answerer {
     using accepts = messages<question>;
     std::int64_t before = 0;
-    void on_message(context& self, const question& asked) {
-        self.reply(self.caller(), number{asked.value + before++});
+    void on_message(context& self, const question& request) {
+        self.reply(self.caller(), number{request.value + before++});
     }
 };
 
-/// Keeps who asked, and answers all when the third has.
+/// Stores the callers and answers all of them after the third question.
 struct late_answerer {
     using accepts = messages<question>;
     std::vector<caller> waiting;
@@ -46,7 +46,7 @@ void on_n1(node& here, const fiber_function& body) {
     }
 }
 
-TEST(handler_actor, gets_what_it_accepts_in_order_and_nothing_else) {
+TEST(handler_actor, receives_only_accepted_types_in_order) {
     small_world it(2, [](node& here) {
         on_n1(here, [](fiber_context& self) {
             for (int value = 1; value <= 3; ++value) self.send(at("n2", "recorder"), number{value});
@@ -152,7 +152,7 @@ TEST(fiber_actor, waits_no_longer_than_its_timeout) {
     EXPECT_EQ(it.numbers("n1"), (numbers{250, 290}));
 }
 
-TEST(fiber_actor, many_messages_wait_in_its_mailbox) {
+TEST(fiber_actor, queues_many_messages_in_its_mailbox) {
     constexpr int count = 20'000;
     small_world it(1, [](node& here) {
         const actor_id main = here.spawn_fiber("main", [](fiber_context& self) {
@@ -225,7 +225,7 @@ TEST(fiber_actor, may_wait_inside_a_catch_block) {
     EXPECT_EQ(std::current_exception(), nullptr);
 }
 
-TEST(call, gets_the_reply_to_it_and_no_other) {
+TEST(call, receives_only_its_own_reply) {
     small_world it(2, [](node& here) {
         on_n1(here, [](fiber_context& self) {
             self.send(self.self(), number{99});
@@ -267,7 +267,7 @@ TEST(call, may_be_answered_later_by_a_handler) {
     for (const char* id : {"n1", "n2", "n3"}) EXPECT_EQ(it.numbers(id), (numbers{3})) << id;
 }
 
-TEST(call, a_reply_to_a_plain_message_arrives_as_one) {
+TEST(call, a_reply_to_a_plain_message_is_a_plain_message) {
     small_world it(2, [](node& here) {
         on_n1(here, [](fiber_context& self) {
             self.send(at("n2", "answerer"), question{5});
@@ -278,7 +278,7 @@ TEST(call, a_reply_to_a_plain_message_arrives_as_one) {
     EXPECT_EQ(it.numbers("n1"), (numbers{5}));
 }
 
-TEST(name, passes_to_whoever_takes_it_last) {
+TEST(name, belongs_to_the_last_actor_that_registers_it) {
     small_world it(1, [](node& here) {
         here.spawn<on_number>("x", [](context& self, const number&) { self.note(word{"old"}); });
         here.spawn<on_number>("x", [](context& self, const number&) {
@@ -295,7 +295,7 @@ TEST(name, passes_to_whoever_takes_it_last) {
     EXPECT_EQ(it.texts(event_kind::drop), (std::vector<std::string>{"no such actor"}));
 }
 
-TEST(name, peers_are_namesakes) {
+TEST(name, peers_are_actors_of_the_same_name) {
     small_world it(3, [](node& here) {
         here.spawn<on_number>("kv", [](context& self, const number& got) { self.note(got); });
         if (is(here, "n1")) {
@@ -312,7 +312,7 @@ TEST(name, peers_are_namesakes) {
 
 /// n1 watches the actor "watched" of n2 and records the notifications.
 small_world watching(const std::function<void(context&, const number&)>& watched,
-                     const fiber_function& besides = {}) {
+                     const fiber_function& extra_step = {}) {
     return small_world(2, [=](node& here) {
         if (is(here, "n2")) {
             here.spawn<on_number>("watched", watched);
@@ -320,20 +320,20 @@ small_world watching(const std::function<void(context&, const number&)>& watched
         }
         here.spawn_fiber("watcher", [=](fiber_context& self) {
             self.monitor(at("n2", "watched"));
-            if (besides) besides(self);
+            if (extra_step) extra_step(self);
             while (const auto told = self.receive<down>(10s)) self.note(word{told->reason});
         });
     });
 }
 
-TEST(monitor, tells_once_of_an_exit) {
+TEST(monitor, reports_an_exit_once) {
     auto it = watching([](context& self, const number&) { self.exit(); },
                        [](fiber_context& self) { self.send(at("n2", "watched"), number{}); });
     it.finish();
     EXPECT_EQ(it.words(), (std::vector<std::string>{"exit"}));
 }
 
-TEST(monitor, tells_that_there_is_no_such_actor) {
+TEST(monitor, reports_a_missing_actor_or_node) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn_fiber("w", [](fiber_context& self) {
@@ -353,7 +353,7 @@ TEST(monitor, tells_that_there_is_no_such_actor) {
                                               "n7 node down"}));
 }
 
-TEST(monitor, tells_that_the_node_is_down_once) {
+TEST(monitor, reports_a_node_crash_once) {
     auto it = watching([](context&, const number&) {});
     it->run_for(1s);
     it.crash("n2");
@@ -361,7 +361,7 @@ TEST(monitor, tells_that_the_node_is_down_once) {
     EXPECT_EQ(it.words(), (std::vector<std::string>{"node down"}));
 }
 
-TEST(monitor, of_a_node_that_is_down_already_is_told) {
+TEST(monitor, reports_a_node_that_is_already_down) {
     auto it = watching([](context&, const number&) {},
                        [](fiber_context& self) {
                            self.demonitor(at("n2", "watched"));
@@ -374,18 +374,18 @@ TEST(monitor, of_a_node_that_is_down_already_is_told) {
     EXPECT_EQ(it.words(), (std::vector<std::string>{"node down"}));
 }
 
-TEST(monitor, says_nothing_after_demonitor) {
+TEST(monitor, reports_nothing_after_demonitor) {
     auto it = watching([](context& self, const number&) { self.exit(); },
                        [](fiber_context& self) {
                            self.send(at("n2", "watched"), number{});
-                           self.sleep(1ms);  // the down is under way
+                           self.sleep(1ms);  // the down message is in flight
                            self.demonitor(at("n2", "watched"));
                        });
     it.finish();
     EXPECT_TRUE(it.words().empty());
 }
 
-TEST(monitor, a_name_that_passed_on_does_not_die_with_its_old_bearer) {
+TEST(monitor, of_a_reassigned_name_ignores_the_exit_of_the_old_owner) {
     small_world it(1, [](node& here) {
         const actor_id old =
             here.spawn<on_number>("x", [](context& self, const number&) { self.exit(); });
@@ -404,7 +404,7 @@ TEST(monitor, a_name_that_passed_on_does_not_die_with_its_old_bearer) {
     EXPECT_EQ(it.words(), (std::vector<std::string>{"old"}));
 }
 
-TEST(interposition, on_both_sides_while_the_node_runs) {
+TEST(interposition, applies_to_sends_and_receives_while_the_node_runs) {
     small_world it(2, [](node& here) {
         on_n1(here, [&here](fiber_context& self) {
             const auto send_all = [&] {
@@ -436,7 +436,7 @@ TEST(interposition, on_both_sides_while_the_node_runs) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 73, 74, 1, 1, 1}));
 }
 
-TEST(interposition, what_a_receive_hook_holds_back_keeps_its_lane_in_order) {
+TEST(interposition, a_message_held_by_a_receive_hook_keeps_its_lane_in_order) {
     world_options options;
     options.latency = constant_latency{5ms};
     small_world it(
@@ -450,7 +450,8 @@ TEST(interposition, what_a_receive_hook_holds_back_keeps_its_lane_in_order) {
             });
             if (is(here, "n2")) {
                 here.hooks().install("slow", [](direction, const envelope& message) {
-                    // Until exactly when the fourth arrives, which was sent before the hold began.
+                    // Hold until the exact arrival of the fourth, which was sent before the hold
+                    // began.
                     return message.ordinal == 1 ? disposition::hold(4ms, "slow")
                                                 : disposition::pass();
                 });
@@ -461,7 +462,7 @@ TEST(interposition, what_a_receive_hook_holds_back_keeps_its_lane_in_order) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3, 4, 5}));
 }
 
-TEST(handler_actor, a_hundred_thousand_of_them_live_in_one_world) {
+TEST(handler_actor, a_hundred_thousand_actors_run_in_one_world) {
     constexpr int count = 100'000;
     world_options options;
     options.detail = trace_detail::notes;

@@ -54,7 +54,7 @@ TEST(bounds, endless_send_in_one_handler_hits_the_pending_bound) {
     }
 }
 
-TEST(bounds, a_watched_fiber_that_hits_one_is_no_crash_of_ours) {
+TEST(bounds, a_monitored_fiber_that_hits_a_bound_does_not_crash_the_simulator) {
     world_options options;
     options.pending_max = 100;
     small_world it(
@@ -71,7 +71,7 @@ TEST(bounds, a_watched_fiber_that_hits_one_is_no_crash_of_ours) {
     EXPECT_EQ(it.end_text(), "mailbox bound");
 }
 
-TEST(bounds, a_fiber_whose_end_hits_one_is_no_crash_of_ours) {
+TEST(bounds, a_fiber_whose_exit_hits_a_bound_does_not_crash_the_simulator) {
     world_options options;
     options.pending_max = 100;
     small_world it(
@@ -120,7 +120,7 @@ TEST(failure, an_exception_in_a_handler_ends_the_world_with_its_text) {
     EXPECT_EQ(it.end_text(), "exception: oops");
 }
 
-TEST(failure, an_exception_in_on_start_in_a_fiber_or_of_any_type_is_one_too) {
+TEST(failure, an_exception_in_on_start_in_a_fiber_or_of_any_type_ends_the_world) {
     small_world start(1, [](node& here) {
         here.spawn<starter>("", [](context&) { throw std::logic_error("at start"); });
     });
@@ -136,7 +136,7 @@ TEST(failure, an_exception_in_on_start_in_a_fiber_or_of_any_type_is_one_too) {
     EXPECT_EQ(fiber->now(), time_point(1s));
 }
 
-TEST(failure, an_exception_is_told_to_who_watches) {
+TEST(failure, an_exception_in_a_monitored_actor_is_its_exit_reason) {
     small_world it(2, [](node& here) {
         if (is(here, "n2"))
             here.spawn<on_number>(
@@ -155,13 +155,13 @@ TEST(failure, an_exception_is_told_to_who_watches) {
     }));
 }
 
-// An address sanitizer finds the overrun by itself, and its frames are larger than the stack.
+// AddressSanitizer detects the overflow itself, and its frames are larger than the stack.
 #if !defined(PARTITA_TEST_SANITIZED)
-TEST(failure, a_fiber_that_overran_its_stack_is_found_out) {
+TEST(failure, a_fiber_stack_overflow_is_detected) {
     workspace space(stack_pool::options{.stack_bytes = 32 * 1024, .guarded_max = 0});
     world it(world_options{}, space);
     it.start({node_id("n1")}, [](node& here) {
-        // Below it lies its neighbour's stack, not in use.
+        // The unused stack of the neighbouring fiber lies below the one that overflows.
         here.spawn_fiber("", [](fiber_context& self) { self.sleep(1s); });
         here.spawn_fiber("deep", [](fiber_context&) {
             volatile char large[30 * 1024];

@@ -15,19 +15,19 @@ using namespace partita;
 using namespace partita::test;
 using numbers = std::vector<std::int64_t>;
 
-/// Says a number to all others when it is asked to, and notes what it hears, and from whom.
-struct speaker {
+/// Broadcasts a number on each tick. Records each number it receives, and its sender.
+struct broadcaster {
     using accepts = messages<number, tick>;
-    void on_message(context& self, const number& heard) {
-        self.note(heard);
+    void on_message(context& self, const number& message) {
+        self.note(message);
         self.note(word{self.sender().node.name()});
     }
     void on_message(context& self, const tick&) { self.broadcast(number{7}); }
 };
 
-void speaks(node& here) { here.spawn<speaker>("speaker"); }
+void spawn_broadcaster(node& here) { here.spawn<broadcaster>("speaker"); }
 
-void ask(small_world& it, std::string_view id) {
+void broadcast_from(small_world& it, std::string_view id) {
     it->find(node_id(id))->spawn<starter>("", [](context& self) {
         self.send(self.local("speaker"), tick{});
     });
@@ -41,7 +41,7 @@ world_options over(overlay_kind kind, const std::vector<peer_spec>& contacts) {
     return options;
 }
 
-/// Each node is linked with the one before it, and the first with the last if it is a ring.
+/// Links each node to the previous one. In a ring, also links the first node to the last.
 world_options line_of(int nodes, bool is_ring = false) {
     world_options options;
     options.overlay = [=](const peer_spec& self, std::uint64_t incarnation) {
@@ -55,7 +55,7 @@ world_options line_of(int nodes, bool is_ring = false) {
     return options;
 }
 
-/// Runs a fiber on a node that runs already.
+/// Runs a fiber on a node that is already running.
 void on(small_world& it, std::string_view id, fiber_function body) {
     it->find(node_id(id))->spawn_fiber("", std::move(body));
 }
@@ -68,13 +68,13 @@ std::size_t sent(small_world& it, std::string_view type) {
     return count;
 }
 
-TEST(broadcast, reaches_all_nodes_once_where_each_knows_a_few) {
+TEST(broadcast, reaches_all_nodes_once_over_partial_views) {
     constexpr int nodes = 40;
-    small_world it(nodes, speaks, over(overlay_kind::hyparview, {contact_named("n1")}));
+    small_world it(nodes, spawn_broadcaster, over(overlay_kind::hyparview, {contact_named("n1")}));
     it->run_for(60s);
     for (const char* const root : {"n7", "n7", "n30"}) {
         const std::size_t before = sent(it, "number");
-        ask(it, root);
+        broadcast_from(it, root);
         it->run_for(1s);
         EXPECT_GE(sent(it, "number") - before, nodes - 1U);
     }
@@ -87,18 +87,18 @@ TEST(broadcast, reaches_all_nodes_once_where_each_knows_a_few) {
     EXPECT_EQ(std::set(senders.begin(), senders.end()), (std::set<std::string>{"n30", "n7"}));
 }
 
-TEST(broadcast, is_a_message_to_each_where_all_are_known) {
-    small_world it(5, speaks);
-    ask(it, "n2");
+TEST(broadcast, sends_one_message_per_node_in_a_full_mesh) {
+    small_world it(5, spawn_broadcaster);
+    broadcast_from(it, "n2");
     it.finish();
     EXPECT_EQ(sent(it, "number"), 4U);
     EXPECT_EQ(it.numbers("n5"), numbers{7});
 }
 
-TEST(broadcast, reaches_all_though_each_node_lost_the_first_copy) {
-    small_world it(12, speaks, over(overlay_kind::hyparview, {contact_named("n1")}));
+TEST(broadcast, reaches_all_nodes_when_each_loses_the_first_copy) {
+    small_world it(12, spawn_broadcaster, over(overlay_kind::hyparview, {contact_named("n1")}));
     it->run_for(60s);
-    ask(it, "n1");
+    broadcast_from(it, "n1");
     it->run_for(1s);
     for (int each = 1; each <= 12; ++each) {
         it->find(node_id("n" + std::to_string(each)))
@@ -109,13 +109,13 @@ TEST(broadcast, reaches_all_though_each_node_lost_the_first_copy) {
                 return drops ? disposition::drop("lost") : disposition::pass();
             });
     }
-    ask(it, "n1");
+    broadcast_from(it, "n1");
     it->run_for(30s);
     for (int each = 2; each <= 12; ++each)
         EXPECT_EQ(it.numbers("n" + std::to_string(each)), (numbers{7, 7})) << each;
 }
 
-// ---- messages to nodes that are no neighbours ---------------------------------------------------
+// ---- messages to nodes that are not neighbours --------------------------------------------------
 
 void records(node& here) { here.spawn<recorder>("recorder"); }
 
@@ -126,7 +126,7 @@ void send_numbers(small_world& it, std::string_view from, std::string_view to,
     });
 }
 
-TEST(way, is_found_once_and_kept) {
+TEST(way, is_found_once_and_cached) {
     small_world it(5, records, line_of(5));
     it->run_for(1s);
     send_numbers(it, "n1", "n5", {1, 2, 3});
@@ -142,7 +142,7 @@ TEST(way, is_found_once_and_kept) {
     EXPECT_EQ(sent(it, "way_question"), 4U) << "the way back is known as well";
 }
 
-TEST(way, is_found_anew_when_a_node_on_it_is_gone) {
+TEST(way, is_found_again_when_a_node_on_it_crashes) {
     small_world it(6, records, line_of(6, true));
     it->run_for(1s);
     send_numbers(it, "n1", "n3", {1});
@@ -154,7 +154,7 @@ TEST(way, is_found_anew_when_a_node_on_it_is_gone) {
     EXPECT_EQ(it.numbers("n3"), (numbers{1, 2}));
 }
 
-TEST(way, to_nobody_is_given_up) {
+TEST(way, to_a_crashed_node_fails_with_no_route) {
     small_world it(3, records, line_of(3));
     it->run_for(1s);
     it.crash("n3");
@@ -182,8 +182,8 @@ TEST(way, carries_reliable_messages_calls_and_monitors) {
     on(it, "n1", [](fiber_context& self) {
         self.send(at("n5", "recorder"), number{1}, {.reliable = true, .causal = true});
         (void)self.monitor(at("n5", "recorder"));
-        const down told = *self.receive<down>();
-        self.note(word{told.actor.node.name() + " " + told.reason});
+        const down notice = *self.receive<down>();
+        self.note(word{notice.actor.node.name() + " " + notice.reason});
     });
     it->run_for(60s);
     EXPECT_EQ(it.numbers("n5"), numbers{1});
@@ -195,14 +195,14 @@ TEST(way, carries_reliable_messages_calls_and_monitors) {
 
 // ---- topics ------------------------------------------------------------------------------------
 
-/// Notes what is published under "news", from the start if its node is one of these.
+/// Records messages published under "news". Subscribes at start if `reads`, or on a tick.
 struct reader {
     using accepts = messages<number, tick>;
     bool reads = false;
     void on_start(context& self) {
         if (reads) self.subscribe("news");
     }
-    void on_message(context& self, const number& heard) { self.note(heard); }
+    void on_message(context& self, const number& message) { self.note(message); }
     void on_message(context& self, const tick&) { self.subscribe("news"); }
 };
 
@@ -213,7 +213,7 @@ void publish(small_world& it, std::string_view from, std::int64_t value) {
 
 void reads_on_some(node& here) { here.spawn<reader>("reader", is(here, "n3") || is(here, "n9")); }
 
-TEST(topic, reaches_its_subscribers_and_passes_few_others) {
+TEST(topic, reaches_its_subscribers_through_few_other_nodes) {
     small_world it(30, reads_on_some, over(overlay_kind::hyparview, {contact_named("n1")}));
     it->run_for(60s);
     for (std::int64_t value = 1; value <= 8; ++value) publish(it, "n5", value);
@@ -229,7 +229,7 @@ TEST(topic, reaches_its_subscribers_and_passes_few_others) {
     EXPECT_EQ(it.numbers("n20"), numbers{10});
 }
 
-TEST(topic, is_passed_on_by_servers_to_those_clients_that_want_it) {
+TEST(topic, is_forwarded_by_servers_only_to_subscribed_clients) {
     world_options options;
     options.overlay = [](const peer_spec& self, std::uint64_t incarnation) {
         const bool serves = self.id == node_id("n1");

@@ -19,7 +19,7 @@ void connect(connection_table& table, std::uint32_t one, std::uint32_t other) {
     EXPECT_TRUE(table.complete(other, one, table.begin(one, other)));
 }
 
-TEST(connection_table, has_one_connection_for_both_ends_whoever_asks) {
+TEST(connection_table, has_one_connection_per_pair_regardless_of_the_requester) {
     connection_table table;
     table.want(3, 1, "n2:1");
     table.want(1, 3, "");
@@ -38,7 +38,7 @@ TEST(connection_table, has_one_connection_for_both_ends_whoever_asks) {
     EXPECT_TRUE(table.is_any_missing()) << "both want it back";
 }
 
-TEST(connection_table, forgets_who_crashed_and_not_who_asks_for_it) {
+TEST(connection_table, forgets_a_crashed_node_but_keeps_requests_for_it) {
     connection_table table;
     table.want(2, 1, "");
     table.want(3, 2, "");
@@ -53,8 +53,8 @@ TEST(connection_table, forgets_who_crashed_and_not_who_asks_for_it) {
     EXPECT_EQ(table.all_up(), (pairs{{1, 3}}));
 }
 
-/// A change costs a few messages a node, however many connections there are.
-TEST(membership, costs_some_messages_a_node_and_none_a_connection) {
+/// A change costs a few messages per node, regardless of the number of connections.
+TEST(membership, costs_a_few_messages_per_node_and_none_per_connection) {
     constexpr int nodes = 40;
     std::vector<peer_spec> all;
     for (int number = 1; number <= nodes; ++number)
@@ -65,32 +65,32 @@ TEST(membership, costs_some_messages_a_node_and_none_a_connection) {
     };
     small_world it(
         nodes, [](node&) {}, options);
-    const auto said = [&] {
+    const auto sends = [&] {
         return std::ranges::count(it->trace().events(), event_kind::send, &traced_event::kind);
     };
     it.finish();
-    const auto at_first = said();
+    const auto at_first = sends();
     EXPECT_LE(at_first, 7 * nodes);
     it.crash("n30");
     it.finish();
-    EXPECT_EQ(said(), at_first) << "a crash is no change of who belongs";
+    EXPECT_EQ(sends(), at_first) << "a crash is no change of who belongs";
     it.restart("n30");
     it.finish();
-    EXPECT_LE(said(), at_first + 4 * nodes);
+    EXPECT_LE(sends(), at_first + 4 * nodes);
     it.crash("n1");
     it.finish();
     it->find(node_id("n7"))->leave(node_id("n1"));
     it.finish();
-    EXPECT_LE(said(), at_first + 8 * nodes) << "the next hub does as well";
+    EXPECT_LE(sends(), at_first + 8 * nodes) << "the next hub does as well";
     for (const char* id : {"n2", "n30", "n40"}) {
         EXPECT_EQ(it->find(node_id(id))->members().size(), nodes - 1U);
         EXPECT_EQ(it->find(node_id(id))->connected().size(), nodes - 2U);
     }
 }
 
-/// The cut begins in one direction, and some time later in the other: what ends the connection is
-/// the first silence, and the second must not end the next one.
-TEST(membership, a_connection_made_anew_does_not_die_of_the_silence_before) {
+/// The link is cut in one direction first and in the other later. The first silence closes the
+/// connection. The second must not close the next connection.
+TEST(membership, a_new_connection_is_not_closed_by_an_earlier_silence) {
     using namespace std::chrono_literals;
     const node_id n1("n1");
     const node_id n2("n2");

@@ -11,16 +11,16 @@ using namespace partita;
 using namespace partita::test;
 using numbers = std::vector<std::int64_t>;
 
-/// Counts what it gets, in memory and on disk; notes both as memory * 100 + disk.
+/// Counts messages in memory and on disk, and records both as memory * 100 + disk.
 struct counter {
     using accepts = messages<number>;
     std::int64_t memory = 0;
     void on_message(context& self, const number& got) {
         ++memory;
-        const std::int64_t kept = std::stoll(self.storage().value_of("count").value_or("0")) + 1;
-        self.storage().put("count", std::to_string(kept));
+        const std::int64_t on_disk = std::stoll(self.storage().value_of("count").value_or("0")) + 1;
+        self.storage().put("count", std::to_string(on_disk));
         if (got.value == 1) self.storage().sync();
-        self.note(number{memory * 100 + kept});
+        self.note(number{memory * 100 + on_disk});
     }
 };
 
@@ -41,7 +41,7 @@ small_world counting() {
     });
 }
 
-TEST(crash, loses_memory_and_unsynced_writes_and_keeps_what_was_synced) {
+TEST(crash, loses_memory_and_unsynced_writes_and_keeps_synced_writes) {
     auto it = counting();
     it->run_for(1500ms);
     EXPECT_EQ(it.numbers("n2"), (numbers{101, 202}));
@@ -65,7 +65,7 @@ TEST(crash, of_a_node_that_is_down_and_restart_of_one_that_is_up_do_nothing) {
 TEST(crash, loses_messages_to_the_node_and_those_in_flight_over_a_restart) {
     auto it = counting();
     it->run_for(1ms);
-    it->run_for(1s - 500us);  // the second message is under way
+    it->run_for(1s - 500us);  // the second message is in flight
     it.crash("n2");
     it.restart("n2");
     it->run_for(1s);
@@ -92,7 +92,7 @@ TEST(crash, timers_of_the_old_incarnation_do_not_fire) {
     EXPECT_EQ(it.numbers("n1"), (numbers{1}));
 }
 
-TEST(crash, a_spawned_address_is_dead_and_a_name_is_not) {
+TEST(crash, invalidates_spawned_addresses_but_not_names) {
     actor_id first;
     small_world it(2, [&](node& here) {
         const actor_id here_now = here.spawn<recorder>("r");
@@ -113,7 +113,7 @@ TEST(crash, a_spawned_address_is_dead_and_a_name_is_not) {
 
 /// n1 crashes when it sends its first message, in the middle of its handler.
 small_world crashing_at_send(bool restarts) {
-    static thread_local world* running = nullptr;  // the hook needs it, and start comes first
+    static thread_local world* running = nullptr;  // for the hook, which is installed first
     small_world it(2, [](node& here) {
         if (is(here, "n2")) {
             here.spawn<recorder>("r");
@@ -153,20 +153,20 @@ small_world crashing_at_send(bool restarts) {
     return it;
 }
 
-TEST(crash, in_the_middle_of_a_handler_voids_the_rest_of_it) {
+TEST(crash, in_the_middle_of_a_handler_cancels_its_remaining_effects) {
     auto it = crashing_at_send(true);
     EXPECT_EQ(it.words(), (std::vector<std::string>{"before none", "before old"}));
     EXPECT_TRUE(it.numbers("n2").empty());
     EXPECT_FALSE(it->end());
 }
 
-TEST(crash, at_a_send_tells_what_became_of_the_message) {
+TEST(crash, at_a_send_records_the_message_as_dropped) {
     auto it = crashing_at_send(false);
     EXPECT_EQ(it.texts(event_kind::drop), (std::vector<std::string>{"node crashed"}));
     EXPECT_EQ(it.texts(event_kind::spawn), (std::vector<std::string>{"f", "r"})) << "no ghost";
 }
 
-TEST(pause, holds_everything_back_in_order_until_the_node_goes_on) {
+TEST(pause, holds_all_messages_in_order_until_the_node_resumes) {
     auto it = counting();
     it->run_for(500ms);
     it.pause("n2");
@@ -179,7 +179,7 @@ TEST(pause, holds_everything_back_in_order_until_the_node_goes_on) {
     EXPECT_EQ(it.numbers("n2"), (numbers{101, 202, 303, 404}));
 }
 
-TEST(pause, what_arrives_at_the_instant_of_going_on_stays_behind) {
+TEST(pause, a_message_that_arrives_at_the_resume_follows_the_held_ones) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) {
             here.spawn<recorder>("r");
@@ -192,7 +192,7 @@ TEST(pause, what_arrives_at_the_instant_of_going_on_stays_behind) {
             }
         });
     });
-    // Between n1's sends, so that the resume comes before what arrives at its instant.
+    // Scheduled between n1's sends, so the resume precedes the message that arrives with it.
     it->after(4ms, [&] { it.resume("n2"); });
     it.pause("n2");
     it.finish();
@@ -210,7 +210,7 @@ TEST(pause, a_timer_that_is_cancelled_afterwards_does_not_fire) {
         }
         here.spawn_fiber("w", [](fiber_context& self) {
             const timer_id timer = self.send_after(1500ms, word{"fired"});
-            // Both the answer and the deadline come while the node is paused; the answer first.
+            // The answer and then the deadline both occur while the node is paused.
             EXPECT_TRUE(self.receive<number>(2s).has_value());
             self.cancel(timer);
             EXPECT_FALSE(self.receive<word>(1s).has_value());
@@ -225,7 +225,7 @@ TEST(pause, a_timer_that_is_cancelled_afterwards_does_not_fire) {
     EXPECT_EQ(it.numbers("n2"), (numbers{6500}));
 }
 
-TEST(pause, then_crash_loses_what_was_held_back_and_says_so) {
+TEST(pause, followed_by_a_crash_records_the_held_messages_as_dropped) {
     auto it = counting();
     it->run_for(500ms);
     it.pause("n2");
@@ -238,7 +238,7 @@ TEST(pause, then_crash_loses_what_was_held_back_and_says_so) {
     EXPECT_EQ(it.numbers("n2"), (numbers{101, 102}));
 }
 
-TEST(pause, again_while_catching_up) {
+TEST(pause, can_be_repeated_while_the_node_catches_up) {
     small_world it(2, [](node& here) {
         if (is(here, "n1")) {
             here.spawn<starter>("", [](context& self) {

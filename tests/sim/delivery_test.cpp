@@ -16,26 +16,26 @@ using texts = std::vector<std::string>;
 constexpr send_options reliably{.reliable = true};
 constexpr send_options causally{.causal = true};
 
-world_options lives_assumed(std::uint64_t incarnation) {
+world_options assuming_incarnation(std::uint64_t incarnation) {
     world_options options;
     options.node.delivery.incarnation_assumed = incarnation;
     return options;
 }
-world_options told_of_lives() { return lives_assumed(1); }
+world_options known_incarnations() { return assuming_incarnation(1); }
 
-/// Which tries of numbers from one node to another are lost on their way out.
+/// Drops the outgoing messages to `to` that have this type and one of these ordinals.
 void omit(node& here, std::string_view to, std::vector<std::uint64_t> ordinals,
           std::string_view type = "number") {
     here.hooks().install("omit " + std::string(to), [=](direction way, const envelope& message) {
-        const bool meant =
+        const bool matches =
             way == direction::send && message.destination.node == node_id(to) &&
             message.type->name == type &&
             std::find(ordinals.begin(), ordinals.end(), message.ordinal) != ordinals.end();
-        return meant ? disposition::drop("omitted") : disposition::pass();
+        return matches ? disposition::drop("omitted") : disposition::pass();
     });
 }
 
-/// How many events of a kind are of messages of that type, or of any.
+/// Counts the events of this kind that have this text.
 std::size_t count(small_world& it, event_kind kind, std::string_view text) {
     const texts all = it.texts(kind);
     return static_cast<std::size_t>(std::count(all.begin(), all.end(), text));
@@ -43,7 +43,7 @@ std::size_t count(small_world& it, event_kind kind, std::string_view text) {
 
 /// n1 sends 1, 2, 3 to the recorder of n2.
 small_world three_numbers(const send_options& how, const world::start_function& disturb,
-                          world_options options = told_of_lives()) {
+                          world_options options = known_incarnations()) {
     return small_world(
         2,
         [=](node& here) {
@@ -59,7 +59,7 @@ small_world three_numbers(const send_options& how, const world::start_function& 
         options);
 }
 
-TEST(reliable, undisturbed_costs_acknowledgements_and_nothing_else) {
+TEST(reliable, without_faults_costs_only_acknowledgements) {
     auto it = three_numbers(reliably, {});
     it.finish();
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3}));
@@ -67,8 +67,8 @@ TEST(reliable, undisturbed_costs_acknowledgements_and_nothing_else) {
     EXPECT_LT(it->now().time_since_epoch(), 100ms) << "no timer is left";
 }
 
-TEST(reliable, sends_again_what_was_lost_and_keeps_the_order) {
-    // The first try of 1, which is ordinal 1, and its second, which is 4.
+TEST(reliable, resends_lost_messages_and_keeps_the_order) {
+    // Drop the first two tries of number 1, which have the ordinals 1 and 4.
     const auto disturb = [](node& here) {
         if (is(here, "n1")) omit(here, "n2", {1, 4});
     };
@@ -85,7 +85,7 @@ TEST(reliable, sends_again_what_was_lost_and_keeps_the_order) {
 
 TEST(reliable, delivers_once_although_acknowledgements_are_lost) {
     for (const bool deduplicate : {true, false}) {
-        world_options options = told_of_lives();
+        world_options options = known_incarnations();
         options.node.delivery.deduplicate = deduplicate;
         auto it = three_numbers(
             reliably,
@@ -102,12 +102,12 @@ TEST(reliable, delivers_once_although_acknowledgements_are_lost) {
     }
 }
 
-TEST(reliable, may_be_a_matter_of_the_channel) {
+TEST(reliable, can_be_set_per_channel) {
     static constexpr channel sure{"sure"};
     std::vector<channel_options> declared(1);
     declared[0].name = "sure";
     declared[0].reliable = true;
-    world_options options = told_of_lives();
+    world_options options = known_incarnations();
     options.node.channels = std::make_shared<const channel_table>(declared);
     const auto lost = [](node& here) {
         if (is(here, "n1")) omit(here, "n2", {1});
@@ -123,8 +123,8 @@ TEST(reliable, may_be_a_matter_of_the_channel) {
     EXPECT_EQ(without.numbers("n2"), (numbers{2, 3}));
 }
 
-TEST(reliable, gives_up_and_says_so) {
-    world_options options = told_of_lives();
+TEST(reliable, gives_up_after_the_last_try_and_records_the_drop) {
+    world_options options = known_incarnations();
     options.node.delivery.tries_max = 3;
     auto it = three_numbers(
         reliably,
@@ -139,16 +139,17 @@ TEST(reliable, gives_up_and_says_so) {
     EXPECT_TRUE(it->quiescent());
 }
 
-struct told_sender {
+struct reporting_sender {
     using accepts = messages<undelivered>;
     void on_start(context& self) { self.send(at("n2", "recorder"), number{1}, reliably); }
-    void on_message(context& self, const undelivered& told) {
-        self.note(word{told.type + " to " + told.destination.node.name() + ": " + told.reason});
+    void on_message(context& self, const undelivered& report) {
+        self.note(
+            word{report.type + " to " + report.destination.node.name() + ": " + report.reason});
     }
 };
 
-TEST(reliable, tells_an_actor_that_wants_to_know_what_was_given_up) {
-    world_options options = told_of_lives();
+TEST(reliable, reports_undelivered_messages_to_actors_that_accept_the_report) {
+    world_options options = known_incarnations();
     options.node.delivery.tries_max = 1;
     options.node.delivery.report_undelivered = true;
     small_world it(
@@ -156,7 +157,7 @@ TEST(reliable, tells_an_actor_that_wants_to_know_what_was_given_up) {
         [](node& here) {
             omit(here, "n2", {1, 2});
             if (!is(here, "n1")) return;
-            here.spawn<told_sender>("wants");
+            here.spawn<reporting_sender>("wants");
             here.spawn<starter>("does not", [](context& self) {
                 self.send(at("n2", "recorder"), number{2}, reliably);
             });
@@ -167,8 +168,8 @@ TEST(reliable, tells_an_actor_that_wants_to_know_what_was_given_up) {
     EXPECT_EQ(it.texts(event_kind::drop).size(), 4U) << "two omitted, two given up";
 }
 
-TEST(reliable, keeps_no_more_than_it_may) {
-    world_options options = told_of_lives();
+TEST(reliable, limits_the_number_of_unacknowledged_messages) {
+    world_options options = known_incarnations();
     options.node.delivery.outstanding_max = 2;
     auto it = three_numbers(reliably, {}, options);
     it.finish();
@@ -176,7 +177,7 @@ TEST(reliable, keeps_no_more_than_it_may) {
     EXPECT_EQ(it.texts(event_kind::drop), (texts{"too many unacknowledged"}));
 }
 
-TEST(reliable, an_actor_that_is_not_there_is_not_tried_again) {
+TEST(reliable, does_not_retry_a_message_to_a_missing_actor) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn<starter>(
@@ -187,7 +188,7 @@ TEST(reliable, an_actor_that_is_not_there_is_not_tried_again) {
     EXPECT_LT(it->now().time_since_epoch(), 100ms);
 }
 
-TEST(reliable, reaches_the_next_life_of_a_node_that_crashed) {
+TEST(reliable, reaches_the_next_incarnation_of_a_crashed_node) {
     auto it = three_numbers(reliably, {});
     it.crash("n2");
     it->run_for(10s);
@@ -208,7 +209,7 @@ TEST(reliable, tries_again_as_soon_as_the_peer_is_up) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3}));
 }
 
-TEST(reliable, ends_with_the_life_of_its_sender) {
+TEST(reliable, ends_with_the_incarnation_of_its_sender) {
     auto it = three_numbers(reliably, [](node& here) {
         if (is(here, "n1")) omit(here, "n2", {1, 2});
     });
@@ -223,12 +224,12 @@ TEST(reliable, ends_with_the_life_of_its_sender) {
     EXPECT_TRUE(it->quiescent());
 }
 
-/// The classic triangle: n1 tells n3 of 1, then n2 of 2, which makes n2 tell n3 of 3. The first
-/// message is on its way for long, or lost at its first try.
+/// The classic triangle: n1 sends 1 to n3, then 2 to n2, which makes n2 send 3 to n3. The first
+/// message is delayed, or lost at its first try.
 struct triangle {
     send_options how;
     bool lost = false;
-    world_options options = told_of_lives();
+    world_options options = known_incarnations();
 
     [[nodiscard]] small_world operator()() const {
         const triangle with = *this;
@@ -281,8 +282,8 @@ TEST(causal, the_effect_waits_for_its_cause_over_three_nodes) {
     }
 }
 
-TEST(causal, holds_although_no_life_is_known_at_first) {
-    small_world it = triangle{causally, true, lives_assumed(0)}();
+TEST(causal, holds_although_no_incarnation_is_known_at_first) {
+    small_world it = triangle{causally, true, assuming_incarnation(0)}();
     it.finish();
     EXPECT_EQ(it.numbers("n3"), (numbers{1, 3}));
 }
@@ -298,7 +299,7 @@ TEST(causal, a_run_gives_the_same_trace_twice) {
     EXPECT_NE(one->trace().hash(), other->trace().hash());
 }
 
-TEST(causal, goes_on_when_the_cause_is_lost_with_its_node) {
+TEST(causal, delivers_the_effect_when_the_cause_is_lost_with_its_node) {
     small_world it = triangle{causally, true}();
     it->run_for(500ms);
     EXPECT_TRUE(it.numbers("n3").empty());
@@ -308,7 +309,7 @@ TEST(causal, goes_on_when_the_cause_is_lost_with_its_node) {
     EXPECT_GE(it->now().time_since_epoch(), 240s) << "nobody could tell it sooner";
 }
 
-TEST(causal, is_for_one_life_of_its_destination) {
+TEST(causal, is_for_one_incarnation_of_its_destination) {
     small_world it = triangle{causally, true}();
     it->run_for(500ms);
     it.crash("n3");
@@ -320,7 +321,7 @@ TEST(causal, is_for_one_life_of_its_destination) {
 }
 
 TEST(causal, does_not_repeat_even_where_reliable_messages_may) {
-    world_options options = told_of_lives();
+    world_options options = known_incarnations();
     options.node.delivery.deduplicate = false;
     auto it = three_numbers(
         causally,

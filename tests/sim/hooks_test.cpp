@@ -28,7 +28,7 @@ void count_to(node& here, int last) {
     });
 }
 
-/// Installs a hook for what n2 receives, which answers by the message's ordinal.
+/// Installs a receive hook on n2 that chooses a disposition by the message's ordinal.
 void receive_on_n2(node& here, std::string name,
                    std::function<disposition(std::uint64_t ordinal)> answer) {
     if (!is(here, "n2")) return;
@@ -44,7 +44,7 @@ disposition second_waits(std::uint64_t ordinal) {
 
 // ---- messages that wait to be released ---------------------------------------------------------
 
-TEST(wait, keeps_a_message_and_those_behind_it_until_it_is_released) {
+TEST(wait, holds_a_message_and_its_successors_until_it_is_released) {
     small_world it(2, [](node& here) {
         count_to(here, 4);
         receive_on_n2(here, "hook", second_waits);
@@ -64,7 +64,7 @@ TEST(wait, keeps_a_message_and_those_behind_it_until_it_is_released) {
     EXPECT_EQ(it->now(), released);
 }
 
-TEST(wait, lets_other_lanes_and_what_may_overtake_go_on) {
+TEST(wait, does_not_block_other_lanes_or_overtakable_messages) {
     small_world it(3, [](node& here) {
         count_to(here, 3);
         if (is(here, "n3")) {
@@ -87,7 +87,7 @@ TEST(wait, lets_other_lanes_and_what_may_overtake_go_on) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 30, 3, 2}));
 }
 
-TEST(wait, holds_up_what_waits_for_something_else_no_longer_than_that) {
+TEST(wait, blocks_later_held_messages_only_until_its_own_release) {
     small_world it(2, [](node& here) {
         count_to(here, 4);
         receive_on_n2(here, "hook", [](std::uint64_t ordinal) {
@@ -107,7 +107,7 @@ TEST(wait, holds_up_what_waits_for_something_else_no_longer_than_that) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3, 4}));
 }
 
-TEST(wait, what_comes_at_the_instant_of_the_release_stays_behind) {
+TEST(wait, a_message_that_arrives_at_the_release_follows_the_held_one) {
     small_world it(2, [](node& here) {
         count_to(here, 3);
         receive_on_n2(here, "hook", [&here](std::uint64_t ordinal) {
@@ -119,7 +119,7 @@ TEST(wait, what_comes_at_the_instant_of_the_release_stays_behind) {
     EXPECT_EQ(it.numbers("n2"), (numbers{1, 2, 3}));
 }
 
-TEST(wait, a_crash_loses_the_messages_and_tells_so) {
+TEST(wait, a_crash_records_the_waiting_messages_as_dropped) {
     small_world it(2, [](node& here) {
         count_to(here, 3);
         receive_on_n2(here, "hook", second_waits);
@@ -131,7 +131,7 @@ TEST(wait, a_crash_loses_the_messages_and_tells_so) {
     EXPECT_FALSE(it->find(node_id("n2"))->release(7));
 }
 
-TEST(hold, a_crash_loses_the_messages_and_tells_so) {
+TEST(hold, a_crash_records_the_held_messages_as_dropped) {
     small_world it(2, [](node& here) {
         count_to(here, 1);
         receive_on_n2(here, "hook", [](std::uint64_t) { return disposition::hold(1s, "late"); });
@@ -142,7 +142,7 @@ TEST(hold, a_crash_loses_the_messages_and_tells_so) {
     EXPECT_EQ(it.texts(event_kind::drop), texts{"node down"});
 }
 
-TEST(wait, is_not_for_messages_that_leave) {
+TEST(wait, is_an_error_in_a_send_hook) {
     small_world it(2, [](node& here) {
         here.hooks().install(
             "hook", [](direction, const envelope&) { return disposition::wait(1, "kept"); });
@@ -154,14 +154,15 @@ TEST(wait, is_not_for_messages_that_leave) {
 
 // ---- copies ------------------------------------------------------------------------------------
 
-TEST(duplicate, copies_may_leave_later_than_the_message_and_hold_up_nobody) {
-    for (const direction at_work : {direction::send, direction::receive}) {
-        small_world it(2, [at_work](node& here) {
-            here.hooks().install("hook", [at_work](direction way, const envelope& message) {
-                return way == at_work && message.ordinal == 1
-                           ? disposition::duplicate(1, "twice", 10ms)
-                           : disposition::pass();
-            });
+TEST(duplicate, delayed_copies_do_not_block_later_messages) {
+    for (const direction hooked_direction : {direction::send, direction::receive}) {
+        small_world it(2, [hooked_direction](node& here) {
+            here.hooks().install("hook",
+                                 [hooked_direction](direction way, const envelope& message) {
+                                     return way == hooked_direction && message.ordinal == 1
+                                                ? disposition::duplicate(1, "twice", 10ms)
+                                                : disposition::pass();
+                                 });
             count_to(here, 3);
         });
         const time_point began = it->now();
@@ -172,7 +173,7 @@ TEST(duplicate, copies_may_leave_later_than_the_message_and_hold_up_nobody) {
     }
 }
 
-TEST(duplicate, of_several_answers_the_copies_add_up_and_leave_with_the_latest) {
+TEST(duplicate, dispositions_add_their_copies_and_use_the_longest_delay) {
     interposition hooks;
     hooks.install("a",
                   [](direction, const envelope&) { return disposition::duplicate(1, "a", 20ms); });
@@ -202,30 +203,30 @@ class fast_clock final : public clock_port {
     clock_port& real_;
 };
 
-TEST(clock, is_what_actors_see_and_the_trace_keeps_to_the_real_one) {
-    std::vector<duration> seen;
-    small_world it(1, [&seen](node& here) {
+TEST(clock, applies_to_actors_while_the_trace_uses_the_real_clock) {
+    std::vector<duration> times;
+    small_world it(1, [&times](node& here) {
         here.set_clock(std::make_shared<fast_clock>(here.real_clock()));
         here.spawn<recorder>("recorder");
-        here.spawn_fiber("", [&seen, &here](fiber_context& self) {
-            seen.push_back(self.now().time_since_epoch());
+        here.spawn_fiber("", [&times, &here](fiber_context& self) {
+            times.push_back(self.now().time_since_epoch());
             self.sleep(10ms);
-            seen.push_back(self.now().time_since_epoch());
+            times.push_back(self.now().time_since_epoch());
             (void)self.call<word>(at("n1", "nobody"), word{"?"}, 10ms);
-            seen.push_back(self.now().time_since_epoch());
+            times.push_back(self.now().time_since_epoch());
             (void)self.receive<word>(10ms);
-            seen.push_back(self.now().time_since_epoch());
+            times.push_back(self.now().time_since_epoch());
             here.set_clock(nullptr);
-            seen.push_back(self.now().time_since_epoch());
+            times.push_back(self.now().time_since_epoch());
             self.note(number{1});
         });
     });
     it.finish();
-    EXPECT_EQ(seen, (std::vector<duration>{3s, 3010ms, 3020ms, 3030ms, 15ms}));
+    EXPECT_EQ(times, (std::vector<duration>{3s, 3010ms, 3020ms, 3030ms, 15ms}));
     EXPECT_EQ(it->trace().notes<number>().front().at.time_since_epoch(), 15ms);
 }
 
-TEST(clock, timers_and_requests_of_handler_actors_go_by_it) {
+TEST(clock, drives_timers_and_requests_of_handler_actors) {
     small_world it(2, [](node& here) {
         here.set_clock(std::make_shared<fast_clock>(here.real_clock()));
         if (!is(here, "n1")) return;
@@ -239,7 +240,7 @@ TEST(clock, timers_and_requests_of_handler_actors_go_by_it) {
     EXPECT_EQ(it->now().time_since_epoch(), 500ms);
 }
 
-TEST(clock, does_not_move_what_hooks_hold_back) {
+TEST(clock, does_not_affect_the_delays_of_hooks) {
     small_world it(2, [](node& here) {
         here.set_clock(std::make_shared<fast_clock>(here.real_clock()));
         if (is(here, "n2")) here.spawn<recorder>("recorder");
@@ -253,14 +254,14 @@ TEST(clock, does_not_move_what_hooks_hold_back) {
     EXPECT_EQ(it->now().time_since_epoch(), 1001ms);
 }
 
-// ---- a world with nothing left to happen -------------------------------------------------------
+// ---- a world without pending events -------------------------------------------------------------
 
-TEST(when_idle, is_asked_when_nothing_is_left_and_may_make_something_happen) {
+TEST(when_idle, is_called_when_no_event_is_pending_and_may_add_events) {
     std::unique_ptr<small_world> it;
-    int asked = 0;
+    int calls = 0;
     world_options options;
     options.when_idle = [&] {
-        ++asked;
+        ++calls;
         return (*it)->find(node_id("n2"))->release(7);
     };
     it = std::make_unique<small_world>(
@@ -271,10 +272,10 @@ TEST(when_idle, is_asked_when_nothing_is_left_and_may_make_something_happen) {
         },
         options);
     EXPECT_TRUE((*it)->run_until([&] { return it->numbers("n2").size() == 1; }, time_point::max()));
-    EXPECT_EQ(asked, 0);
+    EXPECT_EQ(calls, 0);
     it->finish();
     EXPECT_EQ(it->numbers("n2"), (numbers{1, 2, 3}));
-    EXPECT_EQ(asked, 2);
+    EXPECT_EQ(calls, 2);
     EXPECT_TRUE((*it)->quiescent());
     EXPECT_FALSE((*it)->step());
 }

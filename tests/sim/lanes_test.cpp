@@ -23,17 +23,17 @@ struct load {
 };
 PARTITA_MESSAGE(load, value, ballast)
 
-/// Notes the value of each load it gets.
-struct unloader {
+/// Records the value of each load it receives.
+struct load_recorder {
     using accepts = messages<load>;
     void on_message(context& self, const load& got) { self.note(number{got.value}); }
 };
 
-/// One that takes that many bytes on the wire, frame and all.
+/// Returns a load that takes `bytes` on the wire, including the frame.
 load of_wire_bytes(std::int64_t value, std::size_t bytes) {
     // The value, and the length of the text.
-    constexpr std::size_t besides = link_model::frame_overhead_bytes + 8 + 4;
-    return {value, std::string(bytes - besides, 'x')};
+    constexpr std::size_t overhead = link_model::frame_overhead_bytes + 8 + 4;
+    return {value, std::string(bytes - overhead, 'x')};
 }
 
 world_options limited(const link_model& link, std::vector<channel_options> channels = {}) {
@@ -43,7 +43,7 @@ world_options limited(const link_model& link, std::vector<channel_options> chann
     return options;
 }
 
-/// n1 runs `send` at its start; each other node unloads as "u".
+/// n1 runs `send` at its start. Each other node has a receiver named "u".
 small_world loading(const world_options& options, std::function<void(context&)> send,
                     int nodes = 2) {
     return small_world(
@@ -52,7 +52,7 @@ small_world loading(const world_options& options, std::function<void(context&)> 
             if (is(here, "n1")) {
                 here.spawn<starter>("s", send);
             } else {
-                here.spawn<unloader>("u");
+                here.spawn<load_recorder>("u");
             }
         },
         options);
@@ -69,38 +69,38 @@ std::vector<std::pair<std::int64_t, duration>> arrivals(small_world& it) {
 }
 using arrival_list = std::vector<std::pair<std::int64_t, duration>>;
 
-const auto unloading = at("n2", "u");
+const auto receiver = at("n2", "u");
 
 // ---- bandwidth and window ----------------------------------------------------------------------
 
 TEST(lanes, a_message_takes_its_bytes_over_the_bandwidth_and_then_the_latency) {
     auto it = loading(limited({.bandwidth = 100 * megabyte}), [](context& self) {
-        self.send(unloading, of_wire_bytes(1, 8 * megabyte));
-        self.send(unloading, of_wire_bytes(2, 1'000));
+        self.send(receiver, of_wire_bytes(1, 8 * megabyte));
+        self.send(receiver, of_wire_bytes(2, 1'000));
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 81ms}, {2, 81ms + 10us}}));
 }
 
 TEST(lanes, without_limits_a_message_takes_its_latency) {
     auto it = loading(limited({}), [](context& self) {
-        self.send(unloading, of_wire_bytes(1, 8 * megabyte));
-        self.send(unloading, of_wire_bytes(2, 1'000));
+        self.send(receiver, of_wire_bytes(1, 8 * megabyte));
+        self.send(receiver, of_wire_bytes(2, 1'000));
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 1ms}, {2, 1ms}}));
 }
 
 TEST(lanes, a_small_message_waits_behind_a_large_one) {
     auto it = loading(limited({.bandwidth = 100 * megabyte}), [](context& self) {
-        self.send(unloading, of_wire_bytes(1, 8 * megabyte));
-        self.send(unloading, of_wire_bytes(2, 150));
+        self.send(receiver, of_wire_bytes(1, 8 * megabyte));
+        self.send(receiver, of_wire_bytes(2, 150));
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 81ms}, {2, 81ms + 1'500ns}}));
 }
 
-TEST(lanes, on_a_channel_of_its_own_it_does_not) {
+TEST(lanes, a_small_message_does_not_wait_for_another_channel) {
     auto it = loading(limited({.bandwidth = 100 * megabyte}), [](context& self) {
-        self.send(unloading, of_wire_bytes(1, 8 * megabyte), {channel("bulk")});
-        self.send(unloading, of_wire_bytes(2, 150));
+        self.send(receiver, of_wire_bytes(1, 8 * megabyte), {channel("bulk")});
+        self.send(receiver, of_wire_bytes(2, 150));
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{2, 1ms + 1'500ns}, {1, 81ms}}));
 }
@@ -116,7 +116,7 @@ struct three_keys {
     }
 };
 
-TEST(lanes, under_parallelism_it_waits_only_behind_those_of_its_own_lane) {
+TEST(lanes, under_parallelism_a_message_waits_only_for_its_own_lane) {
     const three_keys keys;
     const auto options =
         limited({.bandwidth = 100 * megabyte}, {{.name = "bulk", .parallelism = 8}});
@@ -124,55 +124,55 @@ TEST(lanes, under_parallelism_it_waits_only_behind_those_of_its_own_lane) {
         const auto to = [](std::uint64_t key) {
             return send_options{.channel = channel("bulk"), .partition_key = key};
         };
-        self.send(unloading, of_wire_bytes(1, 8 * megabyte), to(keys.one));
-        self.send(unloading, of_wire_bytes(2, 150), to(keys.other));
-        self.send(unloading, of_wire_bytes(3, 150), to(keys.same));
+        self.send(receiver, of_wire_bytes(1, 8 * megabyte), to(keys.one));
+        self.send(receiver, of_wire_bytes(2, 150), to(keys.other));
+        self.send(receiver, of_wire_bytes(3, 150), to(keys.same));
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{2, 1ms + 1'500ns}, {1, 81ms}, {3, 81ms + 1'500ns}}));
 }
 
-TEST(lanes, a_window_moves_at_most_once_a_round_trip) {
+TEST(lanes, at_most_one_window_is_sent_per_round_trip) {
     auto it = loading(limited({.window = 64'000}), [](context& self) {
-        self.send(unloading, of_wire_bytes(1, 640'000));
-        self.send(unloading, of_wire_bytes(2, 150));
+        self.send(receiver, of_wire_bytes(1, 640'000));
+        self.send(receiver, of_wire_bytes(2, 150));
     });
     // The tenth window leaves 9 round trips of 2 ms after the first.
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 19ms}, {2, 21ms}}));
 }
 
-TEST(lanes, a_window_that_fills_the_line_costs_nothing) {
+TEST(lanes, a_window_that_saturates_the_link_adds_no_delay) {
     auto it = loading(limited({.bandwidth = 32 * megabyte, .window = 64'000}),
-                      [](context& self) { self.send(unloading, of_wire_bytes(1, 640'000)); });
+                      [](context& self) { self.send(receiver, of_wire_bytes(1, 640'000)); });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 21ms}}));
 }
 
-TEST(lanes, acknowledged_bytes_make_room_again) {
+TEST(lanes, acknowledged_bytes_free_the_window) {
     auto it = loading(limited({.window = 1'000}), [](context& self) {
         self.spawn_fiber("f", [](fiber_context& fiber) {
-            fiber.send(unloading, of_wire_bytes(1, 600));
+            fiber.send(receiver, of_wire_bytes(1, 600));
             fiber.sleep(1ms);
-            fiber.send(unloading, of_wire_bytes(2, 600));  // 200 of it wait for 1 ms more
+            fiber.send(receiver, of_wire_bytes(2, 600));  // 200 bytes wait 1 ms longer
             fiber.sleep(10ms);
-            fiber.send(unloading, of_wire_bytes(3, 1'000));
+            fiber.send(receiver, of_wire_bytes(3, 1'000));
         });
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 1ms}, {2, 3ms}, {3, 12ms}}));
 }
 
-/// What the model says of every byte, one after the other, in exact integers of 1/rate ns.
+/// Applies the model to one byte at a time, in exact integer units of 1/rate ns.
 duration by_the_byte(const link_model& model, const std::vector<std::uint64_t>& sizes,
                      duration round_trip) {
     __extension__ using exact = unsigned __int128;
     const exact rate = model.bandwidth;
-    std::vector<exact> left;  // when each byte has begun to leave
+    std::vector<exact> left;  // when each byte starts to leave
     exact free = 0;
     for (const std::uint64_t size : sizes) {
         for (std::uint64_t byte = 0; byte < size; ++byte) {
             exact begins = free;
             if (left.size() >= model.window) {
-                const exact known = left[left.size() - model.window] +
-                                    static_cast<exact>(round_trip.count()) * rate;
-                begins = std::max(begins, known);
+                const exact acknowledged = left[left.size() - model.window] +
+                                           static_cast<exact>(round_trip.count()) * rate;
+                begins = std::max(begins, acknowledged);
             }
             left.push_back(begins);
             free = begins + 1'000'000'000;
@@ -181,36 +181,36 @@ duration by_the_byte(const link_model& model, const std::vector<std::uint64_t>& 
     return duration(static_cast<std::int64_t>((free + rate - 1) / rate));
 }
 
-RC_GTEST_PROP(lanes, bytes_leave_as_a_byte_by_byte_account_says, ()) {
+RC_GTEST_PROP(lanes, send_times_match_a_byte_by_byte_model, ()) {
     const link_model model{*rc::gen::inRange<std::uint64_t>(1'000, 1'000'000'000),
                            *rc::gen::inRange<std::uint64_t>(1, 3'000)};
     const duration round_trip(*rc::gen::inRange<std::int64_t>(0, 5'000'000));
     const auto sizes = *rc::gen::nonEmpty(
         rc::gen::container<std::vector<std::uint64_t>>(rc::gen::inRange<std::uint64_t>(1, 2'000)));
     detail::line line;
-    duration seen{};
+    duration actual{};
     for (const std::uint64_t size : sizes) {
-        seen = line.carry(model, size, time_point{}, round_trip).time_since_epoch();
+        actual = line.carry(model, size, time_point{}, round_trip).time_since_epoch();
     }
     // Bursts that are less than 1 ns apart count as one.
     const duration expected = by_the_byte(model, sizes, round_trip);
-    RC_ASSERT(seen >= expected - 2ns);
-    RC_ASSERT(seen <= expected + 2ns);
+    RC_ASSERT(actual >= expected - 2ns);
+    RC_ASSERT(actual <= expected + 2ns);
 }
 
-RC_GTEST_PROP(lanes, the_rate_is_the_bandwidth_or_a_window_a_round_trip, ()) {
+RC_GTEST_PROP(lanes, the_rate_is_the_bandwidth_or_one_window_per_round_trip, ()) {
     const auto latency = std::chrono::microseconds(*rc::gen::inRange(1, 10'000));
     const auto bandwidth = *rc::gen::inRange<std::uint64_t>(1'000'000, 1'000'000'000);
     const auto window = *rc::gen::inRange<std::uint64_t>(1'000, 1'000'000);
     const auto size = *rc::gen::inRange<std::size_t>(1'000, 100'000);
     constexpr int count = 30;
     const auto options = [&] {
-        world_options made = limited({.bandwidth = bandwidth, .window = window});
-        made.latency = constant_latency{latency};
-        return made;
+        world_options result = limited({.bandwidth = bandwidth, .window = window});
+        result.latency = constant_latency{latency};
+        return result;
     }();
     auto it = loading(options, [size](context& self) {
-        for (int each = 0; each < count; ++each) self.send(unloading, of_wire_bytes(each, size));
+        for (int each = 0; each < count; ++each) self.send(receiver, of_wire_bytes(each, size));
     });
     const auto all = arrivals(it);
     RC_ASSERT(all.size() == std::size_t{count});
@@ -242,7 +242,7 @@ RC_GTEST_PROP(lanes, order_holds_for_each_sender_under_parallelism, ()) {
             self.spawn_fiber("", [sender, sizes](fiber_context& fiber) {
                 for (std::size_t at = 0; at < sizes.size(); ++at) {
                     const auto value = sender * 1'000 + static_cast<std::int64_t>(at);
-                    fiber.send(unloading, of_wire_bytes(value, sizes[at]), {channel("bulk")});
+                    fiber.send(receiver, of_wire_bytes(value, sizes[at]), {channel("bulk")});
                     if (at % 7 == 0) fiber.sleep(1ms);
                 }
             });
@@ -262,7 +262,7 @@ TEST(lanes, parallelism_lets_senders_overtake_each_other_without_limits_too) {
         options.latency = uniform_latency{0ms, 50ms};
         auto it = loading(options, [keys](context& self) {
             for (std::int64_t value = 0; value < 100; ++value) {
-                self.send(unloading, load{value, ""},
+                self.send(receiver, load{value, ""},
                           {.channel = channel("bulk"),
                            .partition_key = value % 2 == 0 ? keys.one : keys.other});
             }
@@ -298,7 +298,7 @@ TEST(lanes, an_interposed_delay_holds_its_lane_and_no_other) {
             2,
             [&](node& here) {
                 if (is(here, "n2")) {
-                    here.spawn<unloader>("u");
+                    here.spawn<load_recorder>("u");
                     return;
                 }
                 delay_the_first(here, 300ms, overtakable);
@@ -306,9 +306,9 @@ TEST(lanes, an_interposed_delay_holds_its_lane_and_no_other) {
                     const auto to = [](std::uint64_t key) {
                         return send_options{.channel = channel("bulk"), .partition_key = key};
                     };
-                    self.send(unloading, of_wire_bytes(1, 1'000), to(keys.one));
-                    self.send(unloading, of_wire_bytes(2, 1'000), to(keys.same));
-                    self.send(unloading, of_wire_bytes(3, 1'000), to(keys.other));
+                    self.send(receiver, of_wire_bytes(1, 1'000), to(keys.one));
+                    self.send(receiver, of_wire_bytes(2, 1'000), to(keys.same));
+                    self.send(receiver, of_wire_bytes(3, 1'000), to(keys.other));
                 });
             },
             limited({.bandwidth = megabyte}, {{.name = "bulk", .parallelism = 8}}));
@@ -322,11 +322,11 @@ TEST(lanes, an_interposed_delay_holds_its_lane_and_no_other) {
 
 // ---- bounds of the queue -----------------------------------------------------------------------
 
-TEST(lanes, handlers_that_send_too_much_lose_what_does_not_fit) {
+TEST(lanes, messages_of_handlers_are_dropped_when_the_queue_is_full) {
     auto it =
         loading(limited({.bandwidth = megabyte, .queue_bytes_max = 3'000}), [](context& self) {
             for (std::int64_t value = 1; value <= 5; ++value) {
-                self.send(unloading, of_wire_bytes(value, 1'000));
+                self.send(receiver, of_wire_bytes(value, 1'000));
             }
         });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 2ms}, {2, 3ms}, {3, 4ms}}));
@@ -336,8 +336,8 @@ TEST(lanes, handlers_that_send_too_much_lose_what_does_not_fit) {
 
 TEST(lanes, an_empty_lane_takes_a_message_larger_than_the_queue) {
     auto it = loading(limited({.bandwidth = megabyte, .queue_bytes_max = 10}), [](context& self) {
-        self.send(unloading, of_wire_bytes(1, 1'000));
-        self.send(unloading, of_wire_bytes(2, 1'000));
+        self.send(receiver, of_wire_bytes(1, 1'000));
+        self.send(receiver, of_wire_bytes(2, 1'000));
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{1, 2ms}}));
     EXPECT_EQ(it.texts(event_kind::drop), (std::vector<std::string>{"send queue full"}));
@@ -353,7 +353,7 @@ TEST(lanes, fibers_wait_for_a_congested_lane_and_nothing_is_dropped) {
             [](context& self) {
                 self.spawn_fiber("f", [](fiber_context& fiber) {
                     for (std::int64_t value = 1; value <= 100; ++value) {
-                        fiber.send(unloading, of_wire_bytes(value, 1'000));
+                        fiber.send(receiver, of_wire_bytes(value, 1'000));
                     }
                     fiber.note(word{fiber.now() > time_point(90ms) ? "waited" : "did not wait"});
                 });
@@ -370,10 +370,10 @@ TEST(lanes, a_fiber_waits_for_its_own_lane_only) {
     auto it = loading(
         limited({.bandwidth = megabyte, .queue_bytes_max = 4'000}),
         [](context& self) {
-            for (int each = 0; each < 4; ++each) self.send(unloading, of_wire_bytes(1, 1'000));
+            for (int each = 0; each < 4; ++each) self.send(receiver, of_wire_bytes(1, 1'000));
             self.spawn_fiber("f", [](fiber_context& fiber) {
                 fiber.send(at("n3", "u"), of_wire_bytes(2, 1'000));
-                fiber.send(unloading, of_wire_bytes(3, 1'000), {channel("other")});
+                fiber.send(receiver, of_wire_bytes(3, 1'000), {channel("other")});
                 fiber.note(word{fiber.now() == time_point{} ? "at once" : "late"});
             });
         },
@@ -389,7 +389,7 @@ TEST(lanes, a_monotonic_channel_keeps_the_newest_state_flowing) {
     auto it = loading(options, [](context& self) {
         self.spawn_fiber("f", [](fiber_context& fiber) {
             for (std::int64_t value = 0; value < 100; ++value) {
-                fiber.send(unloading, of_wire_bytes(value, 10'000), {channel("state")});
+                fiber.send(receiver, of_wire_bytes(value, 10'000), {channel("state")});
                 fiber.sleep(1ms);
             }
         });
@@ -404,12 +404,12 @@ TEST(lanes, a_monotonic_channel_keeps_the_newest_state_flowing) {
     for (const std::string& each : drops) EXPECT_EQ(each, queue_gate::obsolete);
 }
 
-TEST(lanes, of_many_states_at_once_the_first_and_the_newest_arrive_each_at_its_size) {
+TEST(lanes, a_burst_of_states_delivers_the_first_and_the_newest_timed_by_size) {
     const auto options = limited({.bandwidth = megabyte}, {{.name = "state", .monotonic = true}});
     auto it = loading(options, [](context& self) {
         for (std::int64_t value = 0; value < 10; ++value)
-            self.send(unloading, of_wire_bytes(value, 10'000), {.channel = channel("state")});
-        self.send(unloading, of_wire_bytes(10, 100'000), {.channel = channel("state")});
+            self.send(receiver, of_wire_bytes(value, 10'000), {.channel = channel("state")});
+        self.send(receiver, of_wire_bytes(10, 100'000), {.channel = channel("state")});
     });
     EXPECT_EQ(arrivals(it), (arrival_list{{0, 11ms}, {10, 111ms}}));
     EXPECT_EQ(it.texts(event_kind::drop).size(), 9U);
@@ -421,7 +421,7 @@ TEST(lanes, a_monotonic_channel_sends_again_once_its_window_is_over) {
     auto it = loading(options, [](context& self) {
         self.spawn_fiber("f", [](fiber_context& fiber) {
             for (std::int64_t value = 0; value < 5; ++value) {
-                fiber.send(unloading, of_wire_bytes(value, 100'000), {channel("state")});
+                fiber.send(receiver, of_wire_bytes(value, 100'000), {channel("state")});
                 fiber.sleep(10ms);
             }
         });
@@ -434,13 +434,13 @@ TEST(lanes, a_monotonic_channel_sheds_behind_a_delay_without_limits_too) {
         2,
         [](node& here) {
             if (is(here, "n2")) {
-                here.spawn<unloader>("u");
+                here.spawn<load_recorder>("u");
                 return;
             }
             delay_the_first(here, 300ms, false);
             here.spawn_fiber("", [](fiber_context& fiber) {
                 for (std::int64_t value = 1; value <= 5; ++value) {
-                    fiber.send(unloading, load{value, ""}, {channel("state")});
+                    fiber.send(receiver, load{value, ""}, {channel("state")});
                     if (value == 3) fiber.sleep(400ms);
                 }
             });
@@ -451,10 +451,10 @@ TEST(lanes, a_monotonic_channel_sheds_behind_a_delay_without_limits_too) {
 
 // ---- crashes -----------------------------------------------------------------------------------
 
-TEST(lanes, what_waited_on_a_node_that_crashed_never_arrives) {
+TEST(lanes, messages_queued_on_a_crashed_node_never_arrive) {
     auto it = loading(limited({.bandwidth = megabyte}), [](context& self) {
         for (std::int64_t value = 1; value <= 4; ++value) {
-            self.send(unloading, of_wire_bytes(value, 10'000));
+            self.send(receiver, of_wire_bytes(value, 10'000));
         }
     });
     it->run_for(25ms);
@@ -467,16 +467,16 @@ TEST(lanes, what_waited_on_a_node_that_crashed_never_arrives) {
 TEST(lanes, a_new_connection_does_not_wait_behind_the_old_one) {
     for (const std::string crashed : {"n1", "n2"}) {
         auto it = loading(limited({.bandwidth = megabyte}), [](context& self) {
-            self.send(unloading, of_wire_bytes(1, 2'000));
-            self.send(unloading, of_wire_bytes(2, 8 * megabyte));
+            self.send(receiver, of_wire_bytes(1, 2'000));
+            self.send(receiver, of_wire_bytes(2, 8 * megabyte));
         });
         it->run_for(10ms);
         it.crash(crashed);
         it.restart(crashed);
         it->run_for(1ms);
         it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
-            self.send(unloading, of_wire_bytes(3, 1'000), {channel("other")});
-            self.send(unloading, of_wire_bytes(4, 1'000));
+            self.send(receiver, of_wire_bytes(3, 1'000), {channel("other")});
+            self.send(receiver, of_wire_bytes(4, 1'000));
         });
         const auto all = arrivals(it);
         const auto arrived = [&](std::int64_t value) {
@@ -493,8 +493,8 @@ TEST(lanes, a_new_connection_does_not_wait_behind_the_old_one) {
 
 // ---- determinism -------------------------------------------------------------------------------
 
-/// n1 loads n2 and n3; which of the two comes first must not matter to either.
-small_world two_ways(bool turned, const latency_model& latency) {
+/// n1 sends to n2 and n3. The order of the two must not affect either.
+small_world two_ways(bool swapped, const latency_model& latency) {
     world_options options =
         limited({.bandwidth = 10 * megabyte, .window = 5'000, .queue_bytes_max = 20'000},
                 {{.name = "bulk", .parallelism = 3}, {.name = "state", .monotonic = true}});
@@ -502,7 +502,7 @@ small_world two_ways(bool turned, const latency_model& latency) {
     options.seed = 3;
     return loading(
         options,
-        [turned](context& self) {
+        [swapped](context& self) {
             const auto stream = [](const char* to) {
                 return [to](fiber_context& fiber) {
                     for (std::int64_t value = 0; value < 60; ++value) {
@@ -513,8 +513,8 @@ small_world two_ways(bool turned, const latency_model& latency) {
                     }
                 };
             };
-            self.spawn_fiber("", stream(turned ? "n3" : "n2"));
-            self.spawn_fiber("", stream(turned ? "n2" : "n3"));
+            self.spawn_fiber("", stream(swapped ? "n3" : "n2"));
+            self.spawn_fiber("", stream(swapped ? "n2" : "n3"));
         },
         3);
 }
@@ -524,19 +524,19 @@ TEST(lanes, equal_worlds_give_equal_hashes) {
          {latency_model{constant_latency{}}, latency_model{exponential_latency{1ms, 4ms}}}) {
         auto one = two_ways(false, model);
         auto two = two_ways(false, model);
-        auto turned = two_ways(true, model);
+        auto swapped = two_ways(true, model);
         one.finish();
         two.finish();
-        turned.finish();
+        swapped.finish();
         EXPECT_EQ(one->trace().hash(), two->trace().hash());
-        EXPECT_NE(one->trace().hash(), turned->trace().hash());
+        EXPECT_NE(one->trace().hash(), swapped->trace().hash());
         EXPECT_FALSE(one.texts(event_kind::drop).empty()) << "the bounds were reached";
     }
 }
 
 TEST(lanes, unrelated_traffic_changes_no_arrival) {
-    const auto on_n2 = [](bool turned) {
-        auto it = two_ways(turned, constant_latency{});
+    const auto on_n2 = [](bool swapped) {
+        auto it = two_ways(swapped, constant_latency{});
         it.finish();
         arrival_list all;
         for (const auto& each : it->trace().notes<number>()) {
@@ -561,7 +561,7 @@ RC_GTEST_PROP(link_model, text_round_trips, ()) {
     }
 }
 
-TEST(link_model, texts_are_as_people_write_them) {
+TEST(link_model, parses_and_prints_the_usual_units) {
     EXPECT_EQ(parse_bandwidth("100MB/s"), 100 * megabyte);
     EXPECT_EQ(parse_bandwidth("1GB/s"), 1'000 * megabyte);
     EXPECT_EQ(parse_bandwidth("64KB/s"), 64'000U);

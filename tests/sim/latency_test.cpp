@@ -54,7 +54,7 @@ TEST(latency, pareto_is_heavy_tailed_and_cut) {
     std::sort(all.begin(), all.end());
     EXPECT_GE(all.front(), 1ms);
     EXPECT_LE(all.back(), 10s);
-    // P(X > x) = x^-1.5: the median is 2^(1/1.5), and one in a thousand is beyond 100.
+    // P(X > x) = x^-1.5: the median is 2^(1/1.5), and one sample in a thousand exceeds 100.
     EXPECT_NEAR(static_cast<double>(all[all.size() / 2].count()) / 1e6, 1.587, 0.03);
     EXPECT_NEAR(static_cast<double>(all[all.size() * 999 / 1'000].count()) / 1e6, 100, 40);
     EXPECT_NEAR(mean_ms(samples(pareto_latency{1ms, 30, 10s})), 1.5, 0.05);

@@ -15,8 +15,8 @@ using namespace partita;
 using namespace partita::test;
 using texts = std::vector<std::string>;
 
-/// Ends as the word it gets says.
-struct mortal {
+/// Exits with the word it receives as the reason.
+struct exiting_actor {
     using accepts = messages<word>;
     void on_message(context& self, const word& how) {
         if (how.text == "exit") return self.exit();
@@ -32,9 +32,9 @@ struct trapper {
         self.trap_exits(true);
         for (const actor_id each : others) self.link(each);
     }
-    void on_message(context& self, const exited& told) {
-        self.note(
-            word{told.actor.node.name() + " " + (told.asked ? "asks: " : "ended: ") + told.reason});
+    void on_message(context& self, const exited& notice) {
+        self.note(word{notice.actor.node.name() + " " + (notice.asked ? "asks: " : "ended: ") +
+                       notice.reason});
     }
     void on_message(context& self, const word& how) { self.exit(how.text); }
 };
@@ -42,22 +42,22 @@ struct trapper {
 /// The reasons for which actors ended, in order.
 texts ends(const small_world& it) { return it.texts(event_kind::exit); }
 
-void tell(node& here, actor_id to, std::string how, duration after = 10ms) {
+void send_later(node& here, actor_id to, std::string how, duration after = 10ms) {
     here.spawn_fiber("", [=](fiber_context& self) {
         self.sleep(after);
         self.send(to, word{how});
     });
 }
 
-/// n2 has a mortal "m"; n1 runs this, and then "m" receives its instruction.
-small_world with_mortal(std::string how, const std::function<void(node&)>& on_n1,
-                        const world_options& options = {}) {
+/// n2 has an exiting actor "m". n1 runs `on_n1`, and then "m" receives its instruction.
+small_world with_exiting_actor(std::string how, const std::function<void(node&)>& on_n1,
+                               const world_options& options = {}) {
     return small_world(
         2,
         [=](node& here) {
             if (is(here, "n2")) {
-                here.spawn<mortal>("m");
-                tell(here, at("n2", "m"), how);
+                here.spawn<exiting_actor>("m");
+                send_later(here, at("n2", "m"), how);
             } else {
                 on_n1(here);
             }
@@ -66,13 +66,13 @@ small_world with_mortal(std::string how, const std::function<void(node&)>& on_n1
 }
 
 void note_downs(fiber_context& self) {
-    while (const auto told = self.receive<down>(30s)) self.note(word{told->reason});
+    while (const auto notice = self.receive<down>(30s)) self.note(word{notice->reason});
 }
 
-TEST(monitor, is_told_why_the_actor_ended) {
+TEST(monitor, reports_why_the_actor_ended) {
     for (const auto& [how, reason] : std::vector<std::pair<std::string, std::string>>{
              {"exit", "exit"}, {"tired", "exit: tired"}}) {
-        auto it = with_mortal(how, [](node& here) {
+        auto it = with_exiting_actor(how, [](node& here) {
             here.spawn_fiber("", [](fiber_context& self) {
                 (void)self.monitor(at("n2", "m"));
                 note_downs(self);
@@ -83,8 +83,8 @@ TEST(monitor, is_told_why_the_actor_ended) {
     }
 }
 
-TEST(monitor, taken_back_by_handle_leaves_the_others) {
-    auto it = with_mortal("tired", [](node& here) {
+TEST(monitor, removed_by_handle_leaves_the_others) {
+    auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn_fiber("", [](fiber_context& self) {
             const monitor_handle first = self.monitor(at("n2", "m"));
             const monitor_handle second = self.monitor(at("n2", "m"));
@@ -99,8 +99,8 @@ TEST(monitor, taken_back_by_handle_leaves_the_others) {
     EXPECT_EQ(it.words(), (texts{"exit: tired", "exit: tired"}));
 }
 
-TEST(monitor, taken_back_by_actor_leaves_none) {
-    auto it = with_mortal("tired", [](node& here) {
+TEST(monitor, removed_by_actor_leaves_none) {
+    auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn_fiber("", [](fiber_context& self) {
             (void)self.monitor(at("n2", "m"));
             (void)self.monitor(at("n2", "m"));
@@ -112,21 +112,21 @@ TEST(monitor, taken_back_by_actor_leaves_none) {
     EXPECT_TRUE(it.words().empty());
 }
 
-TEST(monitor, by_name_is_asked_for_again_after_each_life_of_the_name) {
+TEST(monitor, by_name_can_be_set_again_after_each_restart) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) {
-            here.spawn<mortal>("m");
+            here.spawn<exiting_actor>("m");
             return;
         }
         here.spawn_fiber("", [](fiber_context& self) {
-            for (int life = 1; life <= 3; ++life) {
+            for (int incarnation = 1; incarnation <= 3; ++incarnation) {
                 (void)self.monitor(at("n2", "m"));
                 self.note(word{self.receive<down>()->reason});
                 self.sleep(100ms);
             }
         });
     });
-    for (int life = 1; life <= 3; ++life) {
+    for (int incarnation = 1; incarnation <= 3; ++incarnation) {
         it->run_for(500ms);
         it.crash("n2");
         it.restart("n2");
@@ -136,19 +136,19 @@ TEST(monitor, by_name_is_asked_for_again_after_each_life_of_the_name) {
     EXPECT_EQ(it.words(), (texts{"node down", "node down", "node down"}));
 }
 
-TEST(monitor, of_an_actor_that_ended_takes_its_own_monitors_with_it) {
+TEST(monitor, is_removed_when_its_owner_ends) {
     small_world it(2, [](node& here) {
-        if (is(here, "n2")) return (void)here.spawn<mortal>("m");
+        if (is(here, "n2")) return (void)here.spawn<exiting_actor>("m");
         here.spawn_fiber("", [](fiber_context& self) { (void)self.monitor(at("n2", "m")); });
-        tell(here, at("n2", "m"), "tired");
+        send_later(here, at("n2", "m"), "tired");
     });
     it.finish();
     EXPECT_TRUE(it.texts(event_kind::drop).empty()) << "nobody is told any more";
 }
 
-/// n1 monitors n2's mortal while the first `down` or monitor request is lost.
+/// n1 monitors "m" on n2, and the first `down` or monitor request is lost.
 small_world monitor_losing(const char* what, bool reliable) {
-    return with_mortal("tired", [=](node& here) {
+    return with_exiting_actor("tired", [=](node& here) {
         here.hooks().install("lose", [=](direction, const envelope& message) {
             return message.type->name == what && message.ordinal == 1 ? disposition::drop("lost")
                                                                       : disposition::pass();
@@ -160,7 +160,7 @@ small_world monitor_losing(const char* what, bool reliable) {
     });
 }
 
-TEST(monitor, may_never_hear_of_an_end_when_a_message_of_its_own_is_lost) {
+TEST(monitor, misses_an_exit_when_its_request_or_notification_is_lost) {
     for (const char* what : {"down", "monitor_request"}) {
         auto it = monitor_losing(what, false);
         it.finish();
@@ -168,7 +168,7 @@ TEST(monitor, may_never_hear_of_an_end_when_a_message_of_its_own_is_lost) {
     }
 }
 
-TEST(monitor, hears_of_the_loss_of_the_node_whatever_was_lost) {
+TEST(monitor, reports_a_node_crash_even_after_a_lost_message) {
     for (const char* what : {"down", "monitor_request"}) {
         auto it = monitor_losing(what, false);
         it->run_for(1s);
@@ -178,7 +178,7 @@ TEST(monitor, hears_of_the_loss_of_the_node_whatever_was_lost) {
     }
 }
 
-TEST(monitor, that_is_reliable_hears_of_the_end_in_spite_of_losses) {
+TEST(monitor, that_is_reliable_reports_the_exit_despite_losses) {
     for (const char* what : {"down", "monitor_request"}) {
         auto it = monitor_losing(what, true);
         it.finish();
@@ -188,7 +188,7 @@ TEST(monitor, that_is_reliable_hears_of_the_end_in_spite_of_losses) {
 }
 
 TEST(link, spreads_an_abnormal_end_over_nodes_with_one_prefix) {
-    auto it = with_mortal("tired", [](node& here) {
+    auto it = with_exiting_actor("tired", [](node& here) {
         const actor_id near =
             here.spawn<starter>("near", [](context& self) { self.link(at("n2", "m")); });
         here.spawn<starter>("far", [near](context& self) { self.link(near); });
@@ -199,7 +199,7 @@ TEST(link, spreads_an_abnormal_end_over_nodes_with_one_prefix) {
 }
 
 TEST(link, does_not_spread_a_normal_end) {
-    auto it = with_mortal("exit", [](node& here) {
+    auto it = with_exiting_actor("exit", [](node& here) {
         here.spawn<starter>("near", [](context& self) { self.link(at("n2", "m")); });
     });
     it.finish();
@@ -207,10 +207,10 @@ TEST(link, does_not_spread_a_normal_end) {
     EXPECT_EQ(it->find(node_id("n1"))->actors(), 1U);
 }
 
-TEST(link, ends_the_other_too_whichever_of_them_ends) {
-    auto it = with_mortal("nothing", [](node& here) {
+TEST(link, also_ends_the_target_when_its_creator_ends) {
+    auto it = with_exiting_actor("nothing", [](node& here) {
         const actor_id near = here.spawn<trapper>("near", std::vector<actor_id>{at("n2", "m")});
-        tell(here, near, "first", 5ms);
+        send_later(here, near, "first", 5ms);
     });
     it.finish();
     EXPECT_EQ(ends(it), (texts{"exit", "exit: first", "linked: exit: first", "exit"}));
@@ -218,7 +218,7 @@ TEST(link, ends_the_other_too_whichever_of_them_ends) {
 
 TEST(link, ends_a_fiber_where_it_waits_and_unwinds_it) {
     const auto alive = std::make_shared<int>(1);
-    auto it = with_mortal("tired", [alive](node& here) {
+    auto it = with_exiting_actor("tired", [alive](node& here) {
         here.spawn_fiber("", [alive](fiber_context& self) {
             const auto mine = alive;
             self.link(at("n2", "m"));
@@ -233,8 +233,8 @@ TEST(link, ends_a_fiber_where_it_waits_and_unwinds_it) {
     EXPECT_LT(alive.use_count(), before);
 }
 
-TEST(link, that_was_taken_back_or_never_made_ends_nobody) {
-    auto it = with_mortal("tired", [](node& here) {
+TEST(link, that_was_removed_or_never_created_ends_no_actor) {
+    auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn<starter>("", [](context& self) {
             self.link(at("n2", "m"));
             self.unlink(at("n2", "m"));
@@ -246,7 +246,7 @@ TEST(link, that_was_taken_back_or_never_made_ends_nobody) {
     EXPECT_EQ(it->find(node_id("n1"))->actors(), 1U);
 }
 
-TEST(link, with_nobody_or_a_lost_node_ends_at_once) {
+TEST(link, to_a_missing_actor_or_node_ends_the_actor_at_once) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return;
         for (const actor_id other : {at("n1", "nobody"), at("n2", "nobody"), at("n9", "x")}) {
@@ -260,10 +260,10 @@ TEST(link, with_nobody_or_a_lost_node_ends_at_once) {
               (texts{"linked: no such actor", "linked: no such actor", "linked: node down"}));
 }
 
-TEST(link, ends_when_the_node_of_the_other_crashes_on_both_sides) {
+TEST(link, ends_either_actor_when_the_node_of_the_other_crashes) {
     for (const char* crashed : {"n1", "n2"}) {
         small_world it(2, [](node& here) {
-            if (is(here, "n2")) return (void)here.spawn<mortal>("m");
+            if (is(here, "n2")) return (void)here.spawn<exiting_actor>("m");
             here.spawn<starter>("", [](context& self) { self.link(at("n2", "m")); });
         });
         it->run_for(1s);
@@ -273,8 +273,8 @@ TEST(link, ends_when_the_node_of_the_other_crashes_on_both_sides) {
     }
 }
 
-TEST(link, lost_on_its_way_is_one_sided_until_the_node_is_lost) {
-    auto it = with_mortal("tired", [](node& here) {
+TEST(link, whose_request_is_lost_is_one_sided_until_the_node_crashes) {
+    auto it = with_exiting_actor("tired", [](node& here) {
         here.hooks().install("lose", [](direction, const envelope& message) {
             return message.type->name == "actor_link_request" ? disposition::drop("lost")
                                                               : disposition::pass();
@@ -288,7 +288,7 @@ TEST(link, lost_on_its_way_is_one_sided_until_the_node_is_lost) {
     EXPECT_EQ(ends(it), (texts{"exit", "exit: tired", "linked: node down"}));
 }
 
-TEST(link, that_is_reliable_outlives_the_loss_of_its_messages) {
+TEST(link, that_is_reliable_survives_the_loss_of_its_messages) {
     for (const char* what : {"actor_link_request", "actor_exit_signal"}) {
         small_world it(2, [=](node& here) {
             here.hooks().install("lose", [=](direction, const envelope& message) {
@@ -297,8 +297,8 @@ TEST(link, that_is_reliable_outlives_the_loss_of_its_messages) {
                            : disposition::pass();
             });
             if (is(here, "n2")) {
-                here.spawn<mortal>("m");
-                return tell(here, at("n2", "m"), "tired", 3s);
+                here.spawn<exiting_actor>("m");
+                return send_later(here, at("n2", "m"), "tired", 3s);
             }
             here.spawn<starter>(
                 "", [](context& self) { self.link(at("n2", "m"), {.reliable = true}); });
@@ -308,9 +308,9 @@ TEST(link, that_is_reliable_outlives_the_loss_of_its_messages) {
     }
 }
 
-TEST(link, and_monitor_hear_of_a_connection_that_only_the_other_side_lost) {
+TEST(link, and_monitor_detect_a_connection_that_only_the_other_side_lost) {
     small_world it(2, [](node& here) {
-        if (is(here, "n2")) return (void)here.spawn<mortal>("m");
+        if (is(here, "n2")) return (void)here.spawn<exiting_actor>("m");
         here.spawn_fiber("", [](fiber_context& self) {
             (void)self.monitor(at("n2", "m"));
             self.link(at("n2", "m"));
@@ -329,19 +329,19 @@ TEST(link, and_monitor_hear_of_a_connection_that_only_the_other_side_lost) {
     EXPECT_EQ(ends(it), (texts{"linked: node down", "linked: node down"}));
 }
 
-TEST(trap, tells_of_every_end_in_place_of_ending) {
-    auto it = with_mortal("exit", [](node& here) {
-        const actor_id near = here.spawn<mortal>("near");
+TEST(trap, reports_every_linked_exit_instead_of_ending_the_actor) {
+    auto it = with_exiting_actor("exit", [](node& here) {
+        const actor_id near = here.spawn<exiting_actor>("near");
         here.spawn<trapper>("", std::vector<actor_id>{near, at("n2", "m"), at("n9", "x")});
-        tell(here, near, "tired", 1s);
+        send_later(here, near, "tired", 1s);
     });
     it.finish();
     EXPECT_EQ(it.words(),
               (texts{"n9 ended: node down", "n2 ended: exit", "n1 ended: exit: tired"}));
 }
 
-TEST(trap, can_be_given_up) {
-    auto it = with_mortal("tired", [](node& here) {
+TEST(trap, can_be_turned_off) {
+    auto it = with_exiting_actor("tired", [](node& here) {
         here.spawn<starter>("", [](context& self) {
             self.trap_exits(true);
             self.link(at("n2", "m"));
@@ -352,10 +352,10 @@ TEST(trap, can_be_given_up) {
     EXPECT_EQ(ends(it), (texts{"exit", "exit: tired", "linked: exit: tired"}));
 }
 
-TEST(stop_actor, ends_an_actor_anywhere_for_the_reason_given) {
+TEST(stop_actor, ends_a_remote_actor_with_the_given_reason) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) {
-            here.spawn<mortal>("m");
+            here.spawn<exiting_actor>("m");
             here.spawn_fiber("f", [](fiber_context& self) { self.sleep(1h); });
             return;
         }
@@ -372,15 +372,15 @@ TEST(stop_actor, ends_an_actor_anywhere_for_the_reason_given) {
     EXPECT_EQ(it.words(), (texts{"shutdown", "enough"}));
 }
 
-TEST(stop_actor, is_up_to_one_that_traps_exits_unless_it_is_killed) {
+TEST(stop_actor, only_notifies_an_actor_that_traps_exits_unless_it_is_killed) {
     small_world it(1, [](node& here) {
-        const actor_id it_is = here.spawn<trapper>("", std::vector<actor_id>{});
-        const actor_id other = here.spawn<trapper>("", std::vector<actor_id>{it_is});
+        const actor_id target = here.spawn<trapper>("", std::vector<actor_id>{});
+        const actor_id other = here.spawn<trapper>("", std::vector<actor_id>{target});
         here.spawn_fiber("", [=](fiber_context& self) {
-            self.stop_actor(it_is);
+            self.stop_actor(target);
             self.stop_actor(other, "please");
             self.sleep(1s);
-            self.stop_actor(it_is, end_reason::kill);
+            self.stop_actor(target, end_reason::kill);
         });
     });
     it.finish();
@@ -388,14 +388,14 @@ TEST(stop_actor, is_up_to_one_that_traps_exits_unless_it_is_killed) {
     EXPECT_EQ(ends(it), (texts{"exit", "killed"}));
 }
 
-TEST(name, is_taken_found_passed_on_and_given_up) {
+TEST(name, can_be_registered_looked_up_reassigned_and_unregistered) {
     small_world it(1, [](node& here) {
         here.spawn_fiber("first", [](fiber_context& self) {
             EXPECT_EQ(self.whereis("first"), self.self());
             self.register_name("king");
             EXPECT_FALSE(self.whereis("first").valid()) << "one name each";
             EXPECT_EQ(self.whereis("king"), self.self());
-            const actor_id heir = self.spawn_fiber("", [](fiber_context& next) {
+            const actor_id successor = self.spawn_fiber("", [](fiber_context& next) {
                 next.register_name("king");
                 EXPECT_EQ(next.peer(next.node()), next.local("king"));
                 (void)next.receive<tick>();
@@ -403,7 +403,7 @@ TEST(name, is_taken_found_passed_on_and_given_up) {
                 EXPECT_FALSE(next.whereis("king").valid());
                 next.sleep(1s);
             });
-            EXPECT_EQ(self.whereis("king"), heir);
+            EXPECT_EQ(self.whereis("king"), successor);
             (void)self.monitor(self.local("king"));
             self.sleep(1ms);
             self.unregister_name();  // it has none
@@ -435,7 +435,7 @@ TEST(name, of_a_remote_actor_is_registered_while_it_runs) {
     EXPECT_EQ(it.numbers("n2"), std::vector<std::int64_t>{2});
 }
 
-TEST(address, as_text_reads_back) {
+TEST(address, round_trips_as_text) {
     for (const actor_id each :
          {actor_id{node_id("n2"), (3ULL << 40) | 17}, at("n2", "kv"),
           at("a node of a long name", "kv"), actor_id{node_id("n1"), (1ULL << 63) - 1}}) {
@@ -449,9 +449,9 @@ TEST(address, as_text_reads_back) {
     }
 }
 
-TEST(link, worlds_of_the_same_ends_have_the_same_hash) {
+TEST(link, worlds_with_the_same_exits_have_the_same_hash) {
     const auto hash = [] {
-        auto it = with_mortal("tired", [](node& here) {
+        auto it = with_exiting_actor("tired", [](node& here) {
             here.spawn<trapper>("near", std::vector<actor_id>{at("n2", "m")});
             here.spawn<starter>("", [](context& self) { self.link(self.local("near")); });
         });

@@ -30,7 +30,7 @@ std::string connected(small_world& it, std::string_view id) {
     return text_of(it->find(node_id(id))->connected());
 }
 
-/// All nodes get this overlay; the first `servers` serve, where it has servers.
+/// All nodes use this overlay. If it has servers, they are the first `servers` nodes.
 world_options with(overlay_kind kind, std::vector<peer_spec> contacts = {}, int servers = 0) {
     world_options options;
     options.overlay = [=](const peer_spec& self, std::uint64_t incarnation) {
@@ -46,7 +46,7 @@ world_options mesh(std::vector<peer_spec> contacts = {}) {
 
 void nothing(node&) {}
 
-/// Notes, as words, the node events of its node.
+/// Records the node events of its node as words.
 struct node_watcher {
     using accepts = messages<node_up, node_down, member_joined, member_left>;
     void on_start(context& self) { self.monitor_nodes(); }
@@ -92,7 +92,7 @@ std::string joins_in_turn(std::uint64_t& hash) {
     return it.end_text();
 }
 
-TEST(membership, five_nodes_join_one_after_the_other_each_time_in_the_same_way) {
+TEST(membership, five_nodes_join_in_sequence_deterministically) {
     std::uint64_t first = 0;
     std::uint64_t second = 1;
     EXPECT_EQ(joins_in_turn(first), "");
@@ -100,7 +100,7 @@ TEST(membership, five_nodes_join_one_after_the_other_each_time_in_the_same_way) 
     EXPECT_EQ(first, second);
 }
 
-TEST(membership, five_nodes_that_join_one_contact_at_once_all_meet) {
+TEST(membership, five_nodes_that_join_one_contact_at_once_form_a_mesh) {
     small_world it(5, nothing, mesh({contact_named("n1")}));
     it.finish();
     for (const char* id : {"n1", "n2", "n3", "n4", "n5"}) {
@@ -130,7 +130,7 @@ TEST(membership, runs_on_a_channel_of_its_own_under_its_own_name) {
     EXPECT_EQ(news, 3) << "both tell, one answers, and the other agrees";
 }
 
-TEST(membership, what_was_omitted_is_said_again_after_ten_seconds) {
+TEST(membership, resends_an_omitted_message_after_ten_seconds) {
     small_world it(
         2,
         [](node& here) {
@@ -173,7 +173,7 @@ TEST(membership, a_partition_during_the_join_heals) {
     }
 }
 
-TEST(membership, who_leaves_is_gone_for_all_until_it_joins_again) {
+TEST(membership, a_node_that_leaves_is_removed_everywhere_until_it_rejoins) {
     small_world it(
         4,
         [](node& here) {
@@ -196,8 +196,10 @@ TEST(membership, who_leaves_is_gone_for_all_until_it_joins_again) {
     it.finish();
     EXPECT_EQ(members(it, "n1"), "n1 n2 n3 n4");
     EXPECT_EQ(members(it, "n3"), "n1 n2 n3 n4");
-    const words told = it.words();
-    const auto count = [&](const char* text) { return std::count(told.begin(), told.end(), text); };
+    const words notes = it.words();
+    const auto count = [&](const char* text) {
+        return std::count(notes.begin(), notes.end(), text);
+    };
     EXPECT_EQ(count("joined n3"), 2);
     EXPECT_EQ(count("left n3"), 1);
     EXPECT_EQ(count("alone n3,"), 1);
@@ -214,7 +216,7 @@ TEST(membership, a_node_that_crashed_can_be_removed_by_another) {
     EXPECT_TRUE(it->quiescent()) << "nobody asks for it any more";
 }
 
-TEST(membership, a_crash_is_told_and_removes_nobody_and_a_restart_reconnects) {
+TEST(membership, a_crash_is_reported_but_removes_no_member_and_a_restart_reconnects) {
     small_world it(3, watch_on_n1, mesh({contact_named("n1")}));
     it.finish();
     it.crash("n3");
@@ -229,7 +231,7 @@ TEST(membership, a_crash_is_told_and_removes_nobody_and_a_restart_reconnects) {
                                  "down n3 node down", "up n3 2"}));
 }
 
-TEST(membership, the_contact_of_all_restarts_and_finds_them_again) {
+TEST(membership, the_common_contact_restarts_and_finds_all_members_again) {
     small_world it(4, nothing, mesh({contact_named("n1")}));
     it.finish();
     it.crash("n1");
@@ -239,7 +241,7 @@ TEST(membership, the_contact_of_all_restarts_and_finds_them_again) {
     EXPECT_EQ(members(it, "n1"), "n1 n2 n3 n4");
 }
 
-TEST(membership, a_paused_node_hears_of_its_connections_when_it_goes_on) {
+TEST(membership, a_paused_node_handles_its_connections_when_it_resumes) {
     small_world it(2, nothing, mesh({contact_named("n1")}));
     it.pause("n1");
     it->run_for(5s);
@@ -249,7 +251,7 @@ TEST(membership, a_paused_node_hears_of_its_connections_when_it_goes_on) {
     EXPECT_EQ(members(it, "n2"), "n1 n2");
 }
 
-/// n2 tries to join that contact for 3 s, and notes what became of it.
+/// n2 tries to join the contact for 3 s and records the result.
 small_world joining(const peer_spec& contact, const world_options& options) {
     return small_world(
         2,
@@ -265,7 +267,7 @@ small_world joining(const peer_spec& contact, const world_options& options) {
         options);
 }
 
-TEST(sync_join, gives_up_waiting_but_not_trying) {
+TEST(sync_join, times_out_but_keeps_trying_to_join) {
     auto it = joining(contact_named("n1"), mesh());
     it.crash("n1");
     it.finish();
@@ -275,10 +277,10 @@ TEST(sync_join, gives_up_waiting_but_not_trying) {
     EXPECT_EQ(members(it, "n2"), "n1 n2");
 }
 
-TEST(sync_join, of_nobody_times_out_and_of_oneself_or_a_static_member_succeeds) {
-    auto nobody = joining(contact_named("n9"), mesh());
-    nobody.finish();
-    EXPECT_EQ(nobody.words(), (words{"timeout"}));
+TEST(sync_join, times_out_for_an_unknown_node_and_succeeds_for_self_or_a_static_member) {
+    auto unknown = joining(contact_named("n9"), mesh());
+    unknown.finish();
+    EXPECT_EQ(unknown.words(), (words{"timeout"}));
     auto oneself = joining(contact_named("n2"), mesh());
     oneself.finish();
     EXPECT_EQ(oneself.words(), (words{"joined"}));
@@ -305,17 +307,17 @@ TEST(sync_join, of_a_static_overlay_makes_a_link) {
     EXPECT_EQ(connected(it, "n2"), "");
 }
 
-TEST(sync_join, calls_embedding_code_back) {
+TEST(sync_join, calls_the_callback_of_embedding_code) {
     small_world it(2, nothing, mesh());
-    words heard;
+    words events;
     it->find(node_id("n2"))->sync_join(contact_named("n1"), 5s, [&](const auto& joined) {
-        heard.emplace_back(joined ? "joined" : "failed");
+        events.emplace_back(joined ? "joined" : "failed");
     });
     it.finish();
-    EXPECT_EQ(heard, (words{"joined"}));
+    EXPECT_EQ(events, (words{"joined"}));
 }
 
-TEST(membership, a_request_from_another_node_is_not_obeyed) {
+TEST(membership, a_leave_request_from_another_node_is_rejected) {
     small_world it(
         2,
         [](node& here) {
@@ -333,7 +335,7 @@ TEST(membership, a_request_from_another_node_is_not_obeyed) {
 
 // ---- node events -------------------------------------------------------------------------------
 
-TEST(monitor_nodes, in_a_static_mesh_tells_of_each_node_of_crashes_and_of_restarts) {
+TEST(monitor_nodes, in_a_static_mesh_reports_each_node_and_its_crashes_and_restarts) {
     small_world it(3, watch_on_n1);
     it.finish();
     EXPECT_EQ(it.words(), (words{"up n2 1", "up n3 1"}));
@@ -345,7 +347,7 @@ TEST(monitor_nodes, in_a_static_mesh_tells_of_each_node_of_crashes_and_of_restar
     EXPECT_EQ(members(it, "n1"), "n1 n2 n3");
 }
 
-TEST(monitor_nodes, tells_a_late_comer_first_who_is_up_and_none_who_asked_no_longer) {
+TEST(monitor_nodes, reports_current_nodes_to_a_late_subscriber_and_stops_after_demonitor) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn<node_watcher>("first");
@@ -363,7 +365,7 @@ TEST(monitor_nodes, tells_a_late_comer_first_who_is_up_and_none_who_asked_no_lon
     EXPECT_EQ(it.words(), (words{"up n2 1", "late up n2", "down n2 node down"}));
 }
 
-TEST(monitor_nodes, an_actor_that_ended_is_not_told) {
+TEST(monitor_nodes, does_not_notify_an_actor_that_ended) {
     small_world it(2, [](node& here) {
         if (!is(here, "n1")) return;
         here.spawn<starter>("short", [](context& self) {
@@ -375,77 +377,77 @@ TEST(monitor_nodes, an_actor_that_ended_is_not_told) {
     EXPECT_TRUE(it.texts(event_kind::drop).empty());
 }
 
-TEST(node_callbacks, tell_of_nodes_and_of_each_channel_until_cancelled) {
+TEST(node_callbacks, report_nodes_and_each_channel_until_cancelled) {
     static constexpr channel bulk{"bulk"};
     world_options options = mesh({contact_named("n1")});
     options.node.channels =
         std::make_shared<const channel_table>(std::vector<channel_options>{{.name = "bulk"}});
-    words heard;
+    words events;
     event_handle cancelled;
     small_world it(
         3,
         [&](node& here) {
             if (!is(here, "n1")) return;
-            here.on_up([&](node_id id) { heard.push_back("up " + id.name()); });
-            here.on_up([&](node_id id) { heard.push_back("bulk up " + id.name()); },
+            here.on_up([&](node_id id) { events.push_back("up " + id.name()); });
+            here.on_up([&](node_id id) { events.push_back("bulk up " + id.name()); },
                        {.node = node_id("n2"), .channel = bulk});
             here.on_down([&](node_id id, std::string_view why) {
-                heard.push_back("down " + id.name() + " " + std::string(why));
+                events.push_back("down " + id.name() + " " + std::string(why));
             });
             here.on_down(
-                [&](node_id id, std::string_view) { heard.push_back("bulk down " + id.name()); },
+                [&](node_id id, std::string_view) { events.push_back("bulk down " + id.name()); },
                 {.channel = bulk});
-            cancelled = here.on_down([&](node_id, std::string_view) { heard.push_back("no"); });
+            cancelled = here.on_down([&](node_id, std::string_view) { events.push_back("no"); });
         },
         options);
     it.finish();
-    EXPECT_EQ(heard, (words{"up n2", "bulk up n2", "up n3"}));
-    heard.clear();
+    EXPECT_EQ(events, (words{"up n2", "bulk up n2", "up n3"}));
+    events.clear();
     EXPECT_TRUE(it->find(node_id("n1"))->cancel(cancelled));
     it.crash("n2");
     it.finish();
-    EXPECT_EQ(heard, (words{"bulk down n2", "down n2 node down"}));
+    EXPECT_EQ(events, (words{"bulk down n2", "down n2 node down"}));
 }
 
 TEST(node_callbacks, the_node_is_down_when_its_last_channel_is) {
-    words heard;
+    words events;
     small_world it(
         2,
         [&](node& here) {
             if (!is(here, "n1")) return;
-            here.on_down([&](node_id, std::string_view why) { heard.emplace_back(why); });
+            here.on_down([&](node_id, std::string_view why) { events.emplace_back(why); });
         },
         mesh({contact_named("n1")}));
     it.finish();
     running_node& here = *it->find(node_id("n1"));
     here.channel_down(node_id("n2"), channel{}.hash);
-    EXPECT_TRUE(heard.empty());
+    EXPECT_TRUE(events.empty());
     EXPECT_EQ(connected(it, "n1"), "n2");
     here.channel_down(node_id("n2"), membership_channel.hash);
-    EXPECT_EQ(heard, (words{"connection lost"}));
+    EXPECT_EQ(events, (words{"connection lost"}));
     EXPECT_EQ(connected(it, "n1"), "");
 }
 
-TEST(node_callbacks, another_life_of_a_peer_is_first_down_then_up) {
-    words heard;
+TEST(node_callbacks, a_new_incarnation_of_a_peer_is_reported_as_down_then_up) {
+    words events;
     small_world it(1, nothing);
     running_node& here = *it->find(node_id("n1"));
-    here.on_up([&](node_id) { heard.emplace_back("up"); });
-    here.on_down([&](node_id, std::string_view why) { heard.emplace_back(why); });
+    here.on_up([&](node_id) { events.emplace_back("up"); });
+    here.on_down([&](node_id, std::string_view why) { events.emplace_back(why); });
     here.peer_up(contact_named("n2"), 1);
     here.peer_up(contact_named("n2"), 1);
     here.peer_up(contact_named("n2"), 2);
-    EXPECT_EQ(heard, (words{"up", "restarted", "up"}));
+    EXPECT_EQ(events, (words{"up", "restarted", "up"}));
 }
 
 // ---- relaying ----------------------------------------------------------------------------------
 
-/// n1 and n2 serve, n3 and n4 are clients; n3 sends to n4, one number each second from 5 s on.
-small_world served(int count, const world::start_function& besides = nothing) {
+/// n1 and n2 are servers, n3 and n4 clients. From 5 s on, n3 sends n4 one number per second.
+small_world served(int count, const world::start_function& extra_start = nothing) {
     return small_world(
         4,
         [=](node& here) {
-            besides(here);
+            extra_start(here);
             if (is(here, "n4")) here.spawn<recorder>("recorder");
             if (!is(here, "n3")) return;
             here.spawn_fiber("sender", [count](fiber_context& self) {
@@ -485,7 +487,7 @@ TEST(relay, goes_over_another_server_when_one_is_down) {
     }
 }
 
-TEST(relay, ends_when_every_server_is_down_and_begins_again_with_the_first) {
+TEST(relay, stops_when_all_servers_are_down_and_resumes_when_one_restarts) {
     auto it = served(6);
     it->run_for(7500ms);
     it.crash("n1");
@@ -497,7 +499,7 @@ TEST(relay, ends_when_every_server_is_down_and_begins_again_with_the_first) {
     EXPECT_EQ(it.texts(event_kind::drop), (words{"no route", "no route"}));
 }
 
-TEST(relay, is_the_same_each_time) {
+TEST(relay, is_deterministic) {
     auto one = served(4);
     auto other = served(4);
     one.finish();
@@ -506,9 +508,9 @@ TEST(relay, is_the_same_each_time) {
 }
 
 /// Sends everything for n3 from n1 to n2 and from n2 to n1.
-class circle final : public overlay {
+class routing_loop final : public overlay {
    public:
-    explicit circle(node_id self) : next_(self == node_id("n1") ? "n2" : "n1") {}
+    explicit routing_loop(node_id self) : next_(self == node_id("n1") ? "n2" : "n1") {}
     [[nodiscard]] const std::vector<node_id>& members() const override { return members_; }
     [[nodiscard]] std::optional<node_id> next_hop(node_id) const override { return next_; }
     [[nodiscard]] std::vector<node_id> neighbours() const override { return {next_}; }
@@ -520,10 +522,10 @@ class circle final : public overlay {
     std::vector<node_id> members_{node_id("n1"), node_id("n2"), node_id("n3")};
 };
 
-TEST(relay, in_a_circle_ends) {
+TEST(relay, drops_a_message_in_a_routing_loop) {
     world_options options;
     options.overlay = [](const peer_spec& self, std::uint64_t) -> std::unique_ptr<overlay> {
-        return std::make_unique<circle>(self.id);
+        return std::make_unique<routing_loop>(self.id);
     };
     int passed = 0;
     small_world it(
@@ -541,7 +543,7 @@ TEST(relay, in_a_circle_ends) {
     EXPECT_EQ(passed, 6) << "the first link, and relays_max more";
 }
 
-TEST(relay, of_a_message_to_who_is_not_connected_is_dropped) {
+TEST(relay, drops_a_message_to_a_node_that_is_not_connected) {
     small_world it(
         2,
         [](node& here) {
@@ -562,7 +564,7 @@ TEST(relay, of_a_message_to_who_is_not_connected_is_dropped) {
 
 // ---- ring --------------------------------------------------------------------------------------
 
-TEST(ring, messages_go_round_and_past_who_is_down) {
+TEST(ring, forwards_messages_around_the_ring_and_skips_crashed_nodes) {
     small_world it(
         4, [](node& here) { here.spawn<recorder>("recorder"); },
         with(overlay_kind::ring,
@@ -575,7 +577,7 @@ TEST(ring, messages_go_round_and_past_who_is_down) {
     };
     it->run_for(1s);
     send("n3", 1);
-    // By way of n2, a millisecond each.
+    // Through n2, one millisecond per hop.
     EXPECT_EQ(it->trace().notes<number>().at(0).at.time_since_epoch(), 1002ms);
     it.crash("n3");
     it->run_for(1s);

@@ -16,18 +16,18 @@ struct question {
 };
 PARTITA_MESSAGE(question, value)
 
-/// Answers at once, late, never, or ends instead, as its value says.
+/// Depending on the value, answers at once, answers late, never answers, or exits.
 struct answerer {
     using accepts = messages<question, caller>;
     std::int64_t own = 0;
-    void on_message(context& self, const question& asked) {
-        if (asked.value == 13) return self.exit("unlucky");
-        if (asked.value == 7) return;
-        if (asked.value == 99) {
+    void on_message(context& self, const question& query) {
+        if (query.value == 13) return self.exit("unlucky");
+        if (query.value == 7) return;
+        if (query.value == 99) {
             (void)self.send_after(1s, self.caller());
             return;
         }
-        self.reply(self.caller(), number{own + asked.value});
+        self.reply(self.caller(), number{own + query.value});
     }
     void on_message(context& self, const caller& late) { self.reply(late, number{own}); }
 };
@@ -47,7 +47,7 @@ std::string text_of(const tl::expected<number, call_error>& answer) {
     return "?";
 }
 
-/// n2 and on have an "a" each, whose own number is ten times that of the node.
+/// Each node from n2 on has an answerer "a" whose number is ten times the node's number.
 small_world asking(int nodes, const fiber_function& body, const world_options& options = {}) {
     return small_world(
         nodes,
@@ -67,7 +67,7 @@ void note_all(fiber_context& self, const std::vector<call_result<number>>& resul
         self.note(word{each.actor.node.name() + " " + text_of(each.answer)});
     }
 }
-const std::vector<actor_id> everybody{at("n2", "a"), at("n3", "a"), at("n4", "a")};
+const std::vector<actor_id> all_answerers{at("n2", "a"), at("n3", "a"), at("n4", "a")};
 
 TEST(call_monitored, gets_the_reply_and_leaves_no_monitor) {
     auto it = asking(2, [](fiber_context& self) {
@@ -120,11 +120,11 @@ TEST(call_monitored, times_out_like_a_call_and_drops_the_late_reply) {
     EXPECT_EQ(it.texts(event_kind::drop), texts{"late reply"});
 }
 
-TEST(multicall, tells_what_became_of_each_in_the_order_asked) {
+TEST(multicall, returns_each_result_in_request_order) {
     auto it = asking(4, [](fiber_context& self) {
-        const std::vector<actor_id> asked{at("n4", "a"), at("n2", "nobody"), at("n9", "a"),
-                                          at("n3", "a")};
-        note_all(self, self.multicall<number>(asked, question{1}, 1h));
+        const std::vector<actor_id> targets{at("n4", "a"), at("n2", "nobody"), at("n9", "a"),
+                                            at("n3", "a")};
+        note_all(self, self.multicall<number>(targets, question{1}, 1h));
         EXPECT_LT(self.now().time_since_epoch(), 1s);
         EXPECT_TRUE(self.multicall<number>(std::vector<actor_id>{}, question{}, 1h).empty());
     });
@@ -132,9 +132,9 @@ TEST(multicall, tells_what_became_of_each_in_the_order_asked) {
     EXPECT_EQ(it.words(), (texts{"n4 41", "n2 no actor", "n9 node down", "n3 31"}));
 }
 
-TEST(multicall, waits_for_its_timeout_once_for_all) {
+TEST(multicall, uses_one_timeout_for_all_calls) {
     auto it = asking(4, [](fiber_context& self) {
-        note_all(self, self.multicall<number>(everybody, question{7}, 250ms));
+        note_all(self, self.multicall<number>(all_answerers, question{7}, 250ms));
         note_time(self);
     });
     it.finish();
@@ -142,17 +142,17 @@ TEST(multicall, waits_for_its_timeout_once_for_all) {
     EXPECT_EQ(it.numbers("n1"), std::vector<std::int64_t>{250});
 }
 
-TEST(multicall, is_content_with_a_quorum) {
+TEST(multicall, returns_as_soon_as_a_quorum_replied) {
     world_options options;
     options.latency = constant_latency{10ms};
     auto it = asking(
         4,
         [](fiber_context& self) {
-            const std::vector<actor_id> asked{at("n1", "nobody"), at("n3", "a"), at("n3", "a"),
-                                              at("n4", "a")};
-            note_all(self, self.multicall<number>(asked, question{1}, 1h, {.quorum = 2}));
+            const std::vector<actor_id> targets{at("n1", "nobody"), at("n3", "a"), at("n3", "a"),
+                                                at("n4", "a")};
+            note_all(self, self.multicall<number>(targets, question{1}, 1h, {.quorum = 2}));
             note_time(self);
-            note_all(self, self.multicall<number>(everybody, question{1}, 1h, {.quorum = 0}));
+            note_all(self, self.multicall<number>(all_answerers, question{1}, 1h, {.quorum = 0}));
             self.sleep(1s);
         },
         options);
@@ -162,9 +162,9 @@ TEST(multicall, is_content_with_a_quorum) {
     EXPECT_EQ(it.numbers("n1"), std::vector<std::int64_t>{20});
 }
 
-TEST(multicall, hears_early_of_a_node_that_crashes_meanwhile) {
+TEST(multicall, detects_a_node_crash_before_the_timeout) {
     auto it = asking(4, [](fiber_context& self) {
-        note_all(self, self.multicall<number>(everybody, question{99}, 1h));
+        note_all(self, self.multicall<number>(all_answerers, question{99}, 1h));
         EXPECT_LT(self.now().time_since_epoch(), 2s);
     });
     it->run_for(500ms);
@@ -175,7 +175,8 @@ TEST(multicall, hears_early_of_a_node_that_crashes_meanwhile) {
 
 TEST(multicall, without_monitors_sends_one_message_each) {
     auto it = asking(4, [](fiber_context& self) {
-        note_all(self, self.multicall<number>(everybody, question{1}, 1s, {.monitored = false}));
+        note_all(self,
+                 self.multicall<number>(all_answerers, question{1}, 1s, {.monitored = false}));
     });
     it.finish();
     EXPECT_EQ(it.texts(event_kind::send).size(), 6U) << "three questions, three replies";
@@ -183,7 +184,7 @@ TEST(multicall, without_monitors_sends_one_message_each) {
 
 TEST(multicall, counts_a_repeated_reply_once) {
     auto it = asking(4, [](fiber_context& self) {
-        note_all(self, self.multicall<number>(everybody, question{1}, 1s, {.quorum = 3}));
+        note_all(self, self.multicall<number>(all_answerers, question{1}, 1s, {.quorum = 3}));
     });
     for (const char* id : {"n2", "n3"}) {
         it->find(node_id(id))->hooks().install("twice", [](direction way, const envelope& message) {
@@ -230,7 +231,7 @@ small_world requesting(const std::vector<std::pair<actor_id, question>>& asks,
     });
 }
 
-TEST(request, brings_its_reply_or_its_failure_as_a_message_with_its_id) {
+TEST(request, delivers_its_reply_or_failure_as_a_message_with_its_id) {
     auto it = requesting({{at("n2", "a"), {99}},
                           {at("n3", "a"), {1}},
                           {at("n2", "nobody"), {1}},
@@ -246,14 +247,14 @@ TEST(request, brings_its_reply_or_its_failure_as_a_message_with_its_id) {
                             "#5 no actor"}));
 }
 
-TEST(request, that_timed_out_hears_no_more) {
+TEST(request, that_timed_out_drops_the_late_reply) {
     auto it = requesting({{at("n2", "a"), {99}}}, 500ms);
     it.finish();
     EXPECT_EQ(it.words(), texts{"#0 timeout"});
     EXPECT_EQ(it.texts(event_kind::drop), texts{"late reply"});
 }
 
-TEST(request, hears_of_the_end_of_the_actor_and_of_its_node) {
+TEST(request, fails_when_the_actor_ends_or_its_node_crashes) {
     auto it = requesting({{at("n2", "a"), {7}}, {at("n3", "a"), {13}}}, 1h);
     it->run_for(1s);
     EXPECT_EQ(it.words(), texts{"#1 no actor"});
@@ -282,7 +283,7 @@ TEST(request, of_a_fiber_is_received_like_any_message) {
     EXPECT_EQ(it.numbers("n1"), (std::vector<std::int64_t>{21, 20}));
 }
 
-TEST(request, is_no_answer_to_who_gets_it) {
+TEST(request, is_not_marked_as_an_answer_at_its_receiver) {
     small_world it(1, [](node& here) {
         here.spawn<starter>("", [](context& self) {
             const actor_id to = self.spawn_fiber("", [](fiber_context& other) {
@@ -297,10 +298,10 @@ TEST(request, is_no_answer_to_who_gets_it) {
     EXPECT_EQ(it->trace().notes<tick>().size(), 1U);
 }
 
-TEST(multicall, worlds_of_the_same_calls_have_the_same_hash) {
+TEST(multicall, worlds_with_the_same_calls_have_the_same_hash) {
     const auto hash = [] {
         auto it = asking(4, [](fiber_context& self) {
-            note_all(self, self.multicall<number>(everybody, question{99}, 2s, {.quorum = 2}));
+            note_all(self, self.multicall<number>(all_answerers, question{99}, 2s, {.quorum = 2}));
         });
         it->run_for(500ms);
         it.crash("n3");

@@ -1,4 +1,4 @@
-// A cluster that moves to another overlay while it works.
+// A cluster that switches to another overlay under load.
 
 #include <partita/runtime/overlay_change.hpp>
 
@@ -21,7 +21,7 @@ using namespace partita;
 using namespace partita::test;
 
 constexpr int nodes = 6;
-constexpr int letters = 300;  // one every 100 ms
+constexpr int message_count = 300;  // one every 100 ms
 
 std::vector<node_id> all_nodes() {
     std::vector<node_id> all;
@@ -29,24 +29,24 @@ std::vector<node_id> all_nodes() {
     return all;
 }
 
-/// Each node is given all nodes, or only the server n1.
-world_options begun_with(const std::string& overlay) {
+/// The contacts of each node are all nodes, or only the server n1.
+world_options starting_with(const std::string& overlay) {
     world_options options;
     options.overlay = [overlay](const peer_spec& self, std::uint64_t incarnation) {
         const bool has_roles = overlay == "client-server";
         const std::string role = self.id == node_id("n1") ? ":server" : ":client";
-        overlay_options made = parse_overlay(has_roles ? overlay + role : overlay).value();
+        overlay_options parsed = parse_overlay(has_roles ? overlay + role : overlay).value();
         for (const node_id each : all_nodes()) {
             if (!has_roles || each == node_id("n1"))
-                made.contacts.push_back(contact_named(each.name()));
+                parsed.contacts.push_back(contact_named(each.name()));
         }
-        return make_overlay(made, self, incarnation);
+        return make_overlay(parsed, self, incarnation);
     };
     return options;
 }
 
-/// Notes who is said to be gone, of all nodes.
-struct mourner {
+/// Monitors all other nodes and records those that are reported down.
+struct down_watcher {
     using accepts = messages<down>;
     void on_start(context& self) {
         for (const node_id each : all_nodes())
@@ -57,10 +57,10 @@ struct mourner {
     }
 };
 
-/// Numbers for all others, with the number of the node in front.
-void write_letters(fiber_context& self, bool reliable) {
+/// Sends numbers to all other nodes. The leading digit identifies the sender.
+void send_numbers(fiber_context& self, bool reliable) {
     const std::int64_t own = self.node().name()[1] - '0';
-    for (int each = 0; each < letters; ++each) {
+    for (int each = 0; each < message_count; ++each) {
         for (const node_id to : all_nodes()) {
             if (to == self.node()) continue;
             self.send(actor_id::named(to, "recorder"), number{own * 1'000 + each},
@@ -70,30 +70,30 @@ void write_letters(fiber_context& self, bool reliable) {
     }
 }
 
-world::start_function at_work(bool reliable) {
+world::start_function workload(bool reliable) {
     return [reliable](node& here) {
         here.spawn<recorder>("recorder");
         here.spawn_fiber("writer", [reliable](fiber_context& self) {
             self.sleep(5s);
-            write_letters(self, reliable);
+            send_numbers(self, reliable);
         });
         here.on_up([](node_id) {});
         here.spawn_fiber("", [&here](fiber_context& self) {
             self.sleep(3s);
-            here.spawn<mourner>("mourner");
+            here.spawn<down_watcher>("mourner");
         });
     };
 }
 
-/// What should have come there and did not, or more than once.
+/// Returns the numbers that did not arrive at the node exactly once.
 std::vector<std::int64_t> wrong_at(small_world& it, node_id where) {
-    std::map<std::int64_t, int> came;
-    for (const std::int64_t each : it.numbers(where.name())) ++came[each];
+    std::map<std::int64_t, int> received;
+    for (const std::int64_t each : it.numbers(where.name())) ++received[each];
     std::vector<std::int64_t> all;
     for (const node_id from : all_nodes()) {
         const std::int64_t first = (from.name()[1] - '0') * 1'000;
-        for (std::int64_t each = first; where != from && each < first + letters; ++each)
-            if (came[each] != 1) all.push_back(each);
+        for (std::int64_t each = first; where != from && each < first + message_count; ++each)
+            if (received[each] != 1) all.push_back(each);
     }
     return all;
 }
@@ -108,17 +108,17 @@ void PrintTo(const changes& what, std::ostream* to) {
 }
 class from_one_to_the_next : public testing::TestWithParam<changes> {};
 
-TEST_P(from_one_to_the_next, no_message_is_lost_and_nobody_is_missed) {
+TEST_P(from_one_to_the_next, no_message_is_lost_and_no_node_is_reported_down) {
     const changes& what = GetParam();
-    small_world it(nodes, at_work(what.reliable), begun_with(what.before));
+    small_world it(nodes, workload(what.reliable), starting_with(what.before));
     it->run_for(12s);
-    const auto asked = switch_overlay(*it->find(node_id("n1")), what.after);
-    ASSERT_TRUE(asked) << asked.error();
+    const auto switched = switch_overlay(*it->find(node_id("n1")), what.after);
+    ASSERT_TRUE(switched) << switched.error();
     it->run_for(50s);
     for (const node_id each : all_nodes())
         EXPECT_EQ(wrong_at(it, each), std::vector<std::int64_t>()) << each.name();
     EXPECT_EQ(it.words(), std::vector<std::string>());
-    // Who goes now is missed by all.
+    // A node that crashes now is reported by all others.
     it.crash("n5");
     it->run_for(20s);
     EXPECT_EQ(it.words().size(), std::size_t{nodes - 1}) << testing::PrintToString(it.words());
@@ -143,11 +143,11 @@ std::vector<changes> all_changes() {
 INSTANTIATE_TEST_SUITE_P(overlays, from_one_to_the_next, testing::ValuesIn(all_changes()));
 
 void change(small_world& it, std::string_view on, std::string_view to) {
-    const auto asked = switch_overlay(*it->find(node_id(on)), to);
-    ASSERT_TRUE(asked) << asked.error();
+    const auto switched = switch_overlay(*it->find(node_id(on)), to);
+    ASSERT_TRUE(switched) << switched.error();
 }
 
-/// Whether every node follows a strategy, the same, and every other hears of it.
+/// Checks that all nodes use the same strategy and receive messages from each other.
 void expect_all_moved(small_world& it) {
     std::set<std::string> strategies;
     for (const node_id each : all_nodes()) {
@@ -165,15 +165,16 @@ void expect_all_moved(small_world& it) {
     EXPECT_FALSE(strategies.contains("none"));
     it->run_for(20s);
     for (const node_id each : all_nodes()) {
-        const std::vector<std::int64_t> came = it.numbers(each.name());
+        const std::vector<std::int64_t> received = it.numbers(each.name());
         for (std::int64_t from = 1; from <= nodes; ++from)
-            EXPECT_EQ(std::count(came.begin(), came.end(), -from), 1) << each.name() << from;
+            EXPECT_EQ(std::count(received.begin(), received.end(), -from), 1)
+                << each.name() << from;
     }
 }
 
-TEST(overlay_change, reaches_those_who_were_down_or_cut_off) {
+TEST(overlay_change, reaches_nodes_that_were_down_or_partitioned) {
     bool cut = false;
-    world_options options = begun_with("full-mesh");
+    world_options options = starting_with("full-mesh");
     options.passes = [&](node_id from, node_id to) {
         return !cut || (from == node_id("n6")) == (to == node_id("n6"));
     };
@@ -203,9 +204,9 @@ TEST(overlay_change, reaches_those_who_were_down_or_cut_off) {
     expect_all_moved(it);
 }
 
-TEST(overlay_change, of_two_at_once_is_one_for_all) {
+TEST(overlay_change, concurrent_changes_converge_on_one_overlay) {
     small_world it(
-        nodes, [](node& here) { here.spawn<recorder>("recorder"); }, begun_with("full-mesh"));
+        nodes, [](node& here) { here.spawn<recorder>("recorder"); }, starting_with("full-mesh"));
     it->run_for(5s);
     change(it, "n1", "hyparview");
     change(it, "n6", "cyclon");
@@ -213,14 +214,14 @@ TEST(overlay_change, of_two_at_once_is_one_for_all) {
     expect_all_moved(it);
 }
 
-TEST(overlay_change, that_cannot_be_says_why) {
+TEST(overlay_change, that_is_invalid_reports_the_reason) {
     small_world it(
-        nodes, [](node&) {}, begun_with("hyparview"));
+        nodes, [](node&) {}, starting_with("hyparview"));
     it->run_for(5s);
     node& here = *it->find(node_id("n1"));
     const auto why = [&](std::string_view overlay, const std::vector<peer_spec>& servers = {}) {
-        const auto asked = switch_overlay(here, overlay, servers);
-        return asked ? std::string() : asked.error();
+        const auto switched = switch_overlay(here, overlay, servers);
+        return switched ? std::string() : switched.error();
     };
     EXPECT_THAT(why("torus"),
                 testing::HasSubstr("expected one of full-mesh, client-server, static"));

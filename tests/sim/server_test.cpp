@@ -29,7 +29,7 @@ PARTITA_MESSAGE(halve)
 struct refused {};
 PARTITA_MESSAGE(refused)
 
-/// A sum that some wait for.
+/// A sum. Callers can wait until it reaches a value.
 struct counter {
     using calls = messages<add, wait_for_total, halve>;
     using casts = messages<number>;
@@ -58,7 +58,7 @@ struct counter {
     std::optional<caller> waiting{};
 };
 
-TEST(server, replies_with_what_its_functions_return) {
+TEST(server, replies_with_the_return_values_of_its_functions) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return (void)here.spawn<server<counter>>("counter", 40);
         here.spawn_fiber("", [](fiber_context& self) {
@@ -79,7 +79,7 @@ TEST(server, replies_with_what_its_functions_return) {
     EXPECT_EQ(it->trace().notes<tick>().size(), 1U);
 }
 
-TEST(server, may_reply_later_to_whom_it_kept) {
+TEST(server, may_reply_later_to_a_stored_caller) {
     small_world it(2, [](node& here) {
         if (is(here, "n2")) return (void)here.spawn<server<counter>>("counter");
         here.spawn_fiber("", [](fiber_context& self) {
@@ -96,7 +96,7 @@ TEST(server, may_reply_later_to_whom_it_kept) {
     EXPECT_EQ(it.numbers("n1"), std::vector<std::int64_t>{3});
 }
 
-struct keeper {
+struct stop_recorder {
     using casts = messages<word>;
     void on_start(context& self) { self.note(word{"begins"}); }
     void on_cast(context& self, const word& how) { self.exit(how.text); }
@@ -105,18 +105,18 @@ struct keeper {
     }
 };
 
-TEST(server, tidies_up_when_it_is_asked_to_stop_or_a_linked_actor_fails) {
-    for (const bool asked : {true, false}) {
-        small_world it(1, [asked](node& here) {
-            here.spawn<server<keeper>>("k");
-            here.spawn<starter>("", [asked](context& self) {
-                if (asked) return self.stop_actor(self.local("k"));
+TEST(server, calls_on_stop_when_it_is_stopped_or_a_linked_actor_fails) {
+    for (const bool stops : {true, false}) {
+        small_world it(1, [stops](node& here) {
+            here.spawn<server<stop_recorder>>("k");
+            here.spawn<starter>("", [stops](context& self) {
+                if (stops) return self.stop_actor(self.local("k"));
                 self.link(self.local("k"));
                 self.exit("broken");
             });
         });
         it.finish();
-        const std::string why = asked ? "shutdown" : "linked: exit: broken";
+        const std::string why = stops ? "shutdown" : "linked: exit: broken";
         EXPECT_EQ(it.words(), (texts{"begins", "stops: " + why}));
         EXPECT_EQ(it.texts(event_kind::exit).back(), why);
     }
@@ -133,7 +133,7 @@ struct unlock {
 };
 PARTITA_MESSAGE(unlock, code)
 
-/// A door that shuts itself. Who pushes while it is locked waits.
+/// A door that closes by itself. A push is postponed while the door is locked.
 struct door {
     enum class state { closed, open, locked };
     using events = messages<push, lock, unlock>;
@@ -156,13 +156,13 @@ struct door {
     next on_timeout(context&, state) { return state::closed; }
 };
 
-TEST(state_machine, enters_states_times_out_and_keeps_what_it_postponed) {
+TEST(state_machine, enters_states_times_out_and_retries_postponed_events) {
     small_world it(1, [](node& here) {
         here.spawn<state_machine<door>>("door");
         here.spawn_fiber("", [](fiber_context& self) {
             const actor_id door = self.local("door");
             EXPECT_TRUE(self.call<word>(door, push{}, 1s).has_value());
-            self.send(door, lock{});  // comes again when the door has shut itself
+            self.send(door, lock{});  // postponed until the door has closed
             self.sleep(9s);
             EXPECT_TRUE(self.call<word>(door, push{}, 1s).has_value()) << "ten seconds anew";
             self.sleep(9s);
@@ -174,12 +174,12 @@ TEST(state_machine, enters_states_times_out_and_keeps_what_it_postponed) {
         });
     });
     it.finish();
-    // closed, open, open; closed, and locked at once; closed, and open for the one who waited; open
+    // closed, open, open; closed, and locked at once; closed, open for the postponed push; open
     EXPECT_EQ(it.numbers("n1"), (std::vector<std::int64_t>{0, 1, 1, 0, 2, 0, 1, 1, 0}));
     EXPECT_EQ(it.texts(event_kind::drop), texts{"late reply"}) << "to who did not wait";
 }
 
-/// A connection whose states carry what is known in them.
+/// A connection whose states carry their own data.
 struct session {
     struct idle {};
     struct trying {
@@ -211,17 +211,17 @@ TEST(state_machine, has_states_that_are_types_with_data_of_their_own) {
     small_world it(1, [](node& here) {
         here.spawn<state_machine<session>>("s");
         here.spawn_fiber("", [](fiber_context& self) {
-            const auto tell = [&](const auto& event) { self.send(self.local("s"), event); };
-            tell(number{1});  // means nothing to one that is idle
-            tell(push{});
+            const auto send_event = [&](const auto& event) { self.send(self.local("s"), event); };
+            send_event(number{1});  // ignored in the idle state
+            send_event(push{});
             self.sleep(10s);  // three tries, then idle again
-            tell(push{});
+            send_event(push{});
             self.sleep(1500ms);
-            tell(push{});
-            tell(push{});
-            tell(number{70});
+            send_event(push{});
+            send_event(push{});
+            send_event(number{70});
             self.sleep(5s);
-            tell(push{});
+            send_event(push{});
         });
     });
     it.finish();
@@ -229,7 +229,7 @@ TEST(state_machine, has_states_that_are_types_with_data_of_their_own) {
     EXPECT_EQ(it.numbers("n1"), (std::vector<std::int64_t>{70, 71, 72}));
 }
 
-struct hoarder {
+struct postponer {
     enum class state { only };
     using events = messages<number>;
     next<state> on_event(context&, state, const number&) { return postpone; }
@@ -237,9 +237,9 @@ struct hoarder {
 
 TEST(state_machine, ends_when_it_postpones_too_much) {
     small_world it(1, [](node& here) {
-        here.spawn<state_machine<hoarder>>("h");
+        here.spawn<state_machine<postponer>>("h");
         here.spawn<starter>("", [](context& self) {
-            for (std::size_t times = 0; times <= state_machine<hoarder>::postponed_max; ++times) {
+            for (std::size_t times = 0; times <= state_machine<postponer>::postponed_max; ++times) {
                 self.send(self.local("h"), number{});
             }
         });

@@ -26,7 +26,7 @@ struct worker {
     }
 };
 
-/// Takes its time to stop, or never does.
+/// Stops after a delay, or never.
 struct slow_worker {
     using accepts = messages<exited, tick>;
     std::string name;
@@ -35,8 +35,8 @@ struct slow_worker {
         self.note(word{"+" + name});
         self.trap_exits(true);
     }
-    void on_message(context& self, const exited& asked) {
-        if (!asked.asked) return;
+    void on_message(context& self, const exited& request) {
+        if (!request.asked) return;
         self.note(word{"~" + name});
         if (needs != duration::max()) (void)self.send_after(needs, tick{});
     }
@@ -55,21 +55,21 @@ small_world supervising(supervision what) {
         if (is(here, "n1")) here.spawn<supervisor>("top", what);
     });
 }
-/// Tells a child of n1, and lets the world run a little.
-void tell(small_world& it, std::string child, std::string how) {
+/// Sends a word to a child on n1 and runs the world briefly.
+void send_to_child(small_world& it, std::string child, std::string how) {
     it->find(node_id("n1"))->spawn<starter>("", [&](context& self) {
         self.send(self.local(child), word{how});
         self.exit();
     });
     it->run_for(10ms);
 }
-/// What was noted since the last time.
-texts news(small_world& it) {
-    static thread_local std::size_t seen = 0;
+/// Returns the words recorded since the last call.
+texts new_words(small_world& it) {
+    static thread_local std::size_t consumed = 0;
     const texts all = it.words();
-    if (all.size() < seen) seen = 0;
-    const texts fresh(all.begin() + static_cast<std::ptrdiff_t>(seen), all.end());
-    seen = all.size();
+    if (all.size() < consumed) consumed = 0;
+    const texts fresh(all.begin() + static_cast<std::ptrdiff_t>(consumed), all.end());
+    consumed = all.size();
     return fresh;
 }
 /// The reasons for which actors of n1 ended, without those of the helpers.
@@ -91,7 +91,7 @@ struct strategy_case {
     texts ended;
 };
 
-TEST(supervisor, restarts_whom_its_strategy_says_in_the_order_of_their_start) {
+TEST(supervisor, restarts_the_children_of_its_strategy_in_start_order) {
     const std::string cause = "exception: broken";
     for (const strategy_case& each : {
              strategy_case{restart_strategy::one_for_one, {"+b"}, {cause}},
@@ -102,7 +102,7 @@ TEST(supervisor, restarts_whom_its_strategy_says_in_the_order_of_their_start) {
          }) {
         auto it = supervising(three_as(each.strategy));
         it->run_for(10ms);
-        tell(it, "b", "throw");
+        send_to_child(it, "b", "throw");
         texts expected{"+a", "+b", "+c"};
         expected.insert(expected.end(), each.restarted.begin(), each.restarted.end());
         EXPECT_EQ(it.words(), expected);
@@ -110,7 +110,7 @@ TEST(supervisor, restarts_whom_its_strategy_says_in_the_order_of_their_start) {
     }
 }
 
-TEST(supervisor, restarts_permanent_ones_always_transient_ones_when_they_fail_temporary_never) {
+TEST(supervisor, restarts_permanent_children_always_transient_on_failure_temporary_never) {
     const child_spec a = worker_called("a");
     for (const auto& [spec, how, again] : std::vector<std::tuple<child_spec, std::string, bool>>{
              {a, "exit", true},
@@ -123,12 +123,12 @@ TEST(supervisor, restarts_permanent_ones_always_transient_ones_when_they_fail_te
          }) {
         auto it = supervising({.children = {spec}});
         it->run_for(10ms);
-        tell(it, "a", how);
+        send_to_child(it, "a", how);
         EXPECT_EQ(it.words(), again ? (texts{"+a", "+a"}) : texts{"+a"}) << how;
     }
 }
 
-TEST(supervisor, looks_after_fibers_even_those_that_end_before_they_wait) {
+TEST(supervisor, supervises_fibers_even_if_they_end_before_they_wait) {
     int runs = 0;
     auto it = supervising({.children = {
                                child_fiber("once", [&](fiber_context&) { ++runs; }).transient(),
@@ -147,31 +147,31 @@ TEST(supervisor, looks_after_fibers_even_those_that_end_before_they_wait) {
     EXPECT_EQ(it->find(node_id("n1"))->actors(), 2U);
 }
 
-TEST(supervisor, gives_up_when_restarts_come_too_often_and_stops_its_children_youngest_first) {
+TEST(supervisor, gives_up_after_too_many_restarts_and_stops_children_in_reverse_order) {
     supervision what = three;
     what.restarts_max = 2;
     what.children[0] = slow_called("a", 1ms);
     what.children[2] = slow_called("c", 1ms);
     auto it = supervising(what);
     it->run_for(10ms);
-    (void)news(it);
-    tell(it, "b", "throw");
-    tell(it, "b", "throw");
-    EXPECT_EQ(news(it), (texts{"+b", "+b"}));
-    tell(it, "b", "throw");
-    EXPECT_EQ(news(it), (texts{"~c", "~a"}));
+    (void)new_words(it);
+    send_to_child(it, "b", "throw");
+    send_to_child(it, "b", "throw");
+    EXPECT_EQ(new_words(it), (texts{"+b", "+b"}));
+    send_to_child(it, "b", "throw");
+    EXPECT_EQ(new_words(it), (texts{"~c", "~a"}));
     EXPECT_EQ(ends(it).back(), supervisor::gave_up);
     EXPECT_EQ(it->find(node_id("n1"))->actors(), 0U);
 }
 
-TEST(supervisor, bears_restarts_that_are_spread_over_time) {
+TEST(supervisor, tolerates_restarts_that_are_spread_over_time) {
     supervision what = three;
     what.restarts_max = 2;
     what.period = 1s;
     auto it = supervising(what);
     for (int times = 0; times < 20; ++times) {
         it->run_for(501ms);
-        tell(it, "b", "throw");
+        send_to_child(it, "b", "throw");
     }
     EXPECT_EQ(it.words().size(), 23U);
 }
@@ -207,7 +207,7 @@ TEST(supervisor, kills_a_child_that_takes_too_long_to_stop) {
     EXPECT_EQ(it->now(), time_point(4001ms));
 }
 
-TEST(supervisor, that_is_killed_takes_its_children_along) {
+TEST(supervisor, that_is_killed_ends_its_children) {
     auto it = supervising(three);
     it->run_for(1ms);
     it->find(node_id("n1"))->spawn<starter>("", [](context& self) {
@@ -218,16 +218,16 @@ TEST(supervisor, that_is_killed_takes_its_children_along) {
     EXPECT_EQ(ends(it), (texts{"killed", "linked: killed", "linked: killed", "linked: killed"}));
 }
 
-TEST(supervisor, under_another_gives_up_to_it_and_is_started_again) {
+TEST(supervisor, that_gives_up_is_restarted_by_its_parent) {
     supervision inner{.restarts_max = 1,
                       .tolerates_exceptions = true,
                       .children = {worker_called("a"), worker_called("b")}};
     auto it = supervising({.strategy = restart_strategy::one_for_all,
                            .children = {worker_called("x"), child_supervisor("inner", inner)}});
     it->run_for(1ms);
-    tell(it, "a", "throw");
+    send_to_child(it, "a", "throw");
     EXPECT_EQ(it.words(), (texts{"+x", "+a", "+b", "+a"}));
-    tell(it, "a", "throw");
+    send_to_child(it, "a", "throw");
     EXPECT_EQ(it.words(), (texts{"+x", "+a", "+b", "+a", "+x", "+a", "+b"}));
     EXPECT_EQ(ends(it), (texts{"exception: broken", "exception: broken", "shutdown",
                                std::string(supervisor::gave_up), "shutdown"}));
@@ -249,19 +249,19 @@ TEST(supervisor, stops_a_whole_tree_when_asked) {
     EXPECT_EQ(ends(it), (texts{"shutdown", "maintenance"}));
 }
 
-TEST(supervisor, minds_ends_that_come_while_it_waits_for_another) {
+TEST(supervisor, handles_exits_that_arrive_while_it_waits_for_a_child) {
     supervision what = three_as(restart_strategy::rest_for_one);
     what.children[2] = slow_called("c", 1s);
     auto it = supervising(what);
     it->run_for(1ms);
-    tell(it, "b", "throw");  // c has to stop, which takes a second
-    tell(it, "a", "throw");
+    send_to_child(it, "b", "throw");  // c has to stop, which takes a second
+    send_to_child(it, "a", "throw");
     EXPECT_EQ(it.words(), (texts{"+a", "+b", "+c", "~c"}));
-    it->run_for(2500ms);  // b and c are up again, and then a with both
+    it->run_for(2500ms);  // b and c restart, and then a restarts with both
     EXPECT_EQ(it.words(), (texts{"+a", "+b", "+c", "~c", "+b", "+c", "~c", "+a", "+b", "+c"}));
 }
 
-TEST(supervisor, is_unmoved_by_a_thousand_ends_at_one_instant) {
+TEST(supervisor, handles_a_thousand_exits_at_one_instant) {
     supervision what{.restarts_max = 1'000'000};
     what.children.push_back(slow_called("slow", 1s));
     for (int number_of = 0; number_of < 1'000; ++number_of) {
@@ -289,19 +289,19 @@ std::string show(const child_list& answer) {
     return text;
 }
 template <typename Good>
-std::string said(const tl::expected<std::variant<Good, child_refused>, call_error>& answer) {
+std::string answer_text(const tl::expected<std::variant<Good, child_refused>, call_error>& answer) {
     if (!answer) return "nothing";
     if (const auto* refused = std::get_if<child_refused>(&*answer)) return refused->why;
     return std::get<Good>(*answer).id;
 }
 
-TEST(supervisor, starts_stops_and_tells_of_children_on_request_from_any_node) {
+TEST(supervisor, starts_stops_and_lists_children_on_request_from_any_node) {
     supervision what{.children = {worker_called("a")}};
-    what.make_child = [](const start_child& asked) -> std::optional<child_spec> {
-        if (asked.kind == "worker") return worker_called(asked.id);
-        if (asked.kind == "helper") return worker_called(asked.id).temporary();
-        if (asked.kind == "broken")
-            return child_spec{asked.id,
+    what.make_child = [](const start_child& request) -> std::optional<child_spec> {
+        if (request.kind == "worker") return worker_called(request.id);
+        if (request.kind == "helper") return worker_called(request.id).temporary();
+        if (request.kind == "broken")
+            return child_spec{request.id,
                               [](context&) -> actor_id { throw std::runtime_error("no"); }};
         return std::nullopt;
     };
@@ -313,11 +313,13 @@ TEST(supervisor, starts_stops_and_tells_of_children_on_request_from_any_node) {
                 const auto answer = self.call<child_list>(top, which_children{}, 1s);
                 return answer ? show(*answer) : "nothing";
             };
-            const auto begin = [&](const auto& asked) {
-                return said<child_started>(self.call<child_started, child_refused>(top, asked, 1s));
+            const auto begin = [&](const auto& request) {
+                return answer_text<child_started>(
+                    self.call<child_started, child_refused>(top, request, 1s));
             };
-            const auto halt = [&](const auto& asked) {
-                return said<child_stopped>(self.call<child_stopped, child_refused>(top, asked, 1s));
+            const auto halt = [&](const auto& request) {
+                return answer_text<child_stopped>(
+                    self.call<child_stopped, child_refused>(top, request, 1s));
             };
             EXPECT_EQ(begin(start_child{"b", "worker", {}}), "b");
             EXPECT_EQ(begin(start_child{"b", "worker", {}}), "there is such a child");
@@ -346,14 +348,14 @@ TEST(supervisor, starts_stops_and_tells_of_children_on_request_from_any_node) {
     EXPECT_EQ(it->find(node_id("n1"))->actors(), 2U);
 }
 
-TEST(supervisor, tolerates_exceptions_only_if_it_says_so) {
+TEST(supervisor, tolerates_exceptions_only_if_configured) {
     for (const bool tolerates : {true, false}) {
         small_world it(1, [=](node& here) {
             here.spawn<supervisor>("top", supervision{.tolerates_exceptions = tolerates,
                                                       .children = {worker_called("a")}});
         });
         it->run_for(1ms);
-        tell(it, "a", "throw");
+        send_to_child(it, "a", "throw");
         EXPECT_EQ(it.end_text(), tolerates ? "" : "exception: broken");
     }
 }
@@ -369,21 +371,21 @@ TEST(supervisor, restarts_a_child_that_throws_before_it_ever_waits) {
     EXPECT_EQ(it.end_text(), "");
 }
 
-TEST(supervisor, comes_back_with_its_node) {
+TEST(supervisor, restarts_with_its_node) {
     auto it = supervising(three);
     it->run_for(1s);
     it.crash("n1");
     it.restart("n1");
-    tell(it, "b", "throw");
+    send_to_child(it, "b", "throw");
     EXPECT_EQ(it.words(), (texts{"+a", "+b", "+c", "+a", "+b", "+c", "+b"}));
 }
 
-TEST(supervisor, worlds_of_the_same_failures_have_the_same_hash) {
+TEST(supervisor, worlds_with_the_same_failures_have_the_same_hash) {
     const auto hash = [] {
         auto it = supervising(three_as(restart_strategy::one_for_all));
         for (const char* id : {"a", "c", "b"}) {
             it->run_for(100ms);
-            tell(it, id, "throw");
+            send_to_child(it, id, "throw");
         }
         it.crash("n1");
         it.restart("n1");

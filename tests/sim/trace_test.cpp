@@ -21,7 +21,7 @@ struct rumour {
 };
 PARTITA_MESSAGE(rumour, origin, text)
 
-/// Tells a random peer, some random time later, a few times over.
+/// Sends several rumours to random peers at random intervals.
 struct gossiper {
     using accepts = messages<rumour, tick>;
     int left = 20;
@@ -34,8 +34,8 @@ struct gossiper {
         self.send(self.peer(to), rumour{self.random().next(), "psst"});
         (void)self.send_after(duration(self.random().between(1, 5'000'000)), tick{});
     }
-    void on_message(context& self, const rumour& heard) {
-        if (heard.origin % 3 == 0) self.note(heard);
+    void on_message(context& self, const rumour& message) {
+        if (message.origin % 3 == 0) self.note(message);
     }
 };
 
@@ -88,13 +88,13 @@ TEST(trace_hash, is_a_function_of_seed_and_actions) {
     EXPECT_NE(first.hash, gossip({.seed = 2}).hash);
 }
 
-TEST(trace_hash, does_not_depend_on_what_the_trace_keeps) {
+TEST(trace_hash, does_not_depend_on_the_trace_detail) {
     const summary full = gossip();
     EXPECT_EQ(full, gossip({.detail = trace_detail::events}));
     EXPECT_EQ(full, gossip({.detail = trace_detail::notes}));
 }
 
-TEST(trace_hash, does_not_depend_on_what_the_memory_was_used_for) {
+TEST(trace_hash, does_not_depend_on_earlier_use_of_the_workspace) {
     workspace space;
     const summary fresh = gossip({}, space);
     (void)gossip({.seed = 99}, space);
@@ -103,9 +103,9 @@ TEST(trace_hash, does_not_depend_on_what_the_memory_was_used_for) {
 }
 
 TEST(trace_hash, is_the_same_on_every_thread) {
-    std::vector<summary> seen(8);
+    std::vector<summary> results(8);
     std::vector<std::thread> threads;
-    for (summary& each : seen) {
+    for (summary& each : results) {
         threads.emplace_back([&each] {
             workspace space;
             (void)gossip({.seed = 7}, space);
@@ -114,7 +114,7 @@ TEST(trace_hash, is_the_same_on_every_thread) {
     }
     for (std::thread& each : threads) each.join();
     const summary wanted = gossip();
-    for (const summary& each : seen) EXPECT_EQ(each, wanted);
+    for (const summary& each : results) EXPECT_EQ(each, wanted);
 }
 
 TEST(trace_hash, is_the_same_in_another_process) {
@@ -124,8 +124,8 @@ TEST(trace_hash, is_the_same_in_another_process) {
     if (child == 0) {
         const std::vector<std::string> other_heap(1'000, std::string(100, 'x'));
         const std::uint64_t hash = gossip().hash;
-        const bool told = write(ends[1], &hash, sizeof hash) == sizeof hash;
-        _exit(told && !other_heap.empty() ? 0 : 1);
+        const bool written = write(ends[1], &hash, sizeof hash) == sizeof hash;
+        _exit(written && !other_heap.empty() ? 0 : 1);
     }
     std::uint64_t hash = 0;
     ASSERT_EQ(read(ends[0], &hash, sizeof hash), static_cast<ssize_t>(sizeof hash));
@@ -159,7 +159,7 @@ TEST(trace, numbers_events_and_links_each_to_its_cause) {
               "#5 1.000000 ms n2 deliver n1 -> n2 number{value: 1} #1");
 }
 
-TEST(trace, keeps_what_its_detail_says) {
+TEST(trace, stores_events_according_to_its_detail) {
     const auto build = [](trace_detail detail) {
         world_options options;
         options.detail = detail;
@@ -180,7 +180,7 @@ TEST(trace, keeps_what_its_detail_says) {
     EXPECT_EQ(build(trace_detail::notes), std::pair(std::size_t{1}, std::size_t{1}));
 }
 
-TEST(trace, a_listener_hears_of_every_event) {
+TEST(trace, a_listener_receives_every_event) {
     struct counting final : observer {
         std::uint64_t count = 0;
         event_id record(const trace_event&) override { return {++count}; }
@@ -195,7 +195,7 @@ TEST(trace, a_listener_hears_of_every_event) {
     EXPECT_EQ(listener.count, it->trace().size());
 }
 
-/// What each node draws; `more`: one draw more in an actor of n2.
+/// Returns the draws of all nodes. With `more`, an actor of n2 draws once more.
 std::vector<std::uint64_t> draws(bool more, std::uint64_t seed = 0) {
     world_options options;
     options.seed = seed;
@@ -217,7 +217,7 @@ std::vector<std::uint64_t> draws(bool more, std::uint64_t seed = 0) {
     return all;
 }
 
-TEST(random, one_more_draw_in_one_actor_shifts_nobody_else) {
+TEST(random, an_extra_draw_in_one_actor_does_not_affect_other_actors) {
     EXPECT_EQ(draws(false), draws(true));
     EXPECT_NE(draws(false), draws(false, 1));
     const auto all = draws(false);
@@ -225,7 +225,7 @@ TEST(random, one_more_draw_in_one_actor_shifts_nobody_else) {
         << "streams are apart";
 }
 
-TEST(random, another_actor_shifts_nobody_who_has_a_name) {
+TEST(random, an_extra_actor_does_not_affect_the_draws_of_named_actors) {
     const auto draw = [](bool another) {
         std::uint64_t drawn = 0;
         small_world it(1, [&](node& here) {
@@ -237,7 +237,7 @@ TEST(random, another_actor_shifts_nobody_who_has_a_name) {
     EXPECT_EQ(draw(false), draw(true));
 }
 
-TEST(random, a_restarted_actor_does_not_draw_what_it_drew_before) {
+TEST(random, a_restarted_actor_does_not_repeat_its_draws) {
     std::vector<std::uint64_t> drawn;
     small_world it(1, [&](node& here) {
         here.spawn_fiber("a", [&](fiber_context& self) { drawn.push_back(self.random().next()); });
@@ -269,7 +269,7 @@ TEST(world, knows_its_nodes_and_no_others) {
     EXPECT_THROW(it.crash("n3"), std::out_of_range);
 }
 
-TEST(timer_id, is_the_same_whatever_the_memory_was_used_for) {
+TEST(timer_id, does_not_depend_on_earlier_use_of_the_workspace) {
     const auto timers = [](workspace& space) {
         std::vector<std::uint64_t> ids;
         world it(world_options{}, space);
