@@ -20,14 +20,14 @@ using partita::preset_overlay;
 using partita::random_source;
 using partita::stack_pool;
 
-TEST(node_id, short_names_stand_for_themselves) {
+TEST(node_id, short_names_are_stored_verbatim) {
     for (const char* name : {"n1", "n12345", "a", "12345678"})
         EXPECT_EQ(node_id(name).name(), name);
     EXPECT_EQ(node_id{}.name(), "");
     EXPECT_NE(node_id("n1"), node_id("n2"));
 }
 
-TEST(node_id, order_is_by_length_then_letters) {
+TEST(node_id, order_is_by_length_then_characters) {
     EXPECT_LT(node_id("n2"), node_id("n10"));
     EXPECT_LT(node_id("n10"), node_id("n11"));
     EXPECT_LT(node_id{}, node_id("a"));
@@ -41,7 +41,7 @@ TEST(node_id, long_names_are_a_digest) {
     EXPECT_EQ(node_id::from_bits(one.bits()), one);
 }
 
-TEST(actor_id, a_name_is_no_spawned_actor) {
+TEST(actor_id, a_named_actor_differs_from_a_spawned_one) {
     const actor_id named = actor_id::named(node_id("n1"), "kv");
     EXPECT_TRUE(named.is_named());
     EXPECT_TRUE(named.valid());
@@ -64,14 +64,14 @@ TEST(time, later_never_wraps) {
     EXPECT_EQ(later(time_point(1s), partita::duration::max()), time_point::max());
 }
 
-TEST(preset_overlay, knows_members_in_order_and_itself) {
+TEST(preset_overlay, lists_sorted_members_including_itself) {
     preset_overlay mesh(node_id("n2"), {node_id("n10"), node_id("n1"), node_id("n1")});
     EXPECT_EQ(mesh.members(), (std::vector{node_id("n1"), node_id("n2"), node_id("n10")}));
     EXPECT_EQ(mesh.next_hop(node_id("n10")), node_id("n10"));
     EXPECT_EQ(mesh.next_hop(node_id("n3")), std::nullopt);
 }
 
-TEST(preset_overlay, joins_and_leaves_without_touching_who_shares_its_list) {
+TEST(preset_overlay, joins_and_leaves_do_not_affect_overlays_that_share_its_list) {
     const auto shared =
         std::make_shared<const std::vector<node_id>>(std::vector{node_id("n1"), node_id("n3")});
     preset_overlay one(shared);
@@ -85,7 +85,7 @@ TEST(preset_overlay, joins_and_leaves_without_touching_who_shares_its_list) {
     EXPECT_EQ(other.members(), *shared);
 }
 
-RC_GTEST_PROP(preset_overlay, is_a_sorted_set_whatever_happens, ()) {
+RC_GTEST_PROP(preset_overlay, is_a_sorted_set_after_any_joins_and_leaves, ()) {
     preset_overlay mesh(node_id("n1"), {});
     std::set<node_id> model{node_id("n1")};
     for (const int number : *rc::gen::container<std::vector<int>>(rc::gen::inRange(2, 40))) {
@@ -156,12 +156,12 @@ TEST(stack_pool, hands_out_stacks_that_do_not_overlap) {
     }
 }
 
-TEST(stack_pool, takes_any_size_it_is_asked_for) {
+TEST(stack_pool, clamps_the_requested_stack_size) {
     EXPECT_EQ(stack_pool({.stack_bytes = 1}).take().bytes, 16U * 1024);
     EXPECT_EQ(stack_pool({.stack_bytes = 1ULL << 40}).take().bytes, 16U << 20);
 }
 
-TEST(event_kind, has_a_name_each) {
+TEST(event_kind, each_kind_has_a_distinct_name) {
     std::set<std::string_view> names;
     for (int kind = 0; kind <= static_cast<int>(partita::event_kind::disk_fault); ++kind) {
         names.insert(to_text(static_cast<partita::event_kind>(kind)));
@@ -169,9 +169,9 @@ TEST(event_kind, has_a_name_each) {
     EXPECT_EQ(names.size(), 23U);
 }
 
-// A trial makes and drops several. What is larger than this glibc does not keep at hand, and tidies
-// its whole heap before it gives it out: searches were a fifth slower.
-TEST(live_node, is_small_enough_to_be_made_quickly) {
+// A trial creates and destroys several. glibc does not cache larger blocks, and consolidates its
+// whole heap before it allocates one: searches were a fifth slower.
+TEST(live_node, is_small_enough_for_fast_allocation) {
     EXPECT_LE(sizeof(partita::detail::live_node), 1032U);
 }
 

@@ -16,8 +16,8 @@
 
 #include "delivery/core.hpp"
 
-// Two to four delivery_core machines on a channel that loses, repeats and reorders, between nodes
-// that restart; and an oracle that knows what happened before what by keeping whole histories.
+// Two to four delivery_core machines on restarting nodes, over a channel that loses, duplicates and
+// reorders. An oracle keeps whole histories to compute the happened-before relation.
 namespace delivery_network_test {
 
 using namespace partita;
@@ -32,15 +32,15 @@ struct conditions {
     std::uint64_t repetition = 10;
     std::uint64_t restarts = 0;  // in 1,000 steps
     std::uint64_t causal = 50;   // in 100 messages
-    bool judge_all = false;      // the oracle takes every message for a causal one
+    bool judge_all = false;      // the oracle treats every message as causal
     delivery_options options;
 };
 
-/// One message as the test knows it.
+/// The test's record of one message.
 struct sent {
     std::size_t from = 0;
     std::size_t to = 0;
-    std::uint64_t life = 0;  // of the sender
+    std::uint64_t incarnation = 0;  // of the sender
     std::uint64_t lane = 0;
     bool causal = false;
     bool given_up = false;
@@ -52,9 +52,9 @@ struct packet {
     std::size_t from = 0;
     std::size_t to = 0;
     std::size_t message = 0;
-    std::shared_ptr<const delivery_stamp> stamp;  // null: one of the others
+    std::shared_ptr<const delivery_stamp> stamp;  // null: an answer or a restart notice
     std::optional<acknowledgement> answer;
-    std::uint64_t lives = 0;  // news: the incarnation of `from`
+    std::uint64_t new_incarnation = 0;  // restart notice: the incarnation of `from`
 };
 
 class network {
@@ -76,7 +76,9 @@ class network {
         return static_cast<std::size_t>(std::count_if(
             messages_.begin(), messages_.end(), [](const sent& each) { return each.given_up; }));
     }
-    [[nodiscard]] bool alive(const sent& of) const { return machines_[of.from].life == of.life; }
+    [[nodiscard]] bool alive(const sent& of) const {
+        return machines_[of.from].incarnation == of.incarnation;
+    }
     [[nodiscard]] std::size_t gaps() const {
         std::size_t sum = 0;
         for (const machine& each : machines_) sum += each.core->gaps();
@@ -85,14 +87,14 @@ class network {
     [[nodiscard]] std::size_t refused_sends() const { return refused_sends_; }
 
     std::vector<std::string> violations;
-    std::string end;  // why it did not come to rest
+    std::string end;  // why it did not become quiescent
 
    private:
     struct machine {
         node_id id;
-        std::uint64_t life = 0;
+        std::uint64_t incarnation = 0;
         std::unique_ptr<delivery_core> core;
-        std::map<sent_id, std::size_t> kept;
+        std::map<sent_id, std::size_t> unacknowledged;
         std::map<stamped_id, std::size_t> held;
         std::set<std::size_t> past;
         std::set<std::size_t> delivered;
@@ -101,12 +103,13 @@ class network {
     };
 
     void start(machine& which) {
-        const std::uint64_t life = which.life + 1;
+        const std::uint64_t incarnation = which.incarnation + 1;
         const node_id id = which.id;
         which = machine{};
         which.id = id;
-        which.life = life;
-        which.core = std::make_unique<delivery_core>(delivery_end{id, 0}, life, with_.options);
+        which.incarnation = incarnation;
+        which.core =
+            std::make_unique<delivery_core>(delivery_end{id, 0}, incarnation, with_.options);
     }
 
     void disturbed_step() {
@@ -121,11 +124,11 @@ class network {
         start(machines_[which]);
         for (std::size_t other = 0; other < machines_.size(); ++other) {
             if (other == which) continue;
-            packet news;
-            news.from = which;
-            news.to = other;
-            news.lives = machines_[which].life;
-            under_way_.push_back(news);
+            packet notice;
+            notice.from = which;
+            notice.to = other;
+            notice.new_incarnation = machines_[which].incarnation;
+            in_flight_.push_back(notice);
         }
     }
 
@@ -136,7 +139,7 @@ class network {
         sent fresh;
         fresh.from = from;
         fresh.to = to;
-        fresh.life = here.life;
+        fresh.incarnation = here.incarnation;
         fresh.lane = random_.below(2);
         fresh.causal = random_.chance(with_.causal, 100);
         fresh.past = here.past;
@@ -151,7 +154,7 @@ class network {
         const std::size_t message = messages_.size();
         messages_.push_back(fresh);
         if (judged(fresh)) here.past.insert(message);
-        here.kept[{machines_[to].id, *sequence}] = message;
+        here.unacknowledged[{machines_[to].id, *sequence}] = message;
         transmit(from, {machines_[to].id, *sequence});
     }
 
@@ -164,31 +167,31 @@ class network {
     }
 
     void transmit(std::size_t from, const sent_id& id) {
-        const auto kept = machines_[from].kept.find(id);
-        if (kept == machines_[from].kept.end()) return;
-        packet made;
-        made.from = from;
-        made.to = index_of(id.to);
-        made.message = kept->second;
-        made.stamp = machines_[from].core->stamp_of(id);
-        under_way_.push_back(made);
+        const auto unacknowledged = machines_[from].unacknowledged.find(id);
+        if (unacknowledged == machines_[from].unacknowledged.end()) return;
+        packet outgoing;
+        outgoing.from = from;
+        outgoing.to = index_of(id.to);
+        outgoing.message = unacknowledged->second;
+        outgoing.stamp = machines_[from].core->stamp_of(id);
+        in_flight_.push_back(outgoing);
     }
 
     /// Loses, repeats or delivers any one packet.
     void carry() {
-        if (under_way_.empty()) return;
-        const std::size_t place = random_.below(under_way_.size());
-        const packet what = under_way_[place];
+        if (in_flight_.empty()) return;
+        const std::size_t place = random_.below(in_flight_.size());
+        const packet what = in_flight_[place];
         if (random_.chance(with_.repetition, 100)) return arrive(what);
-        under_way_.erase(under_way_.begin() + static_cast<std::ptrdiff_t>(place));
+        in_flight_.erase(in_flight_.begin() + static_cast<std::ptrdiff_t>(place));
         if (!random_.chance(with_.loss, 100)) arrive(what);
     }
 
     void arrive(const packet& what) {
         machine& here = machines_[what.to];
         const node_id from = machines_[what.from].id;
-        if (what.lives != 0) {
-            here.core->reconnected(from, what.lives, now_);
+        if (what.new_incarnation != 0) {
+            here.core->reconnected(from, what.new_incarnation, now_);
         } else if (what.answer) {
             here.core->acknowledged(from, *what.answer, now_);
         } else {
@@ -200,27 +203,27 @@ class network {
     void arrive_stamped(const packet& what) {
         machine& here = machines_[what.to];
         const delivery_end from{machines_[what.from].id, 0};
-        acknowledgement answer{here.life, what.stamp->incarnation, {}, {}, {}};
+        acknowledgement answer{here.incarnation, what.stamp->incarnation, {}, {}, {}};
         const std::uint64_t sequence = what.stamp->sequence;
-        const arrival became = here.core->arrive(from, what.stamp, now_);
-        if (became == arrival::hold)
+        const arrival result = here.core->arrive(from, what.stamp, now_);
+        if (result == arrival::hold)
             here.held[{from, what.stamp->incarnation, sequence}] = what.message;
-        if (became == arrival::hold || became == arrival::held_already) {
+        if (result == arrival::hold || result == arrival::held_already) {
             answer.held.push_back(sequence);
         }
-        if (became == arrival::refused) answer.refused.push_back(sequence);
-        if (became == arrival::repetition) answer.reached.push_back(sequence);
-        if (became == arrival::deliver) {
+        if (result == arrival::refused) answer.refused.push_back(sequence);
+        if (result == arrival::repetition) answer.reached.push_back(sequence);
+        if (result == arrival::deliver) {
             answer.reached.push_back(sequence);
             deliver(what.to, what.message);
         }
-        if (became == arrival::malformed) violations.push_back("malformed");
-        const bool silent = became == arrival::full || became == arrival::source_restarted;
+        if (result == arrival::malformed) violations.push_back("malformed");
+        const bool silent = result == arrival::full || result == arrival::source_restarted;
         answer_later(what.to, what.from, answer, silent);
         if (here.core->held() > with_.options.held_max) violations.push_back("too many held");
     }
 
-    /// With what it released, each sender for itself.
+    /// Sends the answer, and acknowledges each released message to its own sender.
     void answer_later(std::size_t at, std::size_t first, const acknowledgement& answer,
                       bool silent) {
         machine& here = machines_[at];
@@ -233,16 +236,17 @@ class network {
             }
             deliver(at, held.mapped());
             const sent& message = messages_[held.mapped()];
-            put_answer(at, message.from, {here.life, message.life, {ready->sequence}, {}, {}});
+            put_answer(at, message.from,
+                       {here.incarnation, message.incarnation, {ready->sequence}, {}, {}});
         }
     }
 
     void put_answer(std::size_t from, std::size_t to, const acknowledgement& what) {
-        packet made;
-        made.from = from;
-        made.to = to;
-        made.answer = what;
-        under_way_.push_back(made);
+        packet outgoing;
+        outgoing.from = from;
+        outgoing.to = to;
+        outgoing.answer = what;
+        in_flight_.push_back(outgoing);
     }
 
     /// The oracle.
@@ -260,7 +264,8 @@ class network {
             violations.push_back(name + " after what depends on it");
         }
         std::size_t& last =
-            here.last.try_emplace({message.from, message.life, message.lane}, which).first->second;
+            here.last.try_emplace({message.from, message.incarnation, message.lane}, which)
+                .first->second;
         if (which < last) violations.push_back(name + " behind its successor in the lane");
         last = which;
         if (!judged(message)) return;
@@ -270,12 +275,12 @@ class network {
 
     void do_effects(std::size_t at) {
         machine& here = machines_[at];
-        answer_later(at, at, {}, true);  // what waits no longer
+        answer_later(at, at, {}, true);  // deliver the released messages
         const auto due = here.core->take_effects();
-        for (const sent_id& each : due.reached) here.kept.erase(each);
+        for (const sent_id& each : due.reached) here.unacknowledged.erase(each);
         for (const auto& each : due.lost) {
-            messages_[here.kept.at(each.id)].given_up = true;
-            here.kept.erase(each.id);
+            messages_[here.unacknowledged.at(each.id)].given_up = true;
+            here.unacknowledged.erase(each.id);
         }
         for (const auto& each : due.abandoned) here.held.erase(each.id);
         for (const sent_id& each : due.again) transmit(at, each);
@@ -289,11 +294,11 @@ class network {
         }
     }
 
-    /// No more loss: everything comes to rest.
+    /// Stops all losses and runs until the network is quiescent.
     void settle() {
         with_.loss = with_.repetition = 0;
         for (std::size_t left = 200'000; left > 0; --left) {
-            if (!under_way_.empty()) {
+            if (!in_flight_.empty()) {
                 carry();
                 continue;
             }
@@ -311,7 +316,8 @@ class network {
     void judge_rest() {
         for (const machine& each : machines_) {
             if (each.core->held() != 0 || !each.held.empty()) end = "messages are held for ever";
-            if (each.core->outstanding() != 0 || !each.kept.empty()) end = "messages are kept";
+            if (each.core->outstanding() != 0 || !each.unacknowledged.empty())
+                end = "messages are kept";
         }
         for (const sent& each : messages_) {
             const bool concerned = alive(each) && !each.given_up;
@@ -323,7 +329,7 @@ class network {
     random_source random_;
     time_point now_{};
     std::vector<machine> machines_;
-    std::vector<packet> under_way_;
+    std::vector<packet> in_flight_;
     std::vector<sent> messages_;
     std::size_t refused_sends_ = 0;
 };
@@ -395,7 +401,7 @@ RC_GTEST_PROP(delivery_network, small_buffers_cost_time_but_no_message, ()) {
     for (const sent& each : ran.messages()) RC_ASSERT(each.deliveries == 1);
 }
 
-// Rare meetings of restarts, losses and repetitions: RapidCheck's hundred trials miss some.
+// RapidCheck's hundred trials miss some rare combinations of restarts, losses and duplicates.
 TEST(delivery_network, orders_hold_in_a_thousand_runs) {
     for (std::uint64_t seed = 0; seed < 1'000; ++seed) {
         conditions with;
@@ -416,7 +422,7 @@ TEST(delivery_network, orders_hold_in_a_thousand_runs) {
     }
 }
 
-TEST(delivery_network, the_oracle_sees_that_reliable_messages_are_not_causal) {
+TEST(delivery_network, the_oracle_detects_that_reliable_messages_are_not_causal) {
     std::size_t violated = 0;
     for (std::uint64_t seed = 0; seed < 20; ++seed) {
         conditions with;
@@ -431,7 +437,7 @@ TEST(delivery_network, the_oracle_sees_that_reliable_messages_are_not_causal) {
     EXPECT_GT(violated, 10U);
 }
 
-TEST(delivery_network, the_disturbances_happen) {
+TEST(delivery_network, the_test_network_causes_refused_and_abandoned_sends) {
     conditions with;
     with.seed = 1;
     with.steps = 2'000;

@@ -26,7 +26,7 @@ time_point at(duration since) { return time_point(since); }
 
 // ---- the window --------------------------------------------------------------------------------
 
-RC_GTEST_PROP(sequence_window, is_the_set_of_what_was_put_in,
+RC_GTEST_PROP(sequence_window, contains_exactly_the_inserted_numbers,
               (const std::vector<std::uint8_t>& inserted, std::uint8_t floor)) {
     sequence_window window;
     std::set<std::uint64_t> model;
@@ -50,11 +50,11 @@ RC_GTEST_PROP(sequence_window, is_the_set_of_what_was_put_in,
 const delivery_lane lane_a{0, 1, 0};
 const delivery_lane lane_b{0, 2, 0};
 
-acknowledgement reached(std::uint64_t life, sequences which) {
-    return {life, 1, std::move(which), {}, {}};
+acknowledgement reached(std::uint64_t incarnation, sequences which) {
+    return {incarnation, 1, std::move(which), {}, {}};
 }
 
-delivery_options unknown_lives() {
+delivery_options unknown_incarnations() {
     delivery_options options;
     options.incarnation_assumed = 0;
     return options;
@@ -66,9 +66,9 @@ std::vector<duration> tries_of(const delivery_options& options) {
     (void)sender.add(lane_a, false, at(0s));
     std::vector<duration> when;
     while (const auto due = sender.next_due()) {
-        const auto made = sender.tick(*due);
-        when.insert(when.end(), made.again.size(), due->time_since_epoch());
-        if (!made.given_up.empty()) when.push_back(-due->time_since_epoch());
+        const auto result = sender.tick(*due);
+        when.insert(when.end(), result.again.size(), due->time_since_epoch());
+        if (!result.given_up.empty()) when.push_back(-due->time_since_epoch());
     }
     return when;
 }
@@ -83,7 +83,7 @@ TEST(reliable_sender, backs_off_up_to_the_cap_and_then_gives_up) {
     EXPECT_EQ(tries_of(quick), (std::vector<duration>{10ms, 20ms, -30ms}));
 }
 
-TEST(reliable_sender, says_which_outstanding_one_of_the_lane_is_before) {
+TEST(reliable_sender, returns_the_previous_outstanding_message_of_the_lane) {
     reliable_sender sender({});
     for (int count = 0; count < 2; ++count) {
         (void)sender.add(lane_a, false, at(0s));
@@ -107,7 +107,7 @@ TEST(reliable_sender, gives_up_in_order_so_that_the_floor_is_exact) {
     reliable_sender sender(options);
     (void)sender.add(lane_a, false, at(0s));
     (void)sender.add(lane_b, false, at(0s));
-    (void)sender.acknowledged({1, 1, {}, {1}, {}}, at(1ms));  // the first is there, and waits
+    (void)sender.acknowledged({1, 1, {}, {1}, {}}, at(1ms));  // the receiver holds the first
     EXPECT_EQ(sender.tick(at(1s)).again, (sequences{1, 2}));
     EXPECT_EQ(sender.floor(), 1U);
     std::vector<std::uint64_t> given_up;
@@ -117,7 +117,7 @@ TEST(reliable_sender, gives_up_in_order_so_that_the_floor_is_exact) {
     EXPECT_EQ(given_up, (sequences{1, 2}));
 }
 
-TEST(reliable_sender, sends_what_waited_for_one_given_up_at_once) {
+TEST(reliable_sender, resends_a_held_message_at_once_when_its_predecessor_is_given_up) {
     delivery_options options;
     options.tries_max = 2;
     reliable_sender sender(options);
@@ -125,35 +125,35 @@ TEST(reliable_sender, sends_what_waited_for_one_given_up_at_once) {
     (void)sender.add(lane_a, false, at(0s));
     (void)sender.tick(at(1s));
     (void)sender.acknowledged({1, 1, {}, {2}, {}}, at(1s + 1ms));
-    const auto made = sender.tick(at(3s));
-    ASSERT_EQ(made.given_up.size(), 1U);
-    EXPECT_EQ(made.given_up[0].sequence, 1U);
-    EXPECT_EQ(made.given_up[0].tries, 2U);
-    ASSERT_FALSE(made.again.empty());
-    EXPECT_EQ(made.again.back(), 2U);
+    const auto result = sender.tick(at(3s));
+    ASSERT_EQ(result.given_up.size(), 1U);
+    EXPECT_EQ(result.given_up[0].sequence, 1U);
+    EXPECT_EQ(result.given_up[0].tries, 2U);
+    ASSERT_FALSE(result.again.empty());
+    EXPECT_EQ(result.again.back(), 2U);
     EXPECT_EQ(sender.before(2), 0U) << "it waits for nothing any more";
 }
 
-TEST(reliable_sender, sends_all_to_a_new_life_but_what_was_for_the_old_one) {
-    reliable_sender sender(unknown_lives());
+TEST(reliable_sender, resends_to_a_new_incarnation_except_messages_bound_to_the_old_one) {
+    reliable_sender sender(unknown_incarnations());
     (void)sender.destination_started(3, at(0s));
     (void)sender.add(lane_a, false, at(0s));
     (void)sender.add(lane_a, true, at(0s));
     EXPECT_EQ(sender.life_of(2), 3U);
     EXPECT_TRUE(sender.reconnected(2, at(1ms)).again.empty()) << "old news";
     EXPECT_EQ(sender.reconnected(3, at(2ms)).again, (sequences{1, 2}));
-    const auto made = sender.acknowledged(reached(4, {}), at(5ms));
-    EXPECT_EQ(made.again, (sequences{1}));
-    ASSERT_EQ(made.given_up.size(), 1U);
-    EXPECT_EQ(made.given_up[0].why, loss::destination_restarted);
+    const auto result = sender.acknowledged(reached(4, {}), at(5ms));
+    EXPECT_EQ(result.again, (sequences{1}));
+    ASSERT_EQ(result.given_up.size(), 1U);
+    EXPECT_EQ(result.given_up[0].why, loss::destination_restarted);
     EXPECT_EQ(sender.life(), 4U);
     EXPECT_TRUE(sender.acknowledged(reached(3, {1}), at(6ms)).reached.empty())
         << "the old life had it, but is gone";
     EXPECT_EQ(sender.acknowledged(reached(4, {1}), at(7ms)).reached, (sequences{1}));
 }
 
-TEST(reliable_sender, binds_a_message_to_the_first_life_it_hears_of) {
-    reliable_sender sender(unknown_lives());
+TEST(reliable_sender, binds_a_message_to_the_first_known_incarnation) {
+    reliable_sender sender(unknown_incarnations());
     (void)sender.add(lane_a, true, at(0s));
     EXPECT_EQ(sender.life_of(1), 0U);
     EXPECT_EQ(sender.acknowledged(reached(9, {}), at(1ms)).again, (sequences{1}));
@@ -163,22 +163,22 @@ TEST(reliable_sender, binds_a_message_to_the_first_life_it_hears_of) {
 // ---- the receiver ------------------------------------------------------------------------------
 
 std::shared_ptr<delivery_stamp> stamp(std::uint64_t sequence, std::uint64_t after = 0,
-                                      std::uint64_t floor = 1, std::uint64_t life = 1) {
-    delivery_stamp made;
-    made.incarnation = life;
-    made.sequence = sequence;
-    made.after = after;
-    made.floor = floor;
-    made.destination_incarnation = 1;
-    return std::make_shared<delivery_stamp>(made);
+                                      std::uint64_t floor = 1, std::uint64_t incarnation = 1) {
+    delivery_stamp result;
+    result.incarnation = incarnation;
+    result.sequence = sequence;
+    result.after = after;
+    result.floor = floor;
+    result.destination_incarnation = 1;
+    return std::make_shared<delivery_stamp>(result);
 }
 
 std::shared_ptr<delivery_stamp> causal(std::uint64_t sequence, std::vector<causal_row> rows,
-                                       std::uint64_t life = 1) {
-    auto made = stamp(sequence);
-    made->destination_incarnation = life;
-    made->causal = causal_past{std::move(rows)};
-    return made;
+                                       std::uint64_t incarnation = 1) {
+    auto result = stamp(sequence);
+    result->destination_incarnation = incarnation;
+    result->causal = causal_past{std::move(rows)};
+    return result;
 }
 
 const delivery_end from_a{node_id("a"), 0};
@@ -212,34 +212,34 @@ TEST_F(reliable_receiver_of_c, keeps_the_order_of_a_lane_and_lets_others_pass) {
     EXPECT_EQ(c.gaps() + c.held(), 0U);
 }
 
-TEST_F(reliable_receiver_of_c, goes_on_when_the_floor_passes_what_was_given_up) {
+TEST_F(reliable_receiver_of_c, releases_messages_when_the_floor_passes_an_abandoned_one) {
     EXPECT_EQ(arrive(from_a, stamp(3, 1)), arrival::hold);
     EXPECT_EQ(arrive(from_a, stamp(4, 0, 2)), arrival::deliver);
     EXPECT_EQ(released(c), (sequences{3}));
     EXPECT_EQ(arrive(from_a, stamp(1)), arrival::repetition) << "too late";
 }
 
-TEST_F(reliable_receiver_of_c, abandons_what_its_sender_gave_up_while_it_waited) {
+TEST_F(reliable_receiver_of_c, abandons_a_held_message_that_its_sender_gave_up) {
     EXPECT_EQ(arrive(from_a, stamp(3, 1)), arrival::hold);
     EXPECT_EQ(arrive(from_a, stamp(5, 0, 5)), arrival::deliver) << "3 may not follow it";
     EXPECT_TRUE(released(c).empty());
-    const auto gone = c.take_abandoned();
-    ASSERT_EQ(gone.size(), 1U);
-    EXPECT_EQ(gone[0].why, reliable_receiver::reason::given_up);
+    const auto abandoned = c.take_abandoned();
+    ASSERT_EQ(abandoned.size(), 1U);
+    EXPECT_EQ(abandoned[0].why, reliable_receiver::reason::given_up);
     EXPECT_EQ(c.held(), 0U);
 }
 
-TEST_F(reliable_receiver_of_c, forgets_earlier_lives_of_a_sender) {
+TEST_F(reliable_receiver_of_c, forgets_earlier_incarnations_of_a_sender) {
     EXPECT_EQ(arrive(from_a, stamp(2, 1)), arrival::hold);
     EXPECT_EQ(arrive(from_a, stamp(7, 0, 7, 2)), arrival::deliver);
-    const auto gone = c.take_abandoned();
-    ASSERT_EQ(gone.size(), 1U);
-    EXPECT_EQ(gone[0].why, reliable_receiver::reason::source_restarted);
+    const auto abandoned = c.take_abandoned();
+    ASSERT_EQ(abandoned.size(), 1U);
+    EXPECT_EQ(abandoned[0].why, reliable_receiver::reason::source_restarted);
     EXPECT_EQ(arrive(from_a, stamp(1)), arrival::source_restarted);
     EXPECT_EQ(arrive(from_a, stamp(7, 0, 7, 2)), arrival::repetition);
 }
 
-TEST_F(reliable_receiver_of_c, delivers_again_only_when_told_not_to_deduplicate) {
+TEST_F(reliable_receiver_of_c, delivers_again_only_when_deduplication_is_off) {
     options.deduplicate = false;
     reliable_receiver again(node_id("c"), 1, options);
     EXPECT_EQ(again.arrive(from_a, stamp(1), at(0s)), arrival::deliver);
@@ -250,7 +250,7 @@ TEST_F(reliable_receiver_of_c, delivers_again_only_when_told_not_to_deduplicate)
     EXPECT_EQ(again.arrive(from_a, stamp(1), at(0s)), arrival::repetition) << "below the floor";
 }
 
-TEST_F(reliable_receiver_of_c, holds_no_more_than_it_may) {
+TEST_F(reliable_receiver_of_c, limits_the_number_of_held_messages) {
     options.held_max = 2;
     reliable_receiver small(node_id("c"), 1, options);
     EXPECT_EQ(small.arrive(from_a, stamp(2, 1), at(0s)), arrival::hold);
@@ -261,14 +261,14 @@ TEST_F(reliable_receiver_of_c, holds_no_more_than_it_may) {
     EXPECT_EQ(small.arrive(from_a, stamp(4, 3), at(0s)), arrival::deliver);
 }
 
-TEST_F(reliable_receiver_of_c, refuses_stamps_that_make_no_sense) {
+TEST_F(reliable_receiver_of_c, refuses_malformed_stamps) {
     for (const auto& wrong :
          {stamp(0), stamp(3, 3), stamp(3, 0, 4), stamp(1, 0, 1, 0), stamp(~std::uint64_t{0})}) {
         EXPECT_EQ(arrive(from_a, wrong), arrival::malformed);
     }
 }
 
-TEST_F(reliable_receiver_of_c, waits_for_what_another_node_sent_before) {
+TEST_F(reliable_receiver_of_c, waits_for_causally_earlier_messages_of_another_node) {
     const std::vector<causal_row> after_a2{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
     EXPECT_EQ(arrive(from_b, causal(1, after_a2)), arrival::hold);
     EXPECT_EQ(arrive(from_a, causal(1, {})), arrival::deliver);
@@ -277,7 +277,7 @@ TEST_F(reliable_receiver_of_c, waits_for_what_another_node_sent_before) {
     EXPECT_EQ(released(c), (sequences{1}));
 }
 
-TEST_F(reliable_receiver_of_c, ignores_what_was_for_another_life_of_it) {
+TEST_F(reliable_receiver_of_c, ignores_messages_for_another_incarnation) {
     reliable_receiver second(node_id("c"), 2, options);
     const std::vector<causal_row> row{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
     EXPECT_EQ(second.arrive(from_b, causal(1, row, 2), at(0s)), arrival::deliver);
@@ -285,7 +285,7 @@ TEST_F(reliable_receiver_of_c, ignores_what_was_for_another_life_of_it) {
     EXPECT_EQ(second.arrive(from_a, causal(3, {}, 0), at(0s)), arrival::incarnation_unknown);
 }
 
-TEST_F(reliable_receiver_of_c, waits_no_longer_when_the_life_it_waited_for_ended) {
+TEST_F(reliable_receiver_of_c, stops_waiting_when_the_awaited_sender_restarts) {
     const std::vector<causal_row> after_a1{{from_a.node, 1, 1, false, {{node_id("c"), 1, 1}}}};
     EXPECT_EQ(arrive(from_b, causal(1, after_a1)), arrival::hold);
     c.node_started(from_a.node, 2);
@@ -293,7 +293,7 @@ TEST_F(reliable_receiver_of_c, waits_no_longer_when_the_life_it_waited_for_ended
     EXPECT_EQ(arrive(from_a, causal(1, {})), arrival::source_restarted);
 }
 
-TEST_F(reliable_receiver_of_c, waits_no_longer_than_it_may_and_then_refuses_what_it_overtook) {
+TEST_F(reliable_receiver_of_c, stops_waiting_at_the_limit_and_then_refuses_overtaken_messages) {
     const std::vector<causal_row> after_a2{{from_a.node, 1, 1, false, {{node_id("c"), 1, 2}}}};
     EXPECT_EQ(arrive(from_b, causal(1, after_a2)), arrival::hold);
     ASSERT_EQ(c.next_due(), at(240s));
@@ -307,7 +307,7 @@ TEST_F(reliable_receiver_of_c, waits_no_longer_than_it_may_and_then_refuses_what
     EXPECT_FALSE(c.next_due().has_value());
 }
 
-TEST_F(reliable_receiver_of_c, overtakes_none_that_it_holds) {
+TEST_F(reliable_receiver_of_c, never_overtakes_a_held_message) {
     const std::vector<causal_row> after_b1{{from_b.node, 1, 1, false, {{node_id("c"), 1, 1}}}};
     const std::vector<causal_row> after_a1{{from_a.node, 1, 1, false, {{node_id("c"), 1, 1}}}};
     EXPECT_EQ(arrive({node_id("d"), 0}, causal(5, after_a1), 0s), arrival::hold);
@@ -321,7 +321,7 @@ TEST_F(reliable_receiver_of_c, overtakes_none_that_it_holds) {
     EXPECT_FALSE(c.next_due().has_value());
 }
 
-TEST_F(reliable_receiver_of_c, drops_what_waited_too_long_for_its_own_sender) {
+TEST_F(reliable_receiver_of_c, drops_a_message_that_waited_too_long_for_its_own_sender) {
     EXPECT_EQ(arrive(from_a, stamp(2, 1)), arrival::hold);
     c.tick(at(240s));
     EXPECT_TRUE(released(c).empty());
@@ -331,7 +331,7 @@ TEST_F(reliable_receiver_of_c, drops_what_waited_too_long_for_its_own_sender) {
 
 // ---- causal knowledge --------------------------------------------------------------------------
 
-TEST(causal_order, keeps_only_what_may_be_under_way) {
+TEST(causal_order, keeps_only_messages_that_may_be_in_flight) {
     causal_order a(node_id("a"), 1);
     EXPECT_EQ(a.past().size(), 1U) << "its own row";
     a.outstanding(node_id("c"), 1, 4);
@@ -347,7 +347,7 @@ TEST(causal_order, keeps_only_what_may_be_under_way) {
     EXPECT_EQ(b.past().size(), 1U) << "older versions say nothing";
 }
 
-TEST(causal_order, forgets_what_a_destination_has) {
+TEST(causal_order, forgets_messages_that_reached_their_destination) {
     causal_order a(node_id("a"), 1);
     a.outstanding(node_id("c"), 1, 4);
     causal_order b(node_id("b"), 1);
@@ -357,7 +357,7 @@ TEST(causal_order, forgets_what_a_destination_has) {
     EXPECT_EQ(b.past().size(), 1U);
 }
 
-TEST(causal_order, forgets_lives_that_ended_but_passes_on_that_they_did) {
+TEST(causal_order, forgets_ended_incarnations_but_propagates_their_end) {
     causal_order b(node_id("b"), 1);
     b.learn({{node_id("a"), 1, 5, false, {{node_id("c"), 1, 2}, {node_id("d"), 1, 9}}}});
     b.node_started(node_id("d"), 2);
@@ -371,13 +371,13 @@ TEST(causal_order, forgets_lives_that_ended_but_passes_on_that_they_did) {
     EXPECT_EQ(e.past().size(), 2U);
 }
 
-// ---- a node that takes another number ----------------------------------------------------------
+// ---- a node that raises its incarnation ---------------------------------------------------------
 
-TEST(delivery_core, of_a_node_with_a_later_life_sends_again_and_forgets_nothing_it_got) {
+TEST(delivery_core, resends_and_keeps_its_receive_state_after_raising_its_incarnation) {
     const delivery_end a{node_id("a"), 0};
     const delivery_end b{node_id("b"), 0};
-    delivery_core behind(a, 5, unknown_lives());
-    delivery_core other(b, 1, unknown_lives());
+    delivery_core behind(a, 5, unknown_incarnations());
+    delivery_core other(b, 1, unknown_incarnations());
     behind.reconnected(b.node, 1, at(0s));
     other.reconnected(a.node, 9, at(0s));  // an earlier incarnation
     const auto first = behind.send(b.node, lane_a, true, at(0s));
@@ -397,7 +397,7 @@ TEST(delivery_core, of_a_node_with_a_later_life_sends_again_and_forgets_nothing_
         << "its actors are those of before";
 }
 
-TEST(delivery_stamp, survives_the_wire) {
+TEST(delivery_stamp, round_trips_through_its_encoding) {
     delivery_stamp one{3, 7, 6, 9, 8, 2, std::nullopt, std::nullopt};
     delivery_stamp other = one;
     other.causal = causal_past{{{node_id("a"), 1, 2, true, {{node_id("b"), 3, 4}}}}};

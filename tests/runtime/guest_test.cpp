@@ -14,8 +14,8 @@ const overlay_options server{overlay_kind::client_server, overlay_role::server, 
 const overlay_options client{overlay_kind::client_server, overlay_role::client, {}};
 const overlay_options guest{overlay_kind::client_server, overlay_role::guest, {}};
 
-/// n1 and n2 serve, n3 and n4 are guests that joined n1, n5 is a client.
-void start_visited(cluster& it) {
+/// n1 and n2 are servers, n3 and n4 are guests that joined n1, and n5 is a client.
+void start_with_guests(cluster& it) {
     for (int number = 1; number <= 5; ++number) {
         it.start(number, number <= 2 ? server : number <= 4 ? guest : client);
         if (number > 1) it.join(number, 1);
@@ -25,7 +25,7 @@ void start_visited(cluster& it) {
 
 TEST(guest, knows_the_servers_and_is_known_to_all_others) {
     cluster it;
-    start_visited(it);
+    start_with_guests(it);
     for (const int number : {3, 4}) {
         EXPECT_EQ(it.members(number), number == 3 ? nodes({1, 2, 3}) : nodes({1, 2, 4}));
         EXPECT_EQ(it.of(number).neighbours(), nodes({1, 2}));
@@ -38,7 +38,7 @@ TEST(guest, knows_the_servers_and_is_known_to_all_others) {
 
 TEST(guest, is_reached_over_any_server_that_is_up) {
     cluster it;
-    start_visited(it);
+    start_with_guests(it);
     for (const int from : {3, 5}) {
         const auto hop = it.of(from).next_hop(n(4));
         ASSERT_TRUE(hop == n(1) || hop == n(2)) << from;
@@ -52,9 +52,9 @@ TEST(guest, is_reached_over_any_server_that_is_up) {
     EXPECT_EQ(it.of(3).next_hop(n(4)), std::nullopt);
 }
 
-TEST(guest, hears_of_a_new_server_and_of_no_new_client) {
+TEST(guest, learns_of_new_servers_but_not_of_new_clients) {
     cluster it;
-    start_visited(it);
+    start_with_guests(it);
     it.start(6, guest);
     it.join(6, 2);
     while (it.packets() != 0 || !it.connected(2, 6)) {
@@ -71,7 +71,7 @@ TEST(guest, hears_of_a_new_server_and_of_no_new_client) {
 
 TEST(guest, leaves_is_removed_and_joins_again) {
     cluster it;
-    start_visited(it);
+    start_with_guests(it);
     for (const int by : {3, 2}) {
         it.leave(by, 3);
         ASSERT_TRUE(it.settle());
@@ -90,7 +90,7 @@ TEST(guest, leaves_is_removed_and_joins_again) {
 }
 
 /// Despite losses and duplicates, all nodes converge within a few periods.
-RC_GTEST_PROP(guest, hears_what_it_missed, (std::uint64_t seed)) {
+RC_GTEST_PROP(guest, converges_after_losses_and_restarts, (std::uint64_t seed)) {
     random_source random(seed);
     cluster it;
     for (int number = 1; number <= 6; ++number) {

@@ -18,7 +18,7 @@ struct fixture {
     partita::envelope_pool pool;
     partita::envelope_ptr message = pool.make();
     interposition hooks;
-    std::vector<std::string> seen;
+    std::vector<std::string> calls;
     fixture() { message->payload.append("a", 1); }
     [[nodiscard]] std::string content() const {
         return {reinterpret_cast<const char*>(message->payload.bytes().data()),
@@ -28,29 +28,29 @@ struct fixture {
 };
 
 partita::payload bytes(const std::string& text) {
-    partita::payload made;
-    made.append(text.data(), text.size());
-    return made;
+    partita::payload result;
+    result.append(text.data(), text.size());
+    return result;
 }
 
 TEST(interposition, stages_run_in_order_and_hooks_in_order_of_name) {
     fixture with;
     with.hooks.install_post(
-        "a", [&](direction, const envelope&, const envelope*) { with.seen.push_back("post a"); });
+        "a", [&](direction, const envelope&, const envelope*) { with.calls.push_back("post a"); });
     with.hooks.install("b", [&](direction, const envelope&) {
-        with.seen.push_back("on b");
+        with.calls.push_back("on b");
         return disposition::pass();
     });
     with.hooks.install("a", [&](direction, const envelope&) {
-        with.seen.push_back("on a");
+        with.calls.push_back("on a");
         return disposition::pass();
     });
-    with.hooks.install_pre("z", [&](direction, const envelope&) { with.seen.push_back("pre z"); });
+    with.hooks.install_pre("z", [&](direction, const envelope&) { with.calls.push_back("pre z"); });
     (void)with.apply();
-    EXPECT_EQ(with.seen, (std::vector<std::string>{"pre z", "on a", "on b", "post a"}));
+    EXPECT_EQ(with.calls, (std::vector<std::string>{"pre z", "on a", "on b", "post a"}));
 }
 
-TEST(interposition, answers_add_up_and_each_sees_what_those_before_made) {
+TEST(interposition, dispositions_accumulate_and_each_hook_sees_earlier_rewrites) {
     fixture with;
     with.hooks.install("1",
                        [](direction, const envelope&) { return disposition::hold(2s, "slow"); });
@@ -80,17 +80,17 @@ TEST(interposition, the_first_drop_ends_the_second_stage_and_post_sees_it) {
         "1", [](direction, const envelope&) { return disposition::rewrite(bytes("zz"), ""); });
     with.hooks.install("2", [](direction, const envelope&) { return disposition::drop("lost"); });
     with.hooks.install("3", [&](direction, const envelope&) {
-        with.seen.push_back("never");
+        with.calls.push_back("never");
         return disposition::pass();
     });
     with.hooks.install_post("p", [&](direction, const envelope& original, const envelope* passed) {
-        with.seen.push_back(passed == nullptr ? "dropped" : "passed");
+        with.calls.push_back(passed == nullptr ? "dropped" : "passed");
         EXPECT_EQ(original.payload.size(), 1U) << "as it came in";
     });
     const disposition sum = with.apply();
     EXPECT_TRUE(sum.dropped);
     EXPECT_EQ(sum.reason, "lost");
-    EXPECT_EQ(with.seen, (std::vector<std::string>{"dropped"}));
+    EXPECT_EQ(with.calls, (std::vector<std::string>{"dropped"}));
 }
 
 TEST(interposition, replaces_by_name_and_removes_from_all_stages) {
@@ -98,33 +98,33 @@ TEST(interposition, replaces_by_name_and_removes_from_all_stages) {
     EXPECT_TRUE(with.hooks.empty());
     with.hooks.install("x", [](direction, const envelope&) { return disposition::drop("old"); });
     with.hooks.install("x", [](direction, const envelope&) { return disposition::drop("new"); });
-    with.hooks.install_pre("x", [&](direction, const envelope&) { with.seen.push_back("pre"); });
+    with.hooks.install_pre("x", [&](direction, const envelope&) { with.calls.push_back("pre"); });
     EXPECT_EQ(with.apply().reason, "new");
     EXPECT_FALSE(with.hooks.empty());
     EXPECT_FALSE(with.hooks.remove("y"));
     EXPECT_TRUE(with.hooks.remove("x"));
     EXPECT_TRUE(with.hooks.empty());
     EXPECT_FALSE(with.apply().dropped);
-    EXPECT_EQ(with.seen.size(), 1U);
+    EXPECT_EQ(with.calls.size(), 1U);
 }
 
-TEST(interposition, a_hook_that_changes_the_hooks_counts_from_the_next_message_on) {
+TEST(interposition, changes_made_by_a_hook_apply_from_the_next_message) {
     fixture with;
     with.hooks.install_pre("a", [&](direction, const envelope&) {
         with.hooks.install("late",
                            [](direction, const envelope&) { return disposition::drop("late"); });
         with.hooks.install_post("late", [&](direction, const envelope&, const envelope*) {
-            with.seen.push_back("post");
+            with.calls.push_back("post");
         });
         with.hooks.remove("a");
     });
     EXPECT_FALSE(with.apply().dropped);
-    EXPECT_TRUE(with.seen.empty());
+    EXPECT_TRUE(with.calls.empty());
     EXPECT_TRUE(with.apply().dropped);
-    EXPECT_EQ(with.seen.size(), 1U);
+    EXPECT_EQ(with.calls.size(), 1U);
 }
 
-TEST(interposition, hooks_learn_the_direction) {
+TEST(interposition, hooks_receive_the_direction) {
     fixture with;
     with.hooks.install("x", [](direction way, const envelope&) {
         return way == direction::receive ? disposition::drop("in") : disposition::pass();

@@ -17,19 +17,19 @@ constexpr channel bulk{"bulk"};
 /// Callbacks that record their notifications.
 struct listener {
     detail::peer_table table;
-    words heard;
+    words events;
 
-    up_callback up(const std::string& who) {
-        return [this, who](node_id id) { heard.push_back(who + " up " + id.name()); };
+    up_callback up(const std::string& label) {
+        return [this, label](node_id id) { events.push_back(label + " up " + id.name()); };
     }
-    down_callback down(const std::string& who) {
-        return [this, who](node_id id, std::string_view why) {
-            heard.push_back(who + " down " + id.name() + " " + std::string(why));
+    down_callback down(const std::string& label) {
+        return [this, label](node_id id, std::string_view why) {
+            events.push_back(label + " down " + id.name() + " " + std::string(why));
         };
     }
 };
 
-TEST(peer_table, knows_who_is_up_in_which_life) {
+TEST(peer_table, tracks_connected_peers_and_their_incarnations) {
     detail::peer_table table;
     EXPECT_FALSE(table.life_of(node_id("n1")));
     table.add(node_id("n2"), 3);
@@ -54,7 +54,7 @@ TEST(peer_table, counts_each_channel_once_and_only_of_peers_that_are_up) {
     EXPECT_TRUE(table.channels_of(node_id("n1")).empty()) << "another life, other connections";
 }
 
-TEST(peer_table, calls_back_those_whom_an_event_concerns) {
+TEST(peer_table, calls_only_the_callbacks_that_match_an_event) {
     listener it;
     it.table.on_up(it.up("all"), {});
     it.table.on_up(it.up("n1"), {.node = node_id("n1")});
@@ -67,11 +67,11 @@ TEST(peer_table, calls_back_those_whom_an_event_concerns) {
     it.table.notify_up(node_id("n2"), channel("other").hash);
     it.table.notify_down(node_id("n1"), {}, "gone");
     it.table.notify_down(node_id("n1"), bulk.hash, "gone");
-    EXPECT_EQ(it.heard, (words{"all up n1", "n1 up n1", "bulk up n1", "bulk up n2", "n2 bulk up n2",
-                               "all down n1 gone"}));
+    EXPECT_EQ(it.events, (words{"all up n1", "n1 up n1", "bulk up n1", "bulk up n2",
+                                "n2 bulk up n2", "all down n1 gone"}));
 }
 
-TEST(peer_table, a_cancelled_callback_is_silent) {
+TEST(peer_table, a_cancelled_callback_is_not_called) {
     listener it;
     const event_handle first = it.table.on_up(it.up("first"), {});
     const event_handle second = it.table.on_up(it.up("second"), {});
@@ -79,7 +79,7 @@ TEST(peer_table, a_cancelled_callback_is_silent) {
     EXPECT_FALSE(it.table.cancel(first));
     EXPECT_FALSE(it.table.cancel(event_handle{}));
     it.table.notify_up(node_id("n1"), {});
-    EXPECT_EQ(it.heard, (words{"second up n1"}));
+    EXPECT_EQ(it.events, (words{"second up n1"}));
     EXPECT_TRUE(it.table.cancel(second));
 }
 
@@ -89,7 +89,7 @@ TEST(peer_table, a_callback_may_cancel_itself_and_others_and_add_more) {
     event_handle other;
     own = it.table.on_up(
         [&](node_id) {
-            it.heard.push_back("own");
+            it.events.push_back("own");
             it.table.cancel(own);
             it.table.cancel(other);
             it.table.on_up(it.up("added"), {});
@@ -97,9 +97,9 @@ TEST(peer_table, a_callback_may_cancel_itself_and_others_and_add_more) {
         {});
     other = it.table.on_up(it.up("other"), {});
     it.table.notify_up(node_id("n1"), {});
-    EXPECT_EQ(it.heard, (words{"own"}));
+    EXPECT_EQ(it.events, (words{"own"}));
     it.table.notify_up(node_id("n2"), {});
-    EXPECT_EQ(it.heard, (words{"own", "added up n2"}));
+    EXPECT_EQ(it.events, (words{"own", "added up n2"}));
 }
 
 TEST(membership_messages, print_their_fields) {

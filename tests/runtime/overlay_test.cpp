@@ -26,7 +26,7 @@ void start_mesh(cluster& it, int count) {
 
 // ---- the text form -----------------------------------------------------------------------------
 
-TEST(overlay_text, of_every_kind_is_read_back) {
+TEST(overlay_text, of_every_kind_round_trips) {
     for (const char* text : {"full-mesh", "client-server:server", "client-server:client",
                              "client-server:guest", "static", "ring"}) {
         const auto read = parse_overlay(text);
@@ -37,7 +37,7 @@ TEST(overlay_text, of_every_kind_is_read_back) {
     EXPECT_EQ(parse_overlay("client-server:client")->role, overlay_role::client);
 }
 
-TEST(overlay_text, of_no_kind_says_what_was_expected) {
+TEST(overlay_text, of_an_unknown_kind_lists_the_expected_kinds) {
     for (const char* text : {"", "mesh", "client-server", "client-server:", "static "}) {
         EXPECT_NE(parse_overlay(text).error().find("expected one of full-mesh"), std::string::npos);
     }
@@ -56,7 +56,7 @@ TEST(preset_overlay, needs_no_protocol) {
 
 // ---- full mesh ---------------------------------------------------------------------------------
 
-TEST(gossiped_mesh, all_meet_who_joined_one_of_them) {
+TEST(gossiped_mesh, nodes_that_join_one_member_form_a_full_mesh) {
     cluster it;
     start_mesh(it, 5);
     for (int number = 1; number <= 5; ++number) {
@@ -83,7 +83,7 @@ TEST(gossiped_mesh, two_meshes_become_one) {
     }
 }
 
-TEST(gossiped_mesh, a_lost_connection_or_a_crash_removes_nobody) {
+TEST(gossiped_mesh, a_lost_connection_or_a_crash_removes_no_member) {
     cluster it;
     start_mesh(it, 3);
     it.lose_connection(1, 2);
@@ -97,7 +97,7 @@ TEST(gossiped_mesh, a_lost_connection_or_a_crash_removes_nobody) {
     EXPECT_EQ(it.members(3), nodes({1, 2, 3})) << "the others connect again with who restarted";
 }
 
-TEST(gossiped_mesh, who_leaves_is_alone_and_forgotten) {
+TEST(gossiped_mesh, a_node_that_leaves_is_disconnected_and_forgotten) {
     cluster it;
     start_mesh(it, 4);
     it.leave(2, 2);
@@ -111,7 +111,7 @@ TEST(gossiped_mesh, who_leaves_is_alone_and_forgotten) {
     EXPECT_TRUE(it.at_rest());
 }
 
-TEST(gossiped_mesh, all_may_leave_at_once) {
+TEST(gossiped_mesh, all_nodes_may_leave_at_once) {
     cluster it;
     start_mesh(it, 4);
     for (int number = 1; number <= 4; ++number) it.leave(number, number);
@@ -120,7 +120,7 @@ TEST(gossiped_mesh, all_may_leave_at_once) {
     EXPECT_TRUE(it.at_rest());
 }
 
-TEST(gossiped_mesh, who_is_removed_by_another_hears_of_it_and_stays_away) {
+TEST(gossiped_mesh, a_node_removed_by_another_learns_of_it_and_stays_out) {
     cluster it;
     start_mesh(it, 4);
     it.leave(1, 3);
@@ -129,10 +129,10 @@ TEST(gossiped_mesh, who_is_removed_by_another_hears_of_it_and_stays_away) {
     EXPECT_EQ(it.members(4), nodes({1, 2, 4}));
 }
 
-TEST(gossiped_mesh, stale_gossip_does_not_bring_back_who_left) {
+TEST(gossiped_mesh, stale_gossip_does_not_restore_a_node_that_left) {
     cluster it;
     start_mesh(it, 4);
-    // n4 hears nothing of it, and does not lose its connections.
+    // n4 receives no messages about the leave, but keeps its connections.
     it.cut([](const cluster::packet& each) { return each.content.to == n(4); });
     it.leave(2, 2);
     ASSERT_TRUE(it.settle());
@@ -145,7 +145,7 @@ TEST(gossiped_mesh, stale_gossip_does_not_bring_back_who_left) {
     EXPECT_EQ(it.members(2), nodes({2}));
 }
 
-TEST(gossiped_mesh, who_was_removed_while_cut_off_learns_it_when_it_is_back) {
+TEST(gossiped_mesh, a_node_removed_during_a_partition_learns_of_it_after_the_heal) {
     cluster it;
     start_mesh(it, 3);
     it.cut([](const auto& each) { return each.content.to == n(3) || each.from == n(3); });
@@ -161,7 +161,7 @@ TEST(gossiped_mesh, who_was_removed_while_cut_off_learns_it_when_it_is_back) {
     EXPECT_EQ(it.members(2), nodes({1, 2}));
 }
 
-TEST(gossiped_mesh, who_left_comes_back_by_joining_and_not_by_being_joined) {
+TEST(gossiped_mesh, a_node_that_left_returns_by_joining_but_not_by_being_joined) {
     cluster it;
     start_mesh(it, 3);
     it.leave(2, 2);
@@ -182,7 +182,7 @@ TEST(gossiped_mesh, who_left_comes_back_by_joining_and_not_by_being_joined) {
     }
 }
 
-TEST(gossiped_mesh, a_later_life_of_who_left_may_join) {
+TEST(gossiped_mesh, a_new_incarnation_of_a_node_that_left_may_join) {
     cluster it;
     start_mesh(it, 3);
     it.leave(2, 2);
@@ -196,7 +196,7 @@ TEST(gossiped_mesh, a_later_life_of_who_left_may_join) {
     EXPECT_EQ(it.members(3), nodes({1, 2, 3}));
 }
 
-TEST(gossiped_mesh, a_later_life_of_who_was_removed_may_be_joined) {
+TEST(gossiped_mesh, a_new_incarnation_of_a_removed_node_may_be_joined) {
     cluster it;
     start_mesh(it, 3);
     it.stop(2);
@@ -210,16 +210,16 @@ TEST(gossiped_mesh, a_later_life_of_who_was_removed_may_be_joined) {
 
 TEST(gossiped_mesh, a_contact_is_found_by_its_address_alone) {
     const auto overlay = make_overlay({}, spec(1), 1);
-    const auto asked = overlay->handle(join_asked{contact_at("127.0.0.1:9090")}).connect;
-    EXPECT_EQ(asked, std::vector{contact_at("127.0.0.1:9090")});
+    const auto dials = overlay->handle(join_asked{contact_at("127.0.0.1:9090")}).connect;
+    EXPECT_EQ(dials, std::vector{contact_at("127.0.0.1:9090")});
     peer_spec answered = spec(2);
     answered.address = "127.0.0.1:9090";
-    const overlay_actions told = overlay->handle(peer_found{answered, 1});
-    EXPECT_EQ(told.messages.size(), 1U);
-    EXPECT_EQ(told.messages[0].to, n(2));
+    const overlay_actions output = overlay->handle(peer_found{answered, 1});
+    EXPECT_EQ(output.messages.size(), 1U);
+    EXPECT_EQ(output.messages[0].to, n(2));
 }
 
-TEST(gossiped_mesh, a_member_that_moved_is_asked_for_at_its_new_address) {
+TEST(gossiped_mesh, a_member_that_moved_is_dialled_at_its_new_address) {
     auto moved = spec(2);
     moved.address = "10.0.0.2:2";
     const auto mover = make_overlay({}, moved, 7);
@@ -231,14 +231,14 @@ TEST(gossiped_mesh, a_member_that_moved_is_asked_for_at_its_new_address) {
     const auto old_news = overlay_message::of(n(1), checked(membership_news{{before}}));
     EXPECT_EQ(stayer->handle(peer_said{n(3), old_news.type, &old_news.content}).connect,
               std::vector{before.node});
-    const overlay_actions told = mover->handle(peer_found{spec(3), 1});
-    ASSERT_EQ(told.messages.size(), 1U);
-    const overlay_actions heard =
-        stayer->handle(peer_said{n(2), told.messages[0].type, &told.messages[0].content});
-    EXPECT_EQ(heard.connect, std::vector{moved});
+    const overlay_actions output = mover->handle(peer_found{spec(3), 1});
+    ASSERT_EQ(output.messages.size(), 1U);
+    const overlay_actions reaction =
+        stayer->handle(peer_said{n(2), output.messages[0].type, &output.messages[0].content});
+    EXPECT_EQ(reaction.connect, std::vector{moved});
 }
 
-TEST(gossiped_mesh, refuses_nodes_of_other_overlays_and_bytes_that_are_no_state) {
+TEST(gossiped_mesh, refuses_nodes_of_other_overlays_and_undecodable_messages) {
     const auto overlay = make_overlay({}, spec(1), 1);
     peer_spec other = spec(2);
     other.role = "client";
@@ -252,26 +252,26 @@ TEST(gossiped_mesh, refuses_nodes_of_other_overlays_and_bytes_that_are_no_state)
     EXPECT_EQ(overlay->members(), nodes({1}));
 }
 
-TEST(gossiped_mesh, what_a_node_says_of_itself_prevails_over_damaged_gossip) {
+TEST(gossiped_mesh, a_nodes_own_record_overrides_corrupt_gossip) {
     const auto overlay = make_overlay({}, spec(1), 1);
     membership_record wrong;
     wrong.node = {n(1), "n1", "nowhere", {}};
     wrong.incarnation = 9;
     wrong.left = true;
-    membership_news asked;
-    ASSERT_TRUE(decode(overlay->handle(peer_found{spec(2), 1}).messages.at(0).content, asked));
-    const auto news = overlay_message::of(n(1), checked(membership_news{{wrong}, 0, asked.digest}));
+    membership_news hello;
+    ASSERT_TRUE(decode(overlay->handle(peer_found{spec(2), 1}).messages.at(0).content, hello));
+    const auto news = overlay_message::of(n(1), checked(membership_news{{wrong}, 0, hello.digest}));
     const auto answer = overlay->handle(peer_said{n(2), news.type, &news.content});
     ASSERT_EQ(answer.messages.size(), 1U);
-    membership_news told;
-    ASSERT_TRUE(decode(answer.messages[0].content, told));
-    EXPECT_EQ(told.records[0].node, spec(1));
-    EXPECT_FALSE(told.records[0].left);
-    EXPECT_TRUE(detail::newer(told.records[0], wrong));
+    membership_news output;
+    ASSERT_TRUE(decode(answer.messages[0].content, output));
+    EXPECT_EQ(output.records[0].node, spec(1));
+    EXPECT_FALSE(output.records[0].left);
+    EXPECT_TRUE(detail::newer(output.records[0], wrong));
 }
 
-/// Nodes join, leave, remove, crash, restart and lose connections while messages come in any order,
-/// are lost and repeated. Healed, all who still belong to each other agree.
+/// Nodes join, leave, remove others, crash, restart and lose connections while messages are
+/// reordered, lost and duplicated. After the heal, the members of each cluster agree.
 RC_GTEST_PROP(gossiped_mesh, agrees_once_the_network_heals, (std::uint64_t seed)) {
     constexpr int count = 5;
     random_source random(seed);
@@ -320,16 +320,16 @@ RC_GTEST_PROP(gossiped_mesh, agrees_once_the_network_heals, (std::uint64_t seed)
     for (int one = 1; one <= count; ++one) {
         for (int other = 1; it.runs(one) && other <= count; ++other) {
             if (one == other || !it.runs(other)) continue;
-            const ids known = it.members(one);
-            const bool member = std::find(known.begin(), known.end(), n(other)) != known.end();
+            const ids view = it.members(one);
+            const bool member = std::find(view.begin(), view.end(), n(other)) != view.end();
             RC_ASSERT(member == it.connected(one, other));
-            if (member) RC_ASSERT(known == it.members(other));
+            if (member) RC_ASSERT(view == it.members(other));
         }
     }
 }
 
-/// Once all heard of a leave, no old message brings the node back.
-RC_GTEST_PROP(gossiped_mesh, who_left_stays_left, (std::uint64_t seed)) {
+/// Once all nodes know of a leave, no old message restores the node.
+RC_GTEST_PROP(gossiped_mesh, a_node_that_left_stays_out, (std::uint64_t seed)) {
     constexpr int count = 5;
     random_source random(seed);
     cluster it;
@@ -374,8 +374,8 @@ RC_GTEST_PROP(gossiped_mesh, who_left_stays_left, (std::uint64_t seed)) {
 
 // ---- client and server -------------------------------------------------------------------------
 
-/// n1 and n2 serve, n3, n4 and n5 are clients that joined n1.
-void start_served(cluster& it) {
+/// n1 and n2 are servers; n3, n4 and n5 are clients that joined n1.
+void start_with_servers(cluster& it) {
     for (int number = 1; number <= 5; ++number) {
         it.start(number, number <= 2 ? server : client);
         if (number > 1) it.join(number, 1);
@@ -385,7 +385,7 @@ void start_served(cluster& it) {
 
 TEST(client_server, clients_connect_to_all_servers_and_not_to_each_other) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     EXPECT_TRUE(it.connected(1, 2));
     for (int number = 1; number <= 5; ++number) {
         EXPECT_EQ(it.members(number), nodes({1, 2, 3, 4, 5}));
@@ -397,7 +397,7 @@ TEST(client_server, clients_connect_to_all_servers_and_not_to_each_other) {
     EXPECT_TRUE(it.at_rest());
 }
 
-TEST(client_server, a_server_may_be_joined_by_anyone_and_a_client_by_servers) {
+TEST(client_server, any_role_may_join_a_server_and_only_servers_may_join_a_client) {
     cluster it;
     it.start(1, server);
     it.start(2, client);
@@ -418,7 +418,7 @@ TEST(client_server, a_server_may_be_joined_by_anyone_and_a_client_by_servers) {
 
 TEST(client_server, clients_reach_each_other_over_a_server_that_has_both) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     const auto hop = it.of(3).next_hop(n(4));
     ASSERT_TRUE(hop == n(1) || hop == n(2));
     EXPECT_EQ(it.of(*hop == n(1) ? 1 : 2).next_hop(n(4)), n(4));
@@ -427,7 +427,7 @@ TEST(client_server, clients_reach_each_other_over_a_server_that_has_both) {
 
 TEST(client_server, a_server_forwards_to_the_one_that_has_the_client) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     overlay& first = it.of(1);
     (void)first.handle(peer_lost{n(4)});
     EXPECT_EQ(first.next_hop(n(4)), n(2));
@@ -437,7 +437,7 @@ TEST(client_server, a_server_forwards_to_the_one_that_has_the_client) {
 
 TEST(client_server, a_client_takes_another_server_when_one_is_down) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     it.stop(1);
     ASSERT_TRUE(it.settle());
     EXPECT_EQ(it.of(3).next_hop(n(4)), n(2));
@@ -452,7 +452,7 @@ TEST(client_server, a_client_takes_another_server_when_one_is_down) {
 
 TEST(client_server, a_client_that_leaves_has_no_route_any_more) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     it.leave(4, 4);
     ASSERT_TRUE(it.settle());
     EXPECT_EQ(it.members(3), nodes({1, 2, 3, 5}));
@@ -465,7 +465,7 @@ TEST(client_server, a_client_that_leaves_has_no_route_any_more) {
 
 TEST(client_server, a_client_that_crashed_has_no_route_until_it_is_back) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     it.stop(4);
     ASSERT_TRUE(it.settle());
     EXPECT_EQ(it.of(1).next_hop(n(4)), std::nullopt) << "no server may think that another has it";
@@ -476,9 +476,9 @@ TEST(client_server, a_client_that_crashed_has_no_route_until_it_is_back) {
     EXPECT_EQ(it.of(1).next_hop(n(4)), n(4));
 }
 
-TEST(client_server, a_server_that_comes_back_before_it_was_missed_has_its_clients) {
+TEST(client_server, a_server_that_rejoins_before_it_is_removed_keeps_its_clients) {
     cluster it;
-    start_served(it);
+    start_with_servers(it);
     it.leave(1, 1);
     while (it.packets() != 0) it.lose(0);
     it.join(1, 2);
@@ -523,7 +523,7 @@ RC_GTEST_PROP(client_server, every_route_arrives, (std::uint64_t seed)) {
 
 // ---- static ------------------------------------------------------------------------------------
 
-TEST(static_overlay, links_are_made_by_joining_and_nothing_is_told_of_others) {
+TEST(static_overlay, joining_creates_a_link_and_does_not_share_other_members) {
     cluster it;
     for (int number = 1; number <= 3; ++number) it.start(number, links);
     it.join(1, 2);
@@ -551,7 +551,7 @@ TEST(static_overlay, either_side_ends_a_link) {
     }
 }
 
-TEST(static_overlay, who_leaves_ends_all_its_links) {
+TEST(static_overlay, a_node_that_leaves_ends_all_its_links) {
     cluster it;
     for (int number = 1; number <= 3; ++number) it.start(number, links);
     it.join(1, 2);
@@ -562,7 +562,7 @@ TEST(static_overlay, who_leaves_ends_all_its_links) {
     for (int number = 1; number <= 3; ++number) EXPECT_EQ(it.members(number), nodes({number}));
 }
 
-TEST(static_overlay, an_end_that_got_lost_is_told_when_the_other_comes_back) {
+TEST(static_overlay, a_lost_unlink_is_resent_when_the_peer_reconnects) {
     cluster it;
     it.start(1, links);
     it.start(2, links);
@@ -581,7 +581,7 @@ TEST(static_overlay, an_end_that_got_lost_is_told_when_the_other_comes_back) {
     EXPECT_EQ(it.members(2), nodes({1, 2})) << "a new join counts";
 }
 
-TEST(static_overlay, a_link_outlives_a_lost_connection_and_a_crash_of_who_was_joined) {
+TEST(static_overlay, a_link_survives_a_lost_connection_and_a_crash_of_the_joined_node) {
     cluster it;
     it.start(1, links);
     it.start(2, links);

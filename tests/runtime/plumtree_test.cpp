@@ -13,7 +13,7 @@ namespace plumtree_test {
 using namespace partita;
 using namespace std::chrono_literals;
 
-/// Nodes in a graph whose links take 1 ms, and may lose things.
+/// Nodes in a graph whose links take 1 ms and may lose messages.
 class forest {
    public:
     forest(std::size_t nodes, const std::set<std::pair<std::size_t, std::size_t>>& links,
@@ -33,7 +33,7 @@ class forest {
         trees_[from].start({name(from), ++last_}, std::make_shared<broadcast_content>(), now_);
         collect(from);
     }
-    /// It knows nothing any more, and is found again by its neighbours.
+    /// The node loses its state, and its neighbours find it again.
     void restart(std::size_t node) {
         const std::vector<node_id> neighbours = trees_[node].neighbours();
         trees_[node] = plumtree({}, node);
@@ -50,7 +50,7 @@ class forest {
         const time_point end = now_ + time;
         for (;;) {
             std::size_t due = 0;
-            time_point next = flying_.empty() ? time_point::max() : flying_.begin()->first;
+            time_point next = in_flight_.empty() ? time_point::max() : in_flight_.begin()->first;
             bool is_tick = false;
             for (std::size_t each = 0; each < trees_.size(); ++each) {
                 const auto wanted = trees_[each].next_due();
@@ -65,14 +65,14 @@ class forest {
                 trees_[due].tick(now_);
                 collect(due);
             } else {
-                const flight first = flying_.extract(flying_.begin()).mapped();
+                const flight first = in_flight_.extract(in_flight_.begin()).mapped();
                 arrive(first);
             }
         }
         now_ = end;
     }
 
-    /// Whether that goes over no link.
+    /// Returns true if the message is lost.
     std::function<bool(std::size_t from, std::size_t to, std::size_t kind)> loses =
         [](std::size_t, std::size_t, std::size_t) { return false; };
     enum kind : std::size_t { push, i_have, graft, prune, summary };
@@ -98,18 +98,18 @@ class forest {
             const std::size_t to = number(each.to);
             ++counts_[each.what.index()];
             if (!loses(from, to, each.what.index()))
-                flying_.emplace(now_ + 1ms, flight{from, to, std::move(each)});
+                in_flight_.emplace(now_ + 1ms, flight{from, to, std::move(each)});
         }
     }
     void arrive(const flight& each) {
         plumtree& tree = trees_[each.to];
-        if (const auto* const handed = std::get_if<plumtree::push>(&each.what.what)) {
-            got_[each.to] += tree.take(name(each.from), *handed, now_) ? 1 : 0;
+        if (const auto* const pushed = std::get_if<plumtree::push>(&each.what.what)) {
+            got_[each.to] += tree.take(name(each.from), *pushed, now_) ? 1 : 0;
         } else {
             std::visit(
-                [&](const auto& said) {
-                    if constexpr (!std::is_same_v<std::decay_t<decltype(said)>, plumtree::push>)
-                        tree.hear(name(each.from), said, now_);
+                [&](const auto& message) {
+                    if constexpr (!std::is_same_v<std::decay_t<decltype(message)>, plumtree::push>)
+                        tree.hear(name(each.from), message, now_);
                 },
                 each.what.what);
         }
@@ -119,12 +119,12 @@ class forest {
     std::vector<plumtree> trees_;
     std::vector<int> got_;
     std::map<std::size_t, std::size_t> counts_;
-    std::multimap<time_point, flight> flying_;
+    std::multimap<time_point, flight> in_flight_;
     time_point now_;
     std::uint64_t last_ = 0;
 };
 
-/// A ring, and as many links across it.
+/// A ring, plus one random chord per node.
 std::set<std::pair<std::size_t, std::size_t>> ring_with_chords(std::size_t nodes) {
     std::set<std::pair<std::size_t, std::size_t>> links;
     random_source random(7);
@@ -156,7 +156,7 @@ TEST(plumtree, floods_once_and_is_a_tree_from_the_second_broadcast_on) {
     }
 }
 
-TEST(plumtree, asks_for_what_it_only_heard_of_and_asks_the_next_when_nobody_answers) {
+TEST(plumtree, requests_an_announced_message_and_tries_the_next_peer_on_timeout) {
     forest all(4, {{0, 1}, {0, 2}, {0, 3}, {1, 3}, {2, 3}});
     all.broadcast(0);
     all.run(1s);
@@ -182,7 +182,7 @@ TEST(plumtree, asks_again_when_the_answer_is_lost) {
     EXPECT_EQ(all.sent(forest::graft), 4U);
 }
 
-TEST(plumtree, brings_what_was_missed_behind_a_partition) {
+TEST(plumtree, recovers_messages_missed_during_a_partition) {
     forest all(6, {{0, 1}, {1, 2}, {0, 2}, {2, 3}, {3, 4}, {4, 5}, {3, 5}});
     all.loses = [](std::size_t from, std::size_t to, std::size_t) {
         return (from < 3) != (to < 3);
@@ -197,7 +197,7 @@ TEST(plumtree, brings_what_was_missed_behind_a_partition) {
     EXPECT_EQ(all[0].next_due(), std::nullopt) << "in the end there is nothing to compare";
 }
 
-// n0 has four neighbours that have no other, and all lost the message.
+// n0 has four neighbours with no other links, and all of them lost the message.
 TEST(plumtree, compares_with_each_neighbour_while_it_keeps_a_message) {
     forest all(5, {{0, 1}, {0, 2}, {0, 3}, {0, 4}});
     all.loses = [](std::size_t, std::size_t, std::size_t) { return true; };
@@ -209,7 +209,7 @@ TEST(plumtree, compares_with_each_neighbour_while_it_keeps_a_message) {
 }
 
 // As when a cluster is restarted node by node.
-TEST(plumtree, a_message_does_not_live_on_by_those_that_restart) {
+TEST(plumtree, restarting_nodes_do_not_keep_a_message_indefinitely) {
     forest all(3, {{0, 1}, {1, 2}, {0, 2}});
     all.broadcast(0);
     for (int again = 0; again < 10; ++again) {
@@ -220,7 +220,7 @@ TEST(plumtree, a_message_does_not_live_on_by_those_that_restart) {
         << "who restarts within a minute has it again";
 }
 
-TEST(plumtree, a_neighbour_that_is_gone_is_asked_for_nothing) {
+TEST(plumtree, sends_no_request_to_a_lost_neighbour) {
     plumtree tree({}, 1);
     tree.found(node_id("a"));
     tree.found(node_id("b"));
@@ -230,8 +230,8 @@ TEST(plumtree, a_neighbour_that_is_gone_is_asked_for_nothing) {
     EXPECT_TRUE(tree.take_answers().empty());
 }
 
-/// It would have to look for each of them.
-TEST(plumtree, believes_a_neighbour_in_so_many_messages_as_nodes_keep) {
+/// Otherwise the node would have to request each announced message.
+TEST(plumtree, limits_the_announcements_accepted_from_one_neighbour) {
     plumtree tree({}, 1);
     tree.found(forest::name(1));
     tree.found(forest::name(2));
@@ -241,13 +241,13 @@ TEST(plumtree, believes_a_neighbour_in_so_many_messages_as_nodes_keep) {
     tree.hear(forest::name(1), invented, time_point{});
     tree.hear(forest::name(2), i_have{{forest::name(2), 1}, 1}, time_point{});
     tree.tick(time_point(1s));
-    std::map<node_id, std::size_t> asked;
-    for (const plumtree::answer& each : tree.take_answers()) ++asked[each.to];
-    EXPECT_EQ(asked[forest::name(1)], broadcast_options{}.kept_most);
-    EXPECT_EQ(asked[forest::name(2)], 1U) << "others are believed all the same";
+    std::map<node_id, std::size_t> requests;
+    for (const plumtree::answer& each : tree.take_answers()) ++requests[each.to];
+    EXPECT_EQ(requests[forest::name(1)], broadcast_options{}.kept_most);
+    EXPECT_EQ(requests[forest::name(2)], 1U) << "others are believed all the same";
 }
 
-TEST(plumtree, prefers_a_much_shorter_way) {
+TEST(plumtree, prefers_a_much_shorter_path) {
     plumtree tree({.shorter_by = 3}, 1);
     const broadcast_id id{node_id("root"), 1};
     tree.found(node_id("near"));

@@ -63,7 +63,7 @@ struct everything {
 PARTITA_MESSAGE(everything, flag, letter, i8, u16, i32, u64, f, d, c, text, list, bits, raw,
                 pair_of, table, numbers, maybe, both, empties, node, actor, time)
 
-/// One field stays at home.
+/// One field is not encoded.
 struct half {
     std::int32_t sent = 0;
     std::int32_t kept = 7;
@@ -77,9 +77,9 @@ PARTITA_MESSAGE(far, wait)
 
 template <typename T>
 payload bytes_of(const T& value) {
-    payload made;
-    encode(made, value);
-    return made;
+    payload result;
+    encode(result, value);
+    return result;
 }
 
 template <typename T>
@@ -92,9 +92,9 @@ void expect_round_trip(const T& value) {
                          again.bytes().end()));
 }
 
-/// Decoding must answer, and what it accepts must encode to exactly those bytes.
+/// Decoding must terminate, and an accepted value must encode to exactly the same bytes.
 template <typename T>
-void expect_honest(std::span<const std::byte> bytes) {
+void expect_canonical(std::span<const std::byte> bytes) {
     T value{};
     const std::string printed = partita::message_type_of<T>.print(bytes);
     RC_ASSERT(!printed.empty());
@@ -104,35 +104,35 @@ void expect_honest(std::span<const std::byte> bytes) {
 }
 
 everything drawn() {
-    everything made;
-    made.flag = *rc::gen::arbitrary<bool>();
-    made.letter = *rc::gen::arbitrary<char>();
-    made.i8 = *rc::gen::arbitrary<std::int8_t>();
-    made.u16 = *rc::gen::arbitrary<std::uint16_t>();
-    made.i32 = *rc::gen::arbitrary<std::int32_t>();
-    made.u64 = *rc::gen::arbitrary<std::uint64_t>();
-    made.f = *rc::gen::arbitrary<float>();
-    made.d = *rc::gen::arbitrary<double>();
-    made.c = *rc::gen::element(colour::red, colour::green, colour::blue);
-    made.text = *rc::gen::string<std::string>();
-    made.list = *rc::gen::arbitrary<std::vector<std::string>>();
-    made.bits = *rc::gen::arbitrary<std::vector<bool>>();
-    made.raw = *rc::gen::arbitrary<std::array<std::uint8_t, 3>>();
-    made.pair_of = *rc::gen::arbitrary<std::array<std::int32_t, 2>>();
+    everything result;
+    result.flag = *rc::gen::arbitrary<bool>();
+    result.letter = *rc::gen::arbitrary<char>();
+    result.i8 = *rc::gen::arbitrary<std::int8_t>();
+    result.u16 = *rc::gen::arbitrary<std::uint16_t>();
+    result.i32 = *rc::gen::arbitrary<std::int32_t>();
+    result.u64 = *rc::gen::arbitrary<std::uint64_t>();
+    result.f = *rc::gen::arbitrary<float>();
+    result.d = *rc::gen::arbitrary<double>();
+    result.c = *rc::gen::element(colour::red, colour::green, colour::blue);
+    result.text = *rc::gen::string<std::string>();
+    result.list = *rc::gen::arbitrary<std::vector<std::string>>();
+    result.bits = *rc::gen::arbitrary<std::vector<bool>>();
+    result.raw = *rc::gen::arbitrary<std::array<std::uint8_t, 3>>();
+    result.pair_of = *rc::gen::arbitrary<std::array<std::int32_t, 2>>();
     for (const auto& key : *rc::gen::arbitrary<std::vector<std::string>>()) {
-        made.table[key] = {{1, key}, {2, ""}};
+        result.table[key] = {{1, key}, {2, ""}};
     }
-    made.numbers = *rc::gen::arbitrary<std::set<std::int64_t>>();
-    if (*rc::gen::arbitrary<bool>()) made.maybe = inner{7, "seven"};
-    made.both = {*rc::gen::arbitrary<std::int32_t>(), *rc::gen::string<std::string>()};
-    made.empties.resize(*rc::gen::inRange<std::size_t>(0, 5));
-    made.node = partita::node_id(*rc::gen::string<std::string>());
-    made.actor = {made.node, *rc::gen::arbitrary<std::uint64_t>()};
-    made.time = partita::duration(*rc::gen::arbitrary<std::int64_t>());
-    return made;
+    result.numbers = *rc::gen::arbitrary<std::set<std::int64_t>>();
+    if (*rc::gen::arbitrary<bool>()) result.maybe = inner{7, "seven"};
+    result.both = {*rc::gen::arbitrary<std::int32_t>(), *rc::gen::string<std::string>()};
+    result.empties.resize(*rc::gen::inRange<std::size_t>(0, 5));
+    result.node = partita::node_id(*rc::gen::string<std::string>());
+    result.actor = {result.node, *rc::gen::arbitrary<std::uint64_t>()};
+    result.time = partita::duration(*rc::gen::arbitrary<std::int64_t>());
+    return result;
 }
 
-RC_GTEST_PROP(wire, every_field_type_comes_back, ()) {
+RC_GTEST_PROP(wire, every_field_type_round_trips, ()) {
     const everything value = drawn();
     expect_round_trip(value);
     everything back;
@@ -146,10 +146,10 @@ RC_GTEST_PROP(wire, flipped_bits_never_crash, ()) {
              3, rc::gen::inRange<std::size_t>(0, bytes.size() * 8))) {
         bytes.bytes()[flip / 8] ^= static_cast<std::byte>(1u << (flip % 8));
     }
-    expect_honest<everything>(bytes.bytes());
+    expect_canonical<everything>(bytes.bytes());
 }
 
-RC_GTEST_PROP(wire, cut_bytes_are_refused, ()) {
+RC_GTEST_PROP(wire, truncated_bytes_are_refused, ()) {
     const payload bytes = bytes_of(drawn());
     const auto length = *rc::gen::inRange<std::size_t>(0, bytes.size());
     everything value;
@@ -158,13 +158,13 @@ RC_GTEST_PROP(wire, cut_bytes_are_refused, ()) {
 
 RC_GTEST_PROP(wire, random_bytes_never_crash, (const std::vector<std::uint8_t>& drawn_bytes)) {
     const auto bytes = std::as_bytes(std::span(drawn_bytes));
-    expect_honest<everything>(bytes);
-    expect_honest<inner>(bytes);
-    expect_honest<nothing>(bytes);
-    expect_honest<far>(bytes);
+    expect_canonical<everything>(bytes);
+    expect_canonical<inner>(bytes);
+    expect_canonical<nothing>(bytes);
+    expect_canonical<far>(bytes);
 }
 
-TEST(wire, a_count_that_lies_allocates_nothing) {
+TEST(wire, an_oversized_count_allocates_nothing) {
     payload bytes;
     encode(bytes, std::uint32_t{0xffffffff});
     std::vector<std::uint64_t> many;
@@ -175,7 +175,7 @@ TEST(wire, a_count_that_lies_allocates_nothing) {
     EXPECT_LE(text.capacity(), 64U);
 }
 
-TEST(wire, bytes_left_over_are_refused) {
+TEST(wire, trailing_bytes_are_refused) {
     payload bytes = bytes_of(inner{1, "a"});
     const std::byte more{};
     bytes.append(&more, 1);
@@ -230,7 +230,7 @@ TEST(message, bytes_that_do_not_decode_print_as_their_size) {
     EXPECT_EQ(partita::message_type_of<inner>.print(bytes), "inner<3 bytes that do not decode>");
 }
 
-TEST(message, fields_that_stay_at_home_arrive_with_their_defaults) {
+TEST(message, unlisted_fields_are_not_encoded_or_overwritten) {
     half back{3, 4};
     ASSERT_TRUE(decode(bytes_of(half{1, 2}).bytes(), back));
     EXPECT_EQ(back.sent, 1);
@@ -245,15 +245,15 @@ TEST(message, a_time_too_long_to_print_saturates) {
 }
 
 RC_GTEST_PROP(payload, grows_and_copies_like_a_vector, (const std::vector<std::uint8_t>& bytes)) {
-    payload made;
-    for (const std::uint8_t byte : bytes) made.append(&byte, 1);
-    made.append(bytes.data(), bytes.size());
-    const payload copy = made;
+    payload result;
+    for (const std::uint8_t byte : bytes) result.append(&byte, 1);
+    result.append(bytes.data(), bytes.size());
+    const payload copy = result;
     RC_ASSERT(copy.size() == bytes.size() * 2);
     const auto first = std::as_bytes(std::span(bytes));
     RC_ASSERT(std::equal(first.begin(), first.end(), copy.bytes().begin()));
     RC_ASSERT(std::equal(first.begin(), first.end(), copy.bytes().begin() + std::ssize(bytes)));
-    RC_ASSERT(partita::digest_of(copy.bytes()) == partita::digest_of(made.bytes()));
+    RC_ASSERT(partita::digest_of(copy.bytes()) == partita::digest_of(result.bytes()));
 }
 
 TEST(payload, digest_is_the_same_in_every_build) {
@@ -266,7 +266,7 @@ TEST(payload, digest_is_the_same_in_every_build) {
               partita::digest_of(std::as_bytes(std::span(other))));
 }
 
-TEST(envelope_pool, an_envelope_comes_back_clean) {
+TEST(envelope_pool, a_reused_envelope_is_reset) {
     partita::envelope_pool pool;
     {
         auto used = pool.make();
