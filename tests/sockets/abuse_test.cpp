@@ -10,7 +10,7 @@
 #include "raw_peer.hpp"
 #include "socket_cluster.hpp"
 
-// Strangers, broken peers and slow ones: each costs its connection and a line, never the node.
+// An unknown, broken or slow peer loses its connection and causes a log line. The node survives.
 
 namespace abuse_test {
 
@@ -29,7 +29,7 @@ struct come_in {
 };
 PARTITA_MESSAGE(come_in, number)
 
-class door {
+class echo_server {
    public:
     using accepts = messages<knock>;
     void on_message(context& self, const knock& it) {
@@ -38,10 +38,10 @@ class door {
 };
 
 /// Sends more than a queue holds, and cannot wait.
-class hasty {
+class burst_sender {
    public:
     using accepts = messages<come_in>;
-    hasty(actor_id to, blob weight) : to_(to), weight_(std::move(weight)) {}
+    burst_sender(actor_id to, blob weight) : to_(to), weight_(std::move(weight)) {}
     void on_start(context& self) {
         for (std::uint64_t at = 0; at < 100; ++at) self.send(to_, knock{at, weight_});
     }
@@ -57,22 +57,22 @@ class a_node_on_sockets : public ::testing::Test {
     void start(const std::function<void(socket_node_options&)>& change = {}) {
         auto options = node_called("n1", log);
         if (change) change(options);
-        node_ = opened(options, [](node& here) { here.spawn<door>("door"); });
+        node_ = opened(options, [](node& here) { here.spawn<echo_server>("door"); });
     }
     [[nodiscard]] std::string address() const { return node_->self().address; }
 
-    /// It still takes part: another node connects and is answered.
+    /// Returns true if another node can connect and gets an answer.
     [[nodiscard]] bool serves() {
         const auto guest = opened(node_called("guest", log, {contact_at(address())}));
         std::promise<bool> answered;
         guest->post([&](node& here) {
             here.spawn_fiber("", [&](fiber_context& self) {
                 const auto at = actor_id::named(node_id("n1"), "door");
-                bool came = false;
-                for (int time = 0; time < 100 && !came; ++time) {
-                    came = self.call<come_in>(at, knock{1, {}}, 200ms).has_value();
+                bool replied = false;
+                for (int time = 0; time < 100 && !replied; ++time) {
+                    replied = self.call<come_in>(at, knock{1, {}}, 200ms).has_value();
                 }
-                answered.set_value(came);
+                answered.set_value(replied);
             });
         });
         return answered.get_future().get();
@@ -82,14 +82,14 @@ class a_node_on_sockets : public ::testing::Test {
     std::unique_ptr<socket_node> node_;
 };
 
-TEST_F(a_node_on_sockets, ends_a_connection_that_sends_nonsense_with_one_line) {
+TEST_F(a_node_on_sockets, closes_a_connection_that_sends_garbage_and_logs_one_line) {
     start([](auto& options) { options.limits.handshake_max = 300ms; });
     random_source bytes(1);
     for (int time = 0; time < 50; ++time) {
         const raw_socket stranger(address());
-        std::vector<std::byte> nonsense(1 + bytes.below(5'000));
-        for (std::byte& each : nonsense) each = static_cast<std::byte>(bytes.below(256));
-        stranger.write(nonsense);
+        std::vector<std::byte> garbage(1 + bytes.below(5'000));
+        for (std::byte& each : garbage) each = static_cast<std::byte>(bytes.below(256));
+        stranger.write(garbage);
         stranger.wait_for_close();
     }
     ASSERT_TRUE(eventually([&] { return log.count("a connection ended") == 50; })) << log.text();
@@ -97,7 +97,7 @@ TEST_F(a_node_on_sockets, ends_a_connection_that_sends_nonsense_with_one_line) {
     EXPECT_TRUE(serves());
 }
 
-TEST_F(a_node_on_sockets, ends_a_connection_that_does_not_greet_in_time) {
+TEST_F(a_node_on_sockets, closes_a_connection_whose_handshake_times_out) {
     start([](auto& options) { options.limits.handshake_max = 50ms; });
     const raw_socket silent(address());
     silent.wait_for_close();
@@ -108,7 +108,7 @@ TEST_F(a_node_on_sockets, ends_a_connection_that_does_not_greet_in_time) {
     EXPECT_TRUE(serves());
 }
 
-TEST_F(a_node_on_sockets, takes_no_message_before_the_handshake) {
+TEST_F(a_node_on_sockets, accepts_no_message_before_the_handshake) {
     start();
     const raw_socket stranger(address());
     raw_frames frames(stranger);
@@ -118,24 +118,26 @@ TEST_F(a_node_on_sockets, takes_no_message_before_the_handshake) {
     EXPECT_TRUE(eventually([&] { return node_->count().malformed == 1; })) << log.text();
 }
 
-TEST_F(a_node_on_sockets, ends_a_greeted_connection_at_its_first_bad_frame) {
+TEST_F(a_node_on_sockets, closes_an_established_connection_at_its_first_bad_frame) {
     start();
-    const auto spoiled = [&](const std::function<void(raw_frames&, const raw_socket&)>& spoil) {
-        const raw_socket peer(address());
-        raw_frames frames(peer);
-        ASSERT_TRUE(frames.dial_as("n7"));
-        spoil(frames, peer);
-        peer.wait_for_close();
-    };
-    spoiled([](raw_frames& frames, const raw_socket&) { frames.send(frame_kind::hello, {}); });
-    spoiled([](raw_frames& frames, const raw_socket&) {
+    const auto expect_closed_by =
+        [&](const std::function<void(raw_frames&, const raw_socket&)>& send_bad_frame) {
+            const raw_socket peer(address());
+            raw_frames frames(peer);
+            ASSERT_TRUE(frames.dial_as("n7"));
+            send_bad_frame(frames, peer);
+            peer.wait_for_close();
+        };
+    expect_closed_by(
+        [](raw_frames& frames, const raw_socket&) { frames.send(frame_kind::hello, {}); });
+    expect_closed_by([](raw_frames& frames, const raw_socket&) {
         frames.send(frame_kind::message, std::vector<std::byte>(10));
     });
-    spoiled([](raw_frames&, const raw_socket& peer) {
+    expect_closed_by([](raw_frames&, const raw_socket& peer) {
         // A frame that was sent before: its number is out of order.
         peer.write(detail::small_frame(frame_kind::ping, 0, {}));
     });
-    spoiled([](raw_frames&, const raw_socket& peer) {
+    expect_closed_by([](raw_frames&, const raw_socket& peer) {
         auto frame = detail::small_frame(frame_kind::ping, 2, {});
         frame[13] ^= std::byte{1};
         peer.write(frame);
@@ -145,7 +147,7 @@ TEST_F(a_node_on_sockets, ends_a_greeted_connection_at_its_first_bad_frame) {
     EXPECT_TRUE(serves());
 }
 
-TEST_F(a_node_on_sockets, does_not_mind_a_peer_that_vanishes_in_the_middle_of_a_frame) {
+TEST_F(a_node_on_sockets, survives_a_peer_that_disconnects_in_the_middle_of_a_frame) {
     start();
     for (int time = 0; time < 20; ++time) {
         const raw_socket peer(address());
@@ -161,21 +163,21 @@ TEST_F(a_node_on_sockets, does_not_mind_a_peer_that_vanishes_in_the_middle_of_a_
     EXPECT_TRUE(serves());
 }
 
-TEST_F(a_node_on_sockets, refuses_connections_beyond_its_limit_and_takes_them_again_later) {
+TEST_F(a_node_on_sockets, refuses_connections_beyond_its_limit_and_accepts_them_later) {
     start([](auto& options) { options.limits.connections_max = 8; });
     {
         std::vector<raw_socket> strangers;
-        for (int made = 0; made < 12; ++made) strangers.emplace_back(address());
+        for (int count = 0; count < 12; ++count) strangers.emplace_back(address());
         EXPECT_TRUE(eventually([&] { return node_->count().refused == 4; }));
     }
     EXPECT_TRUE(serves());
 }
 
-TEST_F(a_node_on_sockets, survives_a_thousand_connections_that_come_and_go) {
+TEST_F(a_node_on_sockets, survives_a_thousand_short_connections) {
     start();
-    for (int made = 0; made < 1'000; ++made) {
+    for (int count = 0; count < 1'000; ++count) {
         const raw_socket stranger(address());
-        ASSERT_TRUE(stranger.connected()) << made;
+        ASSERT_TRUE(stranger.connected()) << count;
     }
     EXPECT_TRUE(eventually([&] { return node_->count().refused == 1'000; }))
         << node_->count().refused;
@@ -189,17 +191,17 @@ std::vector<std::byte> message_of(const detail::message_header& header, const pa
     return body;
 }
 
-TEST_F(a_node_on_sockets, goes_on_when_a_member_invents_a_hundred_thousand_others) {
+TEST_F(a_node_on_sockets, keeps_serving_when_a_member_announces_100000_fake_members) {
     start([](auto& options) { options.timing = {}; });
     const raw_socket peer(address());
     raw_frames frames(peer);
     ASSERT_TRUE(frames.dial_as("n7"));
     membership_news news;
     for (int number = 0; number < 100'000; ++number) {
-        membership_record& made = news.records.emplace_back();
-        made.node = contact_named("x" + std::to_string(number));
-        made.node.address = "127.0.0.1:1";
-        made.incarnation = 1;
+        membership_record& record = news.records.emplace_back();
+        record.node = contact_named("x" + std::to_string(number));
+        record.node.address = "127.0.0.1:1";
+        record.incarnation = 1;
     }
     payload content;
     encode(content, checked(std::move(news)));
@@ -217,7 +219,7 @@ TEST_F(a_node_on_sockets, goes_on_when_a_member_invents_a_hundred_thousand_other
     EXPECT_TRUE(serves());
 }
 
-TEST_F(a_node_on_sockets, takes_no_message_that_a_peer_passes_off_as_another_nodes) {
+TEST_F(a_node_on_sockets, rejects_a_message_with_a_forged_source_node) {
     start();
     const raw_socket peer(address());
     raw_frames frames(peer);
@@ -234,7 +236,7 @@ TEST_F(a_node_on_sockets, takes_no_message_that_a_peer_passes_off_as_another_nod
     EXPECT_EQ(node_->count().messages_received, 0U);
 }
 
-TEST_F(a_node_on_sockets, keeps_its_memory_bounded_before_a_peer_that_never_reads) {
+TEST_F(a_node_on_sockets, keeps_its_memory_bounded_when_a_peer_never_reads) {
     const deaf_peer deaf("n9");
     constexpr std::size_t bound = 4 << 20;
     start([&](auto& options) {
@@ -247,7 +249,7 @@ TEST_F(a_node_on_sockets, keeps_its_memory_bounded_before_a_peer_that_never_read
     ASSERT_TRUE(eventually([&] { return is_connected(*node_, node_id("n9")); })) << log.text();
     const blob weight(std::string(100'000, 'w'));
     const auto to = actor_id::named(node_id("n9"), "nobody");
-    // The fiber outlives this function, and so must what it uses.
+    // The fiber outlives this function, so the data that it uses must too.
     const auto sent = std::make_shared<std::atomic<int>>(0);
     node_->post([=](node& here) {
         here.spawn_fiber("patient", [=](fiber_context& self) {
@@ -257,7 +259,7 @@ TEST_F(a_node_on_sockets, keeps_its_memory_bounded_before_a_peer_that_never_read
             }
         });
     });
-    // The fiber stops where half of the queue is full; what the kernel holds comes on top.
+    // The fiber blocks when the queue is half full. The kernel buffers hold more.
     ASSERT_TRUE(eventually([&] { return *sent > 10; }));
     int before = 0;
     EXPECT_TRUE(eventually([&] {
@@ -267,13 +269,13 @@ TEST_F(a_node_on_sockets, keeps_its_memory_bounded_before_a_peer_that_never_read
     }));
     EXPECT_LE(node_->count().queued_bytes, bound);
     EXPECT_EQ(node_->count().messages_shed, 0U);
-    // One that cannot wait loses messages when the queue is full, and the node goes on.
-    node_->run([&](node& here) { here.spawn<hasty>("", to, weight); });
+    // A sender that cannot wait loses messages when the queue is full. The node keeps running.
+    node_->run([&](node& here) { here.spawn<burst_sender>("", to, weight); });
     EXPECT_TRUE(eventually([&] { return node_->count().messages_shed != 0; }));
     EXPECT_LE(node_->count().queued_bytes, bound + weight.size());
 }
 
-TEST_F(a_node_on_sockets, gives_up_a_peer_that_says_nothing) {
+TEST_F(a_node_on_sockets, disconnects_from_a_silent_peer) {
     const deaf_peer deaf("n9");
     start([&](auto& options) {
         options.timing.silence_max = 50ms;
@@ -282,7 +284,7 @@ TEST_F(a_node_on_sockets, gives_up_a_peer_that_says_nothing) {
         };
     });
     node_->connect({node_id("n9"), "n9", deaf.address(), ""});
-    // To talk to it is no sign that it lives.
+    // Sending to the peer does not count as evidence that it is alive.
     node_->post([](node& here) {
         here.spawn_fiber("", [](fiber_context& self) {
             for (;; self.sleep(10ms)) self.send(actor_id::named(node_id("n9"), "x"), come_in{1});

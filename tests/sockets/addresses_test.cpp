@@ -8,7 +8,7 @@
 #include "reserved_port.hpp"
 #include "socket_cluster.hpp"
 
-// Nodes that listen everywhere do not know by which address others reach them.
+// Nodes that listen on all interfaces do not know the address at which others reach them.
 
 namespace addresses_test {
 
@@ -18,13 +18,13 @@ using namespace std::chrono_literals;
 
 class nodes_that_listen_everywhere : public ::testing::Test {
    protected:
-    /// One that has that machine for itself, as in a container.
+    /// Opens a node that has the machine to itself, as in a container.
     std::unique_ptr<socket_node> on_machine(const std::string& name, const std::string& machine,
-                                            const std::string& says,
+                                            const std::string& announced,
                                             std::vector<peer_spec> contacts = {}) {
         auto options = node_called(name, log, std::move(contacts));
         options.listen = machine + port;
-        options.advertise = says + port;
+        options.advertise = announced + port;
         return opened(options);
     }
     bool are_connected(socket_node& one, socket_node& other) {
@@ -37,14 +37,14 @@ class nodes_that_listen_everywhere : public ::testing::Test {
     const std::string port = reservation.address("");
 };
 
-TEST_F(nodes_that_listen_everywhere, are_reached_where_they_come_from) {
+TEST_F(nodes_that_listen_everywhere, are_reached_at_their_source_address) {
     const auto n1 = opened(node_called("n1", log));
     // The announced address resolves to ::1, which has no listener.
     const auto n2 = on_machine("n2", "127.0.0.1", "[::]", {contact_at(n1->self().address)});
     EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();
 }
 
-TEST_F(nodes_that_listen_everywhere, are_reached_where_discovery_finds_them) {
+TEST_F(nodes_that_listen_everywhere, are_reached_at_their_discovered_address) {
     const auto n1 = on_machine("n1", "127.0.0.2", "0.0.0.0");
     // Like all local connections it comes from 127.0.0.1, which has no listener.
     const auto n2 = on_machine("n2", "127.0.0.3", "0.0.0.0", {contact_at("127.0.0.2" + port)});
@@ -53,7 +53,7 @@ TEST_F(nodes_that_listen_everywhere, are_reached_where_discovery_finds_them) {
     EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();
 }
 
-TEST_F(nodes_that_listen_everywhere, do_not_dial_themselves_again_and_again) {
+TEST_F(nodes_that_listen_everywhere, do_not_dial_themselves_repeatedly) {
     const auto n1 = on_machine("n1", "127.0.0.2", "0.0.0.0", {contact_at("127.0.0.2" + port)});
     ASSERT_TRUE(eventually([&] { return n1->count().refused != 0; }));
     std::this_thread::sleep_for(300ms);  // six times the longest pause between attempts
@@ -65,7 +65,7 @@ TEST_F(nodes_that_listen_everywhere, do_not_dial_themselves_again_and_again) {
     EXPECT_EQ(log.count("n2: a connection ended"), 1U) << log.text();
 }
 
-TEST_F(nodes_that_listen_everywhere, say_the_address_that_leads_to_whom_they_join) {
+TEST_F(nodes_that_listen_everywhere, announce_the_address_that_routes_to_their_contact) {
     const auto n1 = opened(node_called("n1", log));
     const std::string& contact = n1->self().address;
     const auto everywhere = [&](const std::string& name) {
@@ -76,13 +76,13 @@ TEST_F(nodes_that_listen_everywhere, say_the_address_that_leads_to_whom_they_joi
     };
     const auto n2 = everywhere("n2");
     EXPECT_EQ(n2->self().address.find("127.0.0.1:"), 0U) << n2->self().address;
-    // Of each other they hear from n1 only.
+    // n2 and n3 learn of each other only from n1.
     const auto n3 = everywhere("n3");
     EXPECT_TRUE(are_connected(*n2, *n3)) << log.text();
 }
 
-/// Each dials a name, and is dialled by the other, whose address says nothing of names.
-TEST(nodes_that_join_each_other_at_once, are_neighbours_though_each_is_known_already) {
+/// Each node dials a host name, and is dialled by the other, whose address contains no host name.
+TEST(nodes_that_join_each_other_at_once, become_neighbours_although_already_connected) {
     log_lines log;
     for (int left = 20; left > 0; --left) {
         const std::array<reserved_port, 2> ports;

@@ -21,7 +21,7 @@ using namespace partita::detail;
     std::_Exit(fine ? 0 : 1);
 }
 
-TEST(net_channels, that_are_declared_have_a_place_whatever_peers_invent) {
+TEST(net_channels, that_are_declared_are_kept_when_peers_exhaust_the_table) {
     EXPECT_EXIT(invent_too_many(), ::testing::ExitedWithCode(0), "");
 }
 

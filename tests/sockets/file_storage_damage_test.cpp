@@ -16,7 +16,7 @@ using namespace partita::detail;
 using namespace partita::storage_test;
 using testing::HasSubstr;
 
-/// A log with the states that its records led to, and where each of them ended.
+/// A log, the state after each of its records, and the end offset of each record.
 struct recorded_log {
     std::string bytes;
     std::vector<entries> states;
@@ -55,7 +55,7 @@ tl::expected<entries, std::string> read_back(const std::string& log) {
     return contents(**storage);
 }
 
-TEST(file_storage_damage, a_log_cut_anywhere_holds_the_syncs_before_the_cut) {
+TEST(file_storage_damage, a_log_truncated_anywhere_keeps_the_earlier_syncs) {
     const recorded_log log = small_log();
     for (std::size_t length = 0; length <= log.bytes.size(); ++length) {
         const auto whole = std::upper_bound(log.ends.begin(), log.ends.end(), length);
@@ -66,7 +66,7 @@ TEST(file_storage_damage, a_log_cut_anywhere_holds_the_syncs_before_the_cut) {
     }
 }
 
-TEST(file_storage_damage, a_cut_log_can_be_written_again) {
+TEST(file_storage_damage, a_truncated_log_can_be_written_again) {
     const recorded_log log = small_log();
     for (const std::size_t torn : {1u, 20u, 60u}) {
         const storage_directory directory;
@@ -99,11 +99,11 @@ TEST(file_storage_damage, a_flipped_bit_is_an_error_or_costs_the_last_sync_only)
     }
 }
 
-RC_GTEST_PROP(file_storage_damage, no_overwritten_bytes_are_read_as_a_state_that_never_was, ()) {
+RC_GTEST_PROP(file_storage_damage, overwritten_bytes_never_yield_a_state_that_was_not_synced, ()) {
     static const recorded_log log = small_log();
     std::string bytes = log.bytes;
-    for (const auto& [at, letter] : *rc::gen::arbitrary<std::vector<std::pair<unsigned, char>>>()) {
-        bytes[bytes.size() - 1 - at % 150] = letter;  // the last two records
+    for (const auto& [at, byte] : *rc::gen::arbitrary<std::vector<std::pair<unsigned, char>>>()) {
+        bytes[bytes.size() - 1 - at % 150] = byte;  // the last two records
     }
     bytes.resize(bytes.size() - *rc::gen::inRange<std::size_t>(0, 40));
     const auto found = read_back(bytes + *rc::gen::arbitrary<std::string>());
@@ -124,7 +124,7 @@ TEST(file_storage_damage, damage_in_the_middle_names_the_file_and_the_offset_and
     EXPECT_EQ(bytes_in(directory.log()), damaged);
 }
 
-TEST(file_storage_damage, a_damaged_length_does_not_hide_the_records_behind_it) {
+TEST(file_storage_damage, a_damaged_length_does_not_hide_the_records_after_it) {
     const recorded_log log = small_log();
     std::string damaged = log.bytes;
     damaged[log.ends[1] + 7] ^= 0x40;
@@ -147,7 +147,7 @@ TEST(file_storage_damage, a_foreign_file_and_another_version_are_refused_by_name
     EXPECT_THAT(read_back(other).error(), HasSubstr("storage.log, offset 0: a damaged header"));
 }
 
-TEST(file_storage_damage, a_record_with_a_right_checksum_but_of_unknown_form_is_refused) {
+TEST(file_storage_damage, a_record_of_unknown_form_with_a_valid_checksum_is_refused) {
     for (const std::string& change : {std::string("\7"), std::string(17, '\7')}) {
         std::string record = unsealed_record() + change;
         seal(record, 5, log_header_bytes);
@@ -156,7 +156,7 @@ TEST(file_storage_damage, a_record_with_a_right_checksum_but_of_unknown_form_is_
     }
 }
 
-TEST(file_storage_damage, a_value_that_holds_its_own_log_is_not_taken_for_records_when_torn) {
+TEST(file_storage_damage, a_torn_value_that_contains_a_log_is_not_read_as_records) {
     const storage_directory directory;
     auto storage = opened(directory.path());
     storage->put("a", "1");

@@ -31,8 +31,8 @@ using namespace partita::storage_test;
 using partita::storage_port;
 using testing::HasSubstr;
 
-/// A disk that forgets at a power loss what was not flushed, and whose flushes can be made to fail.
-/// Watches all that this program flushes while it exists.
+/// A disk that loses unflushed data at a power loss, and whose flushes can be made to fail. While
+/// it exists, it records every flush of this program.
 class watched_disk {
    public:
     watched_disk() { watching_ = this; }
@@ -42,7 +42,7 @@ class watched_disk {
 
     /// The flush after `count` more fails.
     void fail_after(int count) { until_failure_ = count; }
-    /// What would be in the directory that was flushed last, had the power failed now.
+    /// Writes the files that the last flushed directory would contain after a power loss now.
     void write_survivors(const fs::path& directory) const {
         for (const auto& [name, inode] : names_) {
             const auto found = bytes_.find(inode);
@@ -89,7 +89,7 @@ class watched_disk {
 
 }  // namespace file_storage_test
 
-// In place of the C library's, for this whole program: there is no other way to a failing flush.
+// Replaces the C library's functions in this whole program: the only way to make a flush fail.
 extern "C" int fsync(int file) { return file_storage_test::watched_disk::flush(file, SYS_fsync); }
 extern "C" int fdatasync(int file) {
     return file_storage_test::watched_disk::flush(file, SYS_fdatasync);
@@ -97,7 +97,7 @@ extern "C" int fdatasync(int file) {
 
 namespace file_storage_test {
 
-/// What sync() throws.
+/// Returns the message that sync() throws.
 std::string sync_error(storage_port& storage) {
     try {
         storage.sync();
@@ -107,22 +107,23 @@ std::string sync_error(storage_port& storage) {
     return "synced";
 }
 
-/// What `body` returns in a process of its own.
-std::string said_by_child(const std::function<std::string()>& body) {
+/// Runs `body` in a child process and returns its result.
+std::string run_in_child(const std::function<std::string()>& body) {
     int ends[2];
     if (::pipe(ends) != 0) std::abort();
     const pid_t child = ::fork();
     if (child == 0) {
-        const std::string said = body();
-        const auto written = ::write(ends[1], said.data(), said.size());
-        ::_exit(written == static_cast<ssize_t>(said.size()) ? 0 : 1);
+        const std::string output = body();
+        const auto written = ::write(ends[1], output.data(), output.size());
+        ::_exit(written == static_cast<ssize_t>(output.size()) ? 0 : 1);
     }
     ::close(ends[1]);
-    std::string said(4096, '\0');
-    said.resize(static_cast<std::size_t>(std::max<ssize_t>(0, ::read(ends[0], said.data(), 4096))));
+    std::string output(4096, '\0');
+    output.resize(
+        static_cast<std::size_t>(std::max<ssize_t>(0, ::read(ends[0], output.data(), 4096))));
     ::close(ends[0]);
     ::waitpid(child, nullptr, 0);
-    return said;
+    return output;
 }
 
 /// Simulates a full disk once a file reaches the given size.
@@ -145,7 +146,7 @@ class file_size_limit {
     void (*handler_)(int);
 };
 
-// ---- what is kept
+// ---- durability
 
 TEST(file_storage, synced_changes_are_there_after_reopening) {
     const storage_directory directory;
@@ -162,7 +163,7 @@ TEST(file_storage, synced_changes_are_there_after_reopening) {
     EXPECT_EQ(contents(directory.path()), (entries{{"a", "1"}, {"b", "2"}}));
 }
 
-TEST(file_storage, unsynced_changes_are_gone_after_an_orderly_end) {
+TEST(file_storage, unsynced_changes_are_lost_after_a_clean_close) {
     const storage_directory directory;
     {
         const auto storage = opened(directory.path());
@@ -208,7 +209,7 @@ void apply(const operation& it, storage_port& storage, entries& model) {
     }
 }
 
-RC_GTEST_PROP(file_storage, it_is_a_map_that_goes_back_to_its_last_sync_when_reopened, ()) {
+RC_GTEST_PROP(file_storage, behaves_as_a_map_that_reverts_to_its_last_sync_when_reopened, ()) {
     const storage_directory directory;
     auto storage = opened(directory.path());
     entries model, synced;
@@ -242,18 +243,18 @@ RC_GTEST_PROP(file_storage, a_power_loss_goes_back_to_the_last_sync, ()) {
     RC_ASSERT(contents(survivors.path()) == synced);
 }
 
-TEST(file_storage, what_was_seen_after_opening_survives_a_power_loss) {
+TEST(file_storage, data_read_after_opening_survives_a_power_loss) {
     const storage_directory directory, survivors;
     {
         const auto storage = opened(directory.path());
         storage->put("a", "1");
         storage->sync();
     }
-    const watched_disk disk;  // which has flushed nothing yet, as after a kill during sync()
-    const auto seen = contents(directory.path());
+    const watched_disk disk;  // nothing is flushed yet, as after a kill during sync()
+    const auto loaded = contents(directory.path());
     disk.write_survivors(survivors.path());
-    EXPECT_EQ(seen, (entries{{"a", "1"}}));
-    EXPECT_EQ(contents(survivors.path()), seen);
+    EXPECT_EQ(loaded, (entries{{"a", "1"}}));
+    EXPECT_EQ(contents(survivors.path()), loaded);
 }
 
 RC_GTEST_PROP(file_storage, a_failing_flush_at_any_point_costs_whole_syncs_only, ()) {
@@ -280,7 +281,7 @@ RC_GTEST_PROP(file_storage, a_failing_flush_at_any_point_costs_whole_syncs_only,
     RC_ASSERT(found == synced || (failed && found == model));
 }
 
-TEST(file_storage, what_a_killed_writer_synced_is_there) {
+TEST(file_storage, data_synced_by_a_killed_writer_survives) {
     const storage_directory directory;
     const std::string padding(40'000, 'p');  // the log is rewritten every 20 syncs or so
     int reported = 0;
@@ -340,7 +341,7 @@ TEST(file_storage, threads_can_share_it) {
     EXPECT_EQ(contents(directory.path()).size(), 4u * 45 + 1);
 }
 
-TEST(file_storage, without_a_directory_it_keeps_all_in_memory) {
+TEST(file_storage, without_a_directory_it_keeps_all_data_in_memory) {
     const auto storage = opened("");
     storage->put("a", "1");
     storage->sync();
@@ -358,9 +359,9 @@ TEST(file_storage, missing_directories_are_made_with_their_parents) {
     EXPECT_TRUE(fs::is_regular_file(directory.path() / "a" / "b" / "c" / "storage.log"));
 }
 
-// ---- what is out of date
+// ---- obsolete records
 
-TEST(file_storage, a_log_that_is_mostly_out_of_date_is_written_anew_and_keeps_all) {
+TEST(file_storage, a_mostly_obsolete_log_is_rewritten_without_loss) {
     const storage_directory directory;
     auto storage = opened(directory.path());
     storage->put("old", "kept");
@@ -395,7 +396,7 @@ TEST(file_storage, erased_values_make_a_log_small_again) {
     EXPECT_EQ(contents(directory.path()), entries{});
 }
 
-TEST(file_storage, a_log_that_is_mostly_up_to_date_is_left_alone) {
+TEST(file_storage, a_mostly_current_log_is_not_rewritten) {
     const storage_directory directory;
     const auto storage = opened(directory.path());
     for (int count = 0; count < 30; ++count) {
@@ -405,7 +406,7 @@ TEST(file_storage, a_log_that_is_mostly_up_to_date_is_left_alone) {
     EXPECT_GT(bytes_in(directory.log()).size(), 30u * 60'000);
 }
 
-TEST(file_storage, what_a_killed_rewrite_left_behind_is_removed) {
+TEST(file_storage, the_temporary_file_of_a_killed_rewrite_is_removed) {
     const storage_directory directory;
     write_file(directory.path() / "storage.log.new", "half");
     EXPECT_EQ(contents(directory.path()), entries{});
@@ -414,7 +415,7 @@ TEST(file_storage, what_a_killed_rewrite_left_behind_is_removed) {
     EXPECT_FALSE(fs::exists(directory.path() / "storage.log.new"));
 }
 
-// ---- what the system refuses
+// ---- system errors
 
 TEST(file_storage, a_second_opener_gets_a_clear_error_in_this_process_and_in_another) {
     const storage_directory directory;
@@ -423,7 +424,7 @@ TEST(file_storage, a_second_opener_gets_a_clear_error_in_this_process_and_in_ano
                                  " is in use by another node: " + directory.path().string() +
                                  "/storage.lock is locked";
     EXPECT_EQ(error_of(directory.path()), expected);
-    EXPECT_EQ(said_by_child([&] { return error_of(directory.path()); }), expected);
+    EXPECT_EQ(run_in_child([&] { return error_of(directory.path()); }), expected);
     storage.reset();
     EXPECT_EQ(error_of(directory.path()), "opened");
 }
@@ -434,8 +435,8 @@ TEST(file_storage, a_directory_that_cannot_be_written_is_an_error_that_names_it)
     fs::permissions(directory.path(), fs::perms(0755));
     fs::permissions(directory.path() / "closed", fs::perms(0555));
     const auto refused = [&](const fs::path& place) {
-        return said_by_child([&]() -> std::string {
-            // What permissions forbid does not hold for root.
+        return run_in_child([&]() -> std::string {
+            // Permissions do not apply to root.
             if (::geteuid() == 0 && ::seteuid(65534) != 0) return "cannot become nobody";
             return error_of(directory.path() / place);
         });
@@ -502,7 +503,7 @@ std::unique_ptr<storage_port> about_to_be_rewritten(const fs::path& directory) {
     return storage;
 }
 
-TEST(file_storage, a_rewrite_that_finds_no_room_leaves_the_old_log_in_use) {
+TEST(file_storage, a_failed_rewrite_leaves_the_old_log_in_use) {
     const storage_directory directory;
     auto storage = about_to_be_rewritten(directory.path());
     watched_disk disk;
@@ -521,7 +522,7 @@ TEST(file_storage, a_rewrite_that_finds_no_room_leaves_the_old_log_in_use) {
     EXPECT_EQ(contents(directory.path()), model);
 }
 
-TEST(file_storage, a_new_log_whose_name_may_not_last_takes_no_more_records) {
+TEST(file_storage, a_new_log_accepts_no_records_after_its_directory_flush_fails) {
     const storage_directory directory;
     auto storage = about_to_be_rewritten(directory.path());
     const std::string reason = "cannot flush " + directory.path().string() + ": Input/output error";

@@ -20,9 +20,9 @@ using buffer = std::vector<std::byte>;
 using view = std::span<const std::byte>;
 
 buffer filled(std::size_t bytes) {
-    buffer made(bytes);
-    for (std::size_t at = 0; at < bytes; ++at) made[at] = static_cast<std::byte>(at * 131 + 7);
-    return made;
+    buffer result(bytes);
+    for (std::size_t at = 0; at < bytes; ++at) result[at] = static_cast<std::byte>(at * 131 + 7);
+    return result;
 }
 
 frame_header header_of(view body, frame_kind kind = frame_kind::message) {
@@ -35,8 +35,8 @@ std::span<const std::byte, frame_header_bytes> start_of(view bytes) {
     return bytes.first<frame_header_bytes>();
 }
 
-/// What a reader makes of a whole stream: the body of its first frame, unless there is an error or
-/// the frame says that more is to come.
+/// Returns the body of the first frame of a stream, or nothing if the frame is invalid or
+/// incomplete.
 std::optional<buffer> accepted(view stream, std::uint32_t sequence) {
     if (stream.size() < frame_header_bytes) return std::nullopt;
     const auto header = decode(start_of(stream), frame_limits{});
@@ -53,8 +53,8 @@ rc::Gen<frame_header> any_header() {
         rc::gen::tuple(rc::gen::inRange<int>(1, 11), rc::gen::inRange<std::uint32_t>(0, 65),
                        rc::gen::arbitrary<std::uint32_t>(), rc::gen::arbitrary<std::uint32_t>(),
                        rc::gen::arbitrary<bool>()),
-        [](const std::tuple<int, std::uint32_t, std::uint32_t, std::uint32_t, bool>& given) {
-            const auto [kind, bytes, sequence, checksum, compressed] = given;
+        [](const std::tuple<int, std::uint32_t, std::uint32_t, std::uint32_t, bool>& fields) {
+            const auto [kind, bytes, sequence, checksum, compressed] = fields;
             frame_header header{bytes, static_cast<frame_kind>(kind), 0, sequence, checksum};
             if (compressed && header.kind == frame_kind::message) header.flags = frame_compressed;
             return header;
@@ -65,8 +65,8 @@ rc::Gen<message_header> any_message() {
     return rc::gen::build<message_header>(
         rc::gen::set(&message_header::source,
                      rc::gen::map(rc::gen::arbitrary<std::pair<std::string, std::uint64_t>>(),
-                                  [](const std::pair<std::string, std::uint64_t>& given) {
-                                      return actor_id{node_id(given.first), given.second};
+                                  [](const std::pair<std::string, std::uint64_t>& fields) {
+                                      return actor_id{node_id(fields.first), fields.second};
                                   })),
         rc::gen::set(&message_header::destination, rc::gen::map(rc::gen::arbitrary<std::string>(),
                                                                 [](const std::string& name) {
@@ -88,20 +88,20 @@ TEST(net_frame, a_header_has_the_documented_layout) {
     EXPECT_TRUE(std::equal(bytes.begin(), bytes.end(), std::as_bytes(std::span(expected)).begin()));
 }
 
-// XXH3_64bits of the twelve bytes 03 00 00 00 02 09 00 00 07 00 00 00 and "abc" as libxxhash says.
+// XXH3_64bits of the twelve bytes 03 00 00 00 02 09 00 00 07 00 00 00 and "abc", from libxxhash.
 TEST(net_frame, the_checksum_is_the_low_half_of_xxh3_on_every_machine) {
     const buffer body{std::byte{'a'}, std::byte{'b'}, std::byte{'c'}};
     EXPECT_EQ(header_of(body).checksum, 0x8003fc01u);
 }
 
-RC_GTEST_PROP(net_frame, a_header_survives_the_wire, ()) {
+RC_GTEST_PROP(net_frame, a_header_round_trips, ()) {
     const auto header = *any_header();
     const auto again = decode(encode(header), frame_limits{});
     RC_ASSERT(again.has_value());
     RC_ASSERT(*again == header);
 }
 
-RC_GTEST_PROP(net_frame, any_bytes_are_a_header_that_encodes_to_them_or_an_error, ()) {
+RC_GTEST_PROP(net_frame, any_bytes_decode_to_a_canonical_header_or_an_error, ()) {
     std::array<std::byte, frame_header_bytes> bytes;
     for (auto& each : bytes) each = static_cast<std::byte>(*rc::gen::arbitrary<std::uint8_t>());
     if (*rc::gen::arbitrary<bool>()) bytes[4] = std::byte{frame_version};
@@ -113,7 +113,7 @@ RC_GTEST_PROP(net_frame, any_bytes_are_a_header_that_encodes_to_them_or_an_error
     }
 }
 
-TEST(net_frame, no_part_of_a_frame_is_a_frame) {
+TEST(net_frame, a_truncated_frame_is_not_accepted) {
     const buffer whole = small_frame(frame_kind::message, 3, filled(100));
     for (std::size_t length = 0; length < whole.size(); ++length) {
         EXPECT_FALSE(accepted(view(whole).first(length), 3)) << length;
@@ -121,11 +121,11 @@ TEST(net_frame, no_part_of_a_frame_is_a_frame) {
     EXPECT_EQ(accepted(whole, 3), filled(100));
 }
 
-TEST(net_frame, one_flipped_bit_is_found_wherever_it_is) {
+TEST(net_frame, any_flipped_bit_is_detected) {
     for (const frame_kind kind : {frame_kind::message, frame_kind::hello, frame_kind::ping}) {
         const buffer sent = small_frame(kind, 3, filled(60));
         buffer stream = sent;
-        // What would follow, so that a frame that grew finds bytes to swallow.
+        // Trailing data, so that a frame whose length grew has enough bytes to read.
         const buffer next = filled(8192);
         stream.insert(stream.end(), next.begin(), next.end());
         ASSERT_TRUE(accepted(stream, 3));
@@ -137,7 +137,7 @@ TEST(net_frame, one_flipped_bit_is_found_wherever_it_is) {
     }
 }
 
-TEST(net_frame, a_checksum_does_not_depend_on_how_the_body_lies) {
+TEST(net_frame, a_checksum_does_not_depend_on_how_the_body_is_split) {
     for (const std::size_t bytes :
          {0u, 1u, 250u, 500u, 512u, 513u, 5000u, 65536u, 65537u, 200000u}) {
         const buffer body = filled(bytes);
@@ -165,7 +165,7 @@ RC_GTEST_PROP(net_frame, a_body_in_any_pieces_has_one_checksum, ()) {
     RC_ASSERT(frame_checksum(header, pieces) == header.checksum);
 }
 
-TEST(net_frame, a_checksum_covers_the_first_64_kib_and_the_length_of_all) {
+TEST(net_frame, a_checksum_covers_the_first_64_kib_and_the_total_length) {
     buffer body = filled(checksum_body_bytes_max + 100);
     const frame_header header = header_of(body);
     body[checksum_body_bytes_max] ^= std::byte{1};
@@ -178,7 +178,7 @@ TEST(net_frame, a_checksum_covers_the_first_64_kib_and_the_length_of_all) {
     EXPECT_NE(frame_checksum(longer, body), header.checksum);
 }
 
-TEST(net_frame, each_kind_has_its_most_bytes) {
+TEST(net_frame, each_kind_has_a_size_limit) {
     struct bound {
         frame_kind kind;
         std::uint32_t bytes_max;
@@ -196,7 +196,7 @@ TEST(net_frame, each_kind_has_its_most_bytes) {
     }
 }
 
-TEST(net_frame, a_stranger_may_only_send_handshake_frames) {
+TEST(net_frame, an_unauthenticated_peer_may_only_send_handshake_frames) {
     const frame_limits strict{.handshake_only = true};
     for (int kind = 1; kind <= 10; ++kind) {
         const frame_header header{0, static_cast<frame_kind>(kind), 0, 0, 0};
@@ -208,7 +208,7 @@ TEST(net_frame, a_stranger_may_only_send_handshake_frames) {
     }
 }
 
-TEST(net_frame, other_versions_kinds_and_flags_are_told_apart) {
+TEST(net_frame, unknown_versions_kinds_and_flags_have_distinct_errors) {
     auto bytes = encode(frame_header{0, frame_kind::ping, 0, 0, 0});
     ASSERT_TRUE(decode(bytes, {}));
     bytes[4] = std::byte{frame_version + 1};
@@ -238,7 +238,7 @@ TEST(net_frame, a_frame_out_of_sequence_is_not_accepted) {
     EXPECT_TRUE(receiving.accept(third));
 }
 
-TEST(net_frame, every_error_and_kind_has_a_line_of_its_own) {
+TEST(net_frame, every_error_and_kind_has_a_distinct_text) {
     std::vector<std::string_view> lines;
     for (int error = 0; error <= static_cast<int>(frame_error::undecodable_compression); ++error) {
         lines.push_back(to_text(static_cast<frame_error>(error)));
@@ -249,7 +249,7 @@ TEST(net_frame, every_error_and_kind_has_a_line_of_its_own) {
     EXPECT_FALSE(lines.front().empty());
 }
 
-RC_GTEST_PROP(net_message_header, survives_the_wire, ()) {
+RC_GTEST_PROP(net_message_header, round_trips, ()) {
     const auto header = *any_message();
     const auto bytes = encode(header);
     const auto again = decode_message_header(bytes, message_header_bytes + header.extension_bytes);
@@ -260,7 +260,7 @@ RC_GTEST_PROP(net_message_header, survives_the_wire, ()) {
 TEST(net_message_header, is_not_read_from_too_few_bytes) {
     const auto bytes = encode(message_header{});
     for (std::size_t length = 0; length < message_header_bytes; ++length) {
-        // Cut short, and a body that says to be so short.
+        // A truncated header, and a body length that is too short for a header.
         EXPECT_EQ(decode_message_header(view(bytes).first(length), 1000).error(),
                   frame_error::message_too_short);
         EXPECT_EQ(decode_message_header(bytes, length).error(), frame_error::message_too_short);
@@ -277,7 +277,7 @@ TEST(net_message_header, has_its_extension_within_the_body) {
               frame_error::extension_past_body);
 }
 
-TEST(net_message_header, has_no_flags_but_two) {
+TEST(net_message_header, accepts_only_two_flags) {
     for (unsigned flags = 0; flags < 256; ++flags) {
         auto bytes = encode(message_header{});
         bytes[64] = static_cast<std::byte>(flags);
@@ -292,20 +292,20 @@ TEST(net_message_header, has_no_flags_but_two) {
     }
 }
 
-TEST(net_message_header, is_of_and_for_nodes_that_have_a_name) {
+TEST(net_message_header, requires_valid_source_and_destination_node_names) {
     for (const std::size_t place : {0U, 16U}) {  // source, destination
         auto bytes = encode(message_header{});
-        bytes[place + 7] = std::byte{9};  // letters, where eight fit
+        bytes[place + 7] = std::byte{9};  // name length; at most eight fit
         EXPECT_EQ(decode_message_header(bytes, message_header_bytes).error(),
                   frame_error::no_node_name);
         bytes[place + 7] = std::byte{1};
         EXPECT_TRUE(decode_message_header(bytes, message_header_bytes));
-        bytes[place + 1] = std::byte{1};  // more letters than that
+        bytes[place + 1] = std::byte{1};  // more characters than the length
         EXPECT_FALSE(decode_message_header(bytes, message_header_bytes));
     }
 }
 
-TEST(net_type_name, survives_the_wire) {
+TEST(net_type_name, round_trips) {
     for (const std::string& name :
          {std::string("commit"), std::string("x"), std::string(type_name_bytes_max, 'n')}) {
         const buffer body = encode_type_name(name);
@@ -314,7 +314,7 @@ TEST(net_type_name, survives_the_wire) {
     }
 }
 
-TEST(net_type_name, is_refused_when_empty_too_long_cut_or_not_what_its_hash_says) {
+TEST(net_type_name, is_refused_when_empty_too_long_truncated_or_its_hash_differs) {
     EXPECT_FALSE(decode_type_name(encode_type_name("")));
     EXPECT_FALSE(decode_type_name(encode_type_name(std::string(type_name_bytes_max + 1, 'n'))));
     const buffer body = encode_type_name("commit");

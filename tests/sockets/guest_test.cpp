@@ -35,13 +35,13 @@ class node_with_guests : public ::testing::Test {
    protected:
     void start(const std::function<void(socket_node_options&)>& change = {}) {
         auto options = node_called("n1", log);
-        options.serve = [](node&, const envelope& asked, const answer_function& answer) {
+        options.serve = [](node&, const envelope& request, const answer_function& answer) {
             question read;
-            if (!decode(asked.payload, read)) throw std::runtime_error("this is no question");
-            envelope_ptr made(new envelope);
-            made->type = &message_type_of<reply_to_it>;
-            encode(made->payload, reply_to_it{read.number, read.weight});
-            answer(std::move(made));
+            if (!decode(request.payload, read)) throw std::runtime_error("this is no question");
+            envelope_ptr response(new envelope);
+            response->type = &message_type_of<reply_to_it>;
+            encode(response->payload, reply_to_it{read.number, read.weight});
+            answer(std::move(response));
         };
         if (change) change(options);
         node_ = opened(options);
@@ -79,7 +79,7 @@ std::vector<std::byte> message_of(const detail::message_header& header,
     return body;
 }
 
-std::vector<std::byte> asked(const question& what) {
+std::vector<std::byte> encoded_question(const question& what) {
     detail::message_header header;
     header.type = message_type_of<question>.hash;
     header.correlation = what.number;
@@ -94,35 +94,35 @@ TEST_F(node_with_guests, answers_questions) {
     EXPECT_TRUE(answers());
 }
 
-TEST_F(node_with_guests, gives_no_late_answer_to_the_next_question) {
+TEST_F(node_with_guests, does_not_match_a_late_answer_to_the_next_question) {
     std::function<void()> answer_the_first;
     start([&](auto& options) {
         const auto at_once = options.serve;
-        options.serve = [&, at_once](node& here, const envelope& asked, answer_function answer) {
+        options.serve = [&, at_once](node& here, const envelope& request, answer_function answer) {
             question read;
-            if (!decode(asked.payload, read) || read.number != 1)
-                return at_once(here, asked, std::move(answer));
-            const auto kept = std::make_shared<const envelope>(asked);
-            answer_the_first = [&here, at_once, kept, answer] { at_once(here, *kept, answer); };
+            if (!decode(request.payload, read) || read.number != 1)
+                return at_once(here, request, std::move(answer));
+            const auto saved = std::make_shared<const envelope>(request);
+            answer_the_first = [&here, at_once, saved, answer] { at_once(here, *saved, answer); };
         };
     });
     const auto guest = client::open(to_node());
     ASSERT_TRUE(guest);
     ASSERT_FALSE((*guest)->ask<reply_to_it>(question{1, {}}, 10ms));
     ASSERT_TRUE(eventually([&] {
-        bool asked = false;
-        node_->run([&](node&) { asked = answer_the_first != nullptr; });
-        return asked;
+        bool arrived = false;
+        node_->run([&](node&) { arrived = answer_the_first != nullptr; });
+        return arrived;
     }));
     node_->run([&](node&) { answer_the_first(); });
-    for (int turn = 0; turn < 2; ++turn) node_->run([](node&) {});  // it has left by then
+    for (int turn = 0; turn < 2; ++turn) node_->run([](node&) {});  // the answer is sent by then
     ASSERT_TRUE((*guest)->is_connected());
     const auto second = (*guest)->ask<reply_to_it>(question{2, {}}, 20s);
     ASSERT_TRUE(second);
     EXPECT_EQ(second->number, 2U);
 }
 
-TEST_F(node_with_guests, says_what_is_wrong_with_one_it_turns_away) {
+TEST_F(node_with_guests, reports_why_it_refuses_a_guest) {
     start([](auto& options) { options.security.secret = "the secret of the node"; });
     client_options options = to_node();
     options.security.secret = "the secret of nobody";
@@ -135,14 +135,14 @@ TEST_F(node_with_guests, says_what_is_wrong_with_one_it_turns_away) {
     EXPECT_NE(wrong_cluster.error().find("cluster"), std::string::npos) << wrong_cluster.error();
 }
 
-TEST_F(node_with_guests, says_so_if_it_answers_none) {
+TEST_F(node_with_guests, reports_that_it_serves_no_guests) {
     start([](auto& options) { options.serve = {}; });
     const auto guest = client::open(to_node());
     ASSERT_FALSE(guest);
     EXPECT_NE(guest.error().find("answers no guests"), std::string::npos) << guest.error();
 }
 
-TEST_F(node_with_guests, goes_on_when_it_cannot_answer) {
+TEST_F(node_with_guests, keeps_serving_after_an_invalid_question) {
     start();
     const auto guest = client::open(to_node());
     ASSERT_TRUE(guest);
@@ -157,18 +157,19 @@ TEST_F(node_with_guests, goes_on_when_it_cannot_answer) {
     EXPECT_TRUE(answers());
 }
 
-TEST_F(node_with_guests, ends_one_that_stops_in_the_middle_of_a_question) {
+TEST_F(node_with_guests, disconnects_a_guest_that_stalls_in_the_middle_of_a_question) {
     start([](auto& options) { options.timing.silence_max = 100ms; });
     const raw_socket socket(node_->self().address);
     raw_frames frames(socket);
     ASSERT_TRUE(greet(frames));
-    const auto whole = detail::small_frame(detail::frame_kind::message, 2, asked({1, {}}));
+    const auto whole =
+        detail::small_frame(detail::frame_kind::message, 2, encoded_question({1, {}}));
     socket.write(std::span(whole).first(whole.size() / 2));
     socket.wait_for_close();
     EXPECT_TRUE(answers());
 }
 
-TEST_F(node_with_guests, ends_one_that_asks_and_never_reads) {
+TEST_F(node_with_guests, disconnects_a_guest_that_asks_and_never_reads) {
     constexpr std::size_t bound = 1 << 20;
     start([](auto& options) { options.limits.queue_bytes_max = bound; });
     const raw_socket socket(node_->self().address);
@@ -176,12 +177,12 @@ TEST_F(node_with_guests, ends_one_that_asks_and_never_reads) {
     ASSERT_TRUE(greet(frames));
     const blob weight(std::string(10'000, 'w'));
     for (std::uint64_t number = 1; number < 3'000; ++number)
-        frames.send(detail::frame_kind::message, asked({number, weight}));
+        frames.send(detail::frame_kind::message, encoded_question({number, weight}));
     EXPECT_TRUE(eventually([&] { return node_->count().connections == 0; })) << log.text();
     EXPECT_TRUE(answers());
 }
 
-TEST_F(node_with_guests, answers_others_whatever_one_asked_in_types_that_nobody_knows) {
+TEST_F(node_with_guests, keeps_serving_after_a_guest_sends_many_unknown_types) {
     start();
     std::uint64_t number = 0;
     while (number < 21'000) {
@@ -206,7 +207,7 @@ TEST_F(node_with_guests, answers_others_whatever_one_asked_in_types_that_nobody_
     EXPECT_TRUE(answers()) << log.text();
 }
 
-TEST_F(node_with_guests, is_found_gone_before_the_next_question) {
+TEST_F(node_with_guests, is_detected_as_stopped_before_the_next_question) {
     start();
     const auto guest = client::open(to_node());
     ASSERT_TRUE(guest);

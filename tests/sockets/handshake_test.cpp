@@ -47,34 +47,34 @@ accepting acceptor(const handshake_options& options = side("n2", 2), admission a
     return {options, std::move(admit)};
 }
 
-/// What a step sends; throws if nothing.
+/// Returns the frame that a step sends. Throws if there is none.
 handshake_frame sent_by(const handshake_step& step) { return step.send.value(); }
 
-/// A frame on its way: who it came from, and what it is.
-struct passage {
+/// A frame in transit, and its sender.
+struct sent_frame {
     bool from_dialler;
     handshake_frame frame;
 };
 
-/// How a handshake between the two went, frame by frame.
-struct talk {
-    std::vector<passage> passages;
+/// The frames and the result of one handshake.
+struct transcript {
+    std::vector<sent_frame> sent_frames;
     handshake_step dialler;
     handshake_step acceptor;
     [[nodiscard]] bool done() const { return dialler.done && acceptor.done; }
 };
 
-using meddler = std::function<void(std::size_t, handshake_frame&)>;
+using frame_editor = std::function<void(std::size_t, handshake_frame&)>;
 
-/// Relays frames until both ends are idle, passing each through `meddle` with its number.
-talk carry(dialling& from, accepting& to, const meddler& meddle = {}) {
-    talk all;
-    std::deque<passage> sent{{true, from.start()}};
+/// Relays frames until both ends are idle, passing each through `edit` with its number.
+transcript carry(dialling& from, accepting& to, const frame_editor& edit = {}) {
+    transcript all;
+    std::deque<sent_frame> sent{{true, from.start()}};
     while (!sent.empty()) {
-        passage next = std::move(sent.front());
+        sent_frame next = std::move(sent.front());
         sent.pop_front();
-        all.passages.push_back(next);
-        if (meddle) meddle(all.passages.size() - 1, next.frame);
+        all.sent_frames.push_back(next);
+        if (edit) edit(all.sent_frames.size() - 1, next.frame);
         handshake_step& end = next.from_dialler ? all.acceptor : all.dialler;
         end = next.from_dialler ? to.on_frame(next.frame.kind, next.frame.body)
                                 : from.on_frame(next.frame.kind, next.frame.body);
@@ -83,8 +83,8 @@ talk carry(dialling& from, accepting& to, const meddler& meddle = {}) {
     return all;
 }
 
-talk carry(const handshake_options& left, const handshake_options& right,
-           const std::string& expected = {}) {
+transcript carry(const handshake_options& left, const handshake_options& right,
+                 const std::string& expected = {}) {
     dialling from = dialler(left, expected);
     accepting to = acceptor(right);
     return carry(from, to);
@@ -97,9 +97,9 @@ bool is_line(const std::string& text) {
 }
 
 /// Both ends know why there is no connection: one detected it and notified the other.
-void expect_refused(const talk& given, refusal_code code, const std::string& part) {
-    ASSERT_TRUE(given.dialler.failed && given.acceptor.failed);
-    for (const auto& end : {given.dialler, given.acceptor}) {
+void expect_refused(const transcript& result, refusal_code code, const std::string& part) {
+    ASSERT_TRUE(result.dialler.failed && result.acceptor.failed);
+    for (const auto& end : {result.dialler, result.acceptor}) {
         EXPECT_FALSE(end.done);
         EXPECT_EQ(end.failed->code, code);
         EXPECT_THAT(end.failed->text, HasSubstr(part));
@@ -107,13 +107,13 @@ void expect_refused(const talk& given, refusal_code code, const std::string& par
     }
 }
 
-TEST(net_handshake, two_nodes_with_one_secret_know_each_other_in_four_frames) {
+TEST(net_handshake, two_nodes_with_one_secret_authenticate_in_four_frames) {
     dialling from = dialler(side("n1", 1), "n2");
     accepting to = acceptor();
-    const talk all = carry(from, to);
+    const transcript all = carry(from, to);
     ASSERT_TRUE(all.done());
     std::vector<frame_kind> kinds;
-    for (const passage& each : all.passages) kinds.push_back(each.frame.kind);
+    for (const sent_frame& each : all.sent_frames) kinds.push_back(each.frame.kind);
     EXPECT_THAT(kinds, testing::ElementsAre(frame_kind::hello, frame_kind::challenge,
                                             frame_kind::proof, frame_kind::welcome));
     EXPECT_EQ(from.peer(), side("n2", 2).self);
@@ -137,14 +137,14 @@ TEST(net_handshake, the_longest_names_fit_into_a_frame) {
     EXPECT_EQ(to.lane(), wide);
 }
 
-TEST(net_handshake, what_takes_more_than_a_frame_is_refused_where_it_is_made) {
-    handshake_options wordy = side("n1", 1);
-    wordy.self.tag = std::string(handshake_body_bytes_max, 'd');
-    dialling from = dialler(wordy);
+TEST(net_handshake, an_oversized_identity_is_refused_by_its_sender) {
+    handshake_options oversized = side("n1", 1);
+    oversized.self.tag = std::string(handshake_body_bytes_max, 'd');
+    dialling from = dialler(oversized);
     const handshake_frame first = from.start();
     EXPECT_EQ(first.kind, frame_kind::refusal);
     EXPECT_LE(first.body.size(), handshake_body_bytes_max);
-    accepting to = acceptor(wordy);
+    accepting to = acceptor(oversized);
     const handshake_step answer =
         to.on_frame(frame_kind::hello, dialler(side("n2", 2)).start().body);
     ASSERT_TRUE(answer.failed);
@@ -153,7 +153,7 @@ TEST(net_handshake, what_takes_more_than_a_frame_is_refused_where_it_is_made) {
 }
 
 TEST(net_handshake, no_frame_shows_the_secret) {
-    for (const passage& each : carry(side("n1", 1), side("n2", 2)).passages) {
+    for (const sent_frame& each : carry(side("n1", 1), side("n2", 2)).sent_frames) {
         const std::string body(reinterpret_cast<const char*>(each.frame.body.data()),
                                each.frame.body.size());
         EXPECT_EQ(body.find(secret), std::string::npos);
@@ -168,11 +168,11 @@ std::string sha256(std::span<const std::byte> bytes) {
     return sum;
 }
 
-/// The last 32 bytes of a frame, and what the documentation says they are.
-void expect_proof(const handshake_frame& frame, const std::string& said) {
+/// Checks that the last 32 bytes of a frame are the documented proof.
+void expect_proof(const handshake_frame& frame, const std::string& signed_text) {
     std::string right(SHA256_DIGEST_LENGTH, '\0');
     HMAC(EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
-         reinterpret_cast<const unsigned char*>(said.data()), said.size(),
+         reinterpret_cast<const unsigned char*>(signed_text.data()), signed_text.size(),
          reinterpret_cast<unsigned char*>(right.data()), nullptr);
     ASSERT_GE(frame.body.size(), right.size());
     const auto proof = std::span(frame.body).last(right.size());
@@ -184,15 +184,15 @@ TEST(net_handshake, the_proofs_are_the_documented_ones) {
     accepting to = acceptor();
     from.bind("the session");
     to.bind("the session");
-    const talk all = carry(from, to);
+    const transcript all = carry(from, to);
     ASSERT_TRUE(all.done());
     const std::string session = "the session";
-    const std::span<const std::byte> challenge = all.passages[1].frame.body;
+    const std::span<const std::byte> challenge = all.sent_frames[1].frame.body;
     const std::string before =
-        sha256(std::as_bytes(std::span(session))) + sha256(all.passages[0].frame.body);
-    expect_proof(all.passages[1].frame,
+        sha256(std::as_bytes(std::span(session))) + sha256(all.sent_frames[0].frame.body);
+    expect_proof(all.sent_frames[1].frame,
                  "partita acceptor" + before + sha256(challenge.first(challenge.size() - 32)));
-    expect_proof(all.passages[2].frame, "partita dialler" + before + sha256(challenge));
+    expect_proof(all.sent_frames[2].frame, "partita dialler" + before + sha256(challenge));
 }
 
 TEST(net_handshake, other_secrets_are_refused) {
@@ -211,7 +211,7 @@ TEST(net_handshake, a_node_without_a_secret_and_one_with_refuse_each_other) {
     EXPECT_TRUE(carry(without, acceptor_without).done());
 }
 
-TEST(net_handshake, a_dialler_that_does_not_check_the_acceptor_is_refused_all_the_same) {
+TEST(net_handshake, a_dialler_that_does_not_check_the_acceptor_is_still_refused) {
     accepting to = acceptor();
     auto stranger = side("n1", 1);
     stranger.secret = "some other secret, long enough";
@@ -221,7 +221,7 @@ TEST(net_handshake, a_dialler_that_does_not_check_the_acceptor_is_refused_all_th
         options.secret = "some other secret, long enough";
         return options;
     }());
-    // The accomplice makes the stranger write a proof, by the wrong secret.
+    // The accomplice makes the stranger write a proof with the wrong secret.
     const auto hello = from.start();
     ASSERT_TRUE(to.on_frame(hello.kind, hello.body).send);
     const auto challenge = sent_by(accomplice.on_frame(hello.kind, hello.body));
@@ -252,7 +252,7 @@ TEST(net_handshake, a_node_does_not_connect_to_itself) {
     expect_refused(carry(side("n1", 1), other), refusal_code::name_taken, "of the same name");
 }
 
-TEST(net_handshake, proofs_cannot_be_passed_on_between_two_tls_sessions) {
+TEST(net_handshake, proofs_cannot_be_relayed_between_two_tls_sessions) {
     dialling from = dialler();
     accepting to = acceptor();
     from.bind("the session with who stands between");
@@ -269,7 +269,7 @@ TEST(net_handshake, proofs_cannot_be_passed_on_between_two_tls_sessions) {
     EXPECT_TRUE(carry(same, other_end).done());
 }
 
-TEST(net_handshake, the_owner_of_either_side_may_object) {
+TEST(net_handshake, the_admission_check_of_either_side_may_refuse) {
     const admission none = [](const node_identity& peer, const lane_identity& wanted) {
         return refusal{refusal_code::unknown_channel,
                        "no channel " + wanted.channel + " for " + peer.node};
@@ -277,28 +277,28 @@ TEST(net_handshake, the_owner_of_either_side_may_object) {
     dialling from = dialler();
     accepting to = acceptor(side("n2", 2), none);
     expect_refused(carry(from, to), refusal_code::unknown_channel, "no channel gossip for n1");
-    dialling choosy = dialler(side("n1", 1), "n2", none);
+    dialling strict = dialler(side("n1", 1), "n2", none);
     accepting other = acceptor();
-    expect_refused(carry(choosy, other), refusal_code::unknown_channel, "for n2");
+    expect_refused(carry(strict, other), refusal_code::unknown_channel, "for n2");
 }
 
-TEST(net_handshake, who_is_behind_a_later_life_hears_which_from_either_side_once_it_is_proved) {
+TEST(net_handshake, an_outdated_node_learns_the_newer_incarnation_only_after_authentication) {
     const admission later = [](const node_identity&, const lane_identity&) {
         return refusal{refusal_code::outlived, "a later life is known", 77};
     };
     dialling behind = dialler();
     accepting knows = acceptor(side("n2", 2), later);
-    const talk told = carry(behind, knows);
-    expect_refused(told, refusal_code::outlived, "later life");
-    EXPECT_EQ(told.dialler.outlived_by, 77U);
-    EXPECT_EQ(told.acceptor.outlived_by, 0U);
+    const transcript refused = carry(behind, knows);
+    expect_refused(refused, refusal_code::outlived, "later life");
+    EXPECT_EQ(refused.dialler.outlived_by, 77U);
+    EXPECT_EQ(refused.acceptor.outlived_by, 0U);
     dialling knowing = dialler(side("n1", 1), "", later);
     accepting old = acceptor();
-    const talk turned = carry(knowing, old);
-    expect_refused(turned, refusal_code::outlived, "later life");
-    EXPECT_EQ(turned.acceptor.outlived_by, 77U);
+    const transcript reversed = carry(knowing, old);
+    expect_refused(reversed, refusal_code::outlived, "later life");
+    EXPECT_EQ(reversed.acceptor.outlived_by, 77U);
 
-    // From a stranger it is no news.
+    // The claim is ignored when it comes from an unauthenticated peer.
     const handshake_frame claim = refusal_frame({refusal_code::outlived, "believe me", 99});
     dialling fresh = dialler();
     (void)fresh.start();
@@ -309,10 +309,10 @@ TEST(net_handshake, who_is_behind_a_later_life_hears_which_from_either_side_once
     EXPECT_EQ(open.on_frame(claim.kind, claim.body).outlived_by, 0U);
 }
 
-TEST(net_handshake, the_owner_is_asked_only_about_who_proved_itself) {
-    int asked = 0;
+TEST(net_handshake, the_admission_check_runs_only_for_authenticated_peers) {
+    int checks = 0;
     const admission count = [&](const node_identity&, const lane_identity&) {
-        ++asked;
+        ++checks;
         return std::nullopt;
     };
     auto stranger = side("n1", 1);
@@ -320,30 +320,30 @@ TEST(net_handshake, the_owner_is_asked_only_about_who_proved_itself) {
     dialling from = dialler(stranger, "", count);
     accepting to = acceptor(side("n2", 2), count);
     EXPECT_TRUE(carry(from, to).acceptor.failed);
-    EXPECT_EQ(asked, 0);
+    EXPECT_EQ(checks, 0);
     dialling member = dialler(side("n1", 1), "", count);
     accepting again = acceptor(side("n2", 2), count);
     EXPECT_TRUE(carry(member, again).done());
-    EXPECT_EQ(asked, 2);
+    EXPECT_EQ(checks, 2);
 }
 
-TEST(net_handshake, a_recorded_dialler_cannot_be_played_to_a_fresh_acceptor) {
-    const talk recorded = carry(side("n1", 1), side("n2", 2));
+TEST(net_handshake, a_recorded_dialler_cannot_be_replayed_to_a_fresh_acceptor) {
+    const transcript recorded = carry(side("n1", 1), side("n2", 2));
     ASSERT_TRUE(recorded.done());
     accepting fresh = acceptor(side("n2", 3));
-    const auto& hello = recorded.passages[0].frame;
-    const auto& proof = recorded.passages[2].frame;
+    const auto& hello = recorded.sent_frames[0].frame;
+    const auto& proof = recorded.sent_frames[2].frame;
     EXPECT_TRUE(fresh.on_frame(hello.kind, hello.body).send);
     const auto end = fresh.on_frame(proof.kind, proof.body);
     ASSERT_TRUE(end.failed);
     EXPECT_EQ(end.failed->code, refusal_code::wrong_secret);
 }
 
-TEST(net_handshake, a_recorded_acceptor_cannot_be_played_to_a_fresh_dialler) {
-    const talk recorded = carry(side("n1", 1), side("n2", 2));
+TEST(net_handshake, a_recorded_acceptor_cannot_be_replayed_to_a_fresh_dialler) {
+    const transcript recorded = carry(side("n1", 1), side("n2", 2));
     dialling fresh = dialler(side("n1", 3));
     (void)fresh.start();
-    const auto& challenge = recorded.passages[1].frame;
+    const auto& challenge = recorded.sent_frames[1].frame;
     const auto end = fresh.on_frame(challenge.kind, challenge.body);
     ASSERT_TRUE(end.failed);
     EXPECT_EQ(end.failed->code, refusal_code::wrong_secret);
@@ -361,8 +361,8 @@ TEST(net_handshake, an_acceptors_own_proof_sent_back_to_it_is_refused) {
     EXPECT_EQ(end.failed->code, refusal_code::wrong_secret);
 }
 
-TEST(net_handshake, a_dialler_is_not_fooled_by_what_it_said_itself) {
-    // Who stands between sends n1's frames back to the accepting side of n1, under another name.
+TEST(net_handshake, a_dialler_refuses_a_reflection_of_its_own_frames) {
+    // An attacker reflects n1's frames to the accepting side of n1, under another name.
     accepting oracle = acceptor(side("n1", 9));
     dialling victim = dialler();
     const auto hello = victim.start();
@@ -382,13 +382,13 @@ TEST(net_handshake, a_dialler_is_not_fooled_by_what_it_said_itself) {
 }
 
 TEST(net_handshake, one_flipped_bit_anywhere_ends_it) {
-    const talk good = carry(side("n1", 1), side("n2", 2));
-    ASSERT_EQ(good.passages.size(), 4u);
-    for (std::size_t at = 0; at < good.passages.size(); ++at) {
-        for (std::size_t bit = 0; bit < good.passages[at].frame.body.size() * 8; ++bit) {
+    const transcript good = carry(side("n1", 1), side("n2", 2));
+    ASSERT_EQ(good.sent_frames.size(), 4u);
+    for (std::size_t at = 0; at < good.sent_frames.size(); ++at) {
+        for (std::size_t bit = 0; bit < good.sent_frames[at].frame.body.size() * 8; ++bit) {
             dialling from = dialler();
             accepting to = acceptor();
-            const talk bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
+            const transcript bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
                 if (number == at) frame.body[bit / 8] ^= static_cast<std::byte>(1u << (bit % 8));
             });
             EXPECT_FALSE(bad.done()) << "frame " << at << " bit " << bit;
@@ -400,12 +400,12 @@ TEST(net_handshake, one_flipped_bit_anywhere_ends_it) {
     }
 }
 
-TEST(net_handshake, a_frame_cut_short_or_drawn_out_ends_it) {
+TEST(net_handshake, a_truncated_or_extended_frame_ends_it) {
     for (std::size_t at = 0; at < 4; ++at) {
         for (const bool longer : {false, true}) {
             dialling from = dialler();
             accepting to = acceptor();
-            const talk bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
+            const transcript bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
                 if (number == at)
                     frame.body.resize(longer ? frame.body.size() + 1 : frame.body.size() - 1);
             });
@@ -443,9 +443,9 @@ TEST(net_handshake, a_frame_that_is_too_long_ends_it) {
 TEST(net_handshake, nothing_is_accepted_after_the_end) {
     dialling from = dialler();
     accepting to = acceptor();
-    const talk all = carry(from, to);
+    const transcript all = carry(from, to);
     ASSERT_TRUE(all.done());
-    for (const passage& each : all.passages) {
+    for (const sent_frame& each : all.sent_frames) {
         const auto accepted = to.on_frame(each.frame.kind, each.frame.body);
         const auto dialled = from.on_frame(each.frame.kind, each.frame.body);
         EXPECT_TRUE(accepted.failed && !accepted.done && !accepted.send);
@@ -460,7 +460,7 @@ TEST(net_handshake, a_failure_is_final) {
     EXPECT_TRUE(to.on_frame(hello.kind, hello.body).failed);
 }
 
-TEST(net_handshake, another_version_is_told_from_noise) {
+TEST(net_handshake, another_version_is_distinguished_from_garbage) {
     auto hello = dialler().start();
     hello.body[4] = std::byte{2};
     hello.body.resize(20);  // other fields of that version
@@ -473,7 +473,7 @@ TEST(net_handshake, another_version_is_told_from_noise) {
     EXPECT_EQ(other.on_frame(hello.kind, hello.body).failed->code, refusal_code::malformed);
 }
 
-TEST(net_handshake, names_that_would_spoil_a_log_are_refused) {
+TEST(net_handshake, names_that_would_corrupt_a_log_are_refused) {
     for (const std::string& name : {std::string(), std::string("n\n1"), std::string("n\x1b[2J"),
                                     std::string("n\0", 2), std::string(name_bytes_max + 1, 'n')}) {
         auto left = side("n1", 1);
@@ -492,7 +492,7 @@ TEST(net_handshake, names_that_would_spoil_a_log_are_refused) {
     expect_refused(carry(left, side("n2", 2)), refusal_code::wrong_cluster, "bl?ue");
 }
 
-TEST(net_handshake, lanes_that_cannot_be_are_refused) {
+TEST(net_handshake, invalid_lanes_are_refused) {
     for (const lane_identity& bad :
          {lane_identity{"a\n", 0, 1}, lane_identity{std::string(name_bytes_max + 1, 'c'), 0, 1},
           lane_identity{"", 1, 1}, lane_identity{"", 0, 0}, lane_identity{"", 0, 1025}}) {
@@ -514,7 +514,7 @@ TEST(net_handshake, a_refusal_reaches_the_log_as_one_line) {
     EXPECT_FALSE(end.send);
 }
 
-TEST(security_options, name_what_is_wrong_with_them) {
+TEST(security_options, report_which_option_is_invalid) {
     partita::security_options options;
     EXPECT_TRUE(check(options));
     options.secret = "short";
@@ -549,17 +549,18 @@ RC_GTEST_PROP(net_handshake, random_frames_never_connect, ()) {
 }
 
 RC_GTEST_PROP(net_handshake, frames_of_honest_nodes_in_any_other_order_never_connect, ()) {
-    // All that was ever said, by two diallers and two acceptors, played to fresh ones.
-    std::vector<handshake_frame> heard;
+    // Replays all frames of two diallers and two acceptors to new ones.
+    std::vector<handshake_frame> recorded_frames;
     for (const std::uint8_t nonce : {1, 3}) {
-        const talk each = carry(side("n1", nonce), side("n2", nonce));
-        for (const passage& said : each.passages) heard.push_back(said.frame);
+        const transcript each = carry(side("n1", nonce), side("n2", nonce));
+        for (const sent_frame& sent : each.sent_frames) recorded_frames.push_back(sent.frame);
     }
     dialling from = dialler(side("n1", 5));
     accepting to = acceptor(side("n2", 6));
     (void)from.start();
     for (int frames = 0; frames < 4; ++frames) {
-        const auto& frame = heard[*rc::gen::inRange<std::size_t>(0, heard.size())];
+        const auto& frame =
+            recorded_frames[*rc::gen::inRange<std::size_t>(0, recorded_frames.size())];
         RC_ASSERT(!to.on_frame(frame.kind, frame.body).done);
         RC_ASSERT(!from.on_frame(frame.kind, frame.body).done);
     }

@@ -41,19 +41,19 @@ class digest_server {
 };
 
 /// Records the order in which the messages of each sender arrive.
-class ledger {
+class order_recorder {
    public:
     using accepts = messages<data_message>;
-    explicit ledger(std::map<std::uint64_t, std::vector<std::uint64_t>>& seen,
-                    std::atomic<std::size_t>& count)
-        : seen_(seen), count_(count) {}
+    explicit order_recorder(std::map<std::uint64_t, std::vector<std::uint64_t>>& received,
+                            std::atomic<std::size_t>& count)
+        : received_(received), count_(count) {}
     void on_message(context&, const data_message& it) {
-        seen_[it.sender].push_back(it.number);
+        received_[it.sender].push_back(it.number);
         ++count_;
     }
 
    private:
-    std::map<std::uint64_t, std::vector<std::uint64_t>>& seen_;
+    std::map<std::uint64_t, std::vector<std::uint64_t>>& received_;
     std::atomic<std::size_t>& count_;
 };
 
@@ -61,18 +61,18 @@ class ledger {
 class one_shot_sender {
    public:
     using accepts = messages<undelivered, receipt>;
-    one_shot_sender(blob content, std::promise<undelivered>& told)
-        : content_(std::move(content)), told_(told) {}
+    one_shot_sender(blob content, std::promise<undelivered>& outcome)
+        : content_(std::move(content)), outcome_(outcome) {}
     void on_start(context& self) {
         self.send(actor_id::named(node_id("n1"), "server"), data_message{1, 1, content_},
                   {.reliable = true});
     }
-    void on_message(context&, const undelivered& it) { told_.set_value(it); }
+    void on_message(context&, const undelivered& it) { outcome_.set_value(it); }
     void on_message(context&, const receipt&) {}
 
    private:
     blob content_;
-    std::promise<undelivered>& told_;
+    std::promise<undelivered>& outcome_;
 };
 
 std::string content_of(std::size_t bytes) {
@@ -138,20 +138,20 @@ TEST_F(socket_nodes, do_not_run_an_action_after_reporting_that_they_stopped) {
     EXPECT_FALSE(ran);
 }
 
-TEST_F(socket_nodes, have_a_time_that_means_something_to_other_machines) {
+TEST_F(socket_nodes, use_calendar_time) {
     const auto n1 = opened(node_called("n1", log));
-    std::promise<duration> told;
+    std::promise<duration> outcome;
     n1->post([&](node& here) {
         here.spawn_fiber(
-            "", [&](fiber_context& self) { told.set_value(self.now().time_since_epoch()); });
+            "", [&](fiber_context& self) { outcome.set_value(self.now().time_since_epoch()); });
     });
     // Even if its clock is inaccurate, this machine was not started in 1970.
     constexpr auto year = std::chrono::hours(24 * 365);
     const duration calendar = std::chrono::system_clock::now().time_since_epoch();
-    EXPECT_LT(std::chrono::abs(told.get_future().get() - calendar), year);
+    EXPECT_LT(std::chrono::abs(outcome.get_future().get() - calendar), year);
 }
 
-TEST_F(socket_nodes, carry_contents_of_every_size_unharmed) {
+TEST_F(socket_nodes, carry_contents_of_every_size_intact) {
     const auto n1 = opened(node_called("n1", log), start_server);
     const auto n2 = second(*n1, node_called("n2", log));
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
@@ -165,7 +165,7 @@ TEST_F(socket_nodes, carry_contents_of_every_size_unharmed) {
     }
 }
 
-TEST_F(socket_nodes, send_no_message_that_is_too_long_and_lose_none_behind_it) {
+TEST_F(socket_nodes, refuse_an_oversized_message_and_deliver_later_ones) {
     auto options = node_called("n1", log);
     options.limits.frame_bytes_max = 5'000;
     const auto n1 = opened(options, start_server);
@@ -179,16 +179,16 @@ TEST_F(socket_nodes, send_no_message_that_is_too_long_and_lose_none_behind_it) {
         });
     });
     EXPECT_TRUE(sent(*n2, {1, 2, blob(content_of(4'800))}));
-    std::promise<undelivered> told;
-    n2->run([&](node& here) { here.spawn<one_shot_sender>("", too_long, told); });
-    const undelivered news = told.get_future().get();
-    EXPECT_EQ(news.tries, 0U);
-    EXPECT_EQ(news.reason, "longer than a message may be");
+    std::promise<undelivered> outcome;
+    n2->run([&](node& here) { here.spawn<one_shot_sender>("", too_long, outcome); });
+    const undelivered report = outcome.get_future().get();
+    EXPECT_EQ(report.tries, 0U);
+    EXPECT_EQ(report.reason, "longer than a message may be");
     EXPECT_EQ(n1->count().malformed, 0U) << log.text();
     EXPECT_EQ(log.count("longer than frame_bytes_max: data_message to n1"), 1U) << log.text();
 }
 
-TEST_F(socket_nodes, compress_what_a_channel_says_and_unpack_it) {
+TEST_F(socket_nodes, compress_and_decompress_on_a_compressed_channel) {
     auto options = node_called("n1", log);
     options.channels = {{.name = "wide", .compression = 3}};
     const auto n1 = opened(options, start_server);
@@ -204,21 +204,22 @@ TEST_F(socket_nodes, compress_what_a_channel_says_and_unpack_it) {
 }
 
 TEST_F(socket_nodes, keep_the_order_of_each_sender_over_eight_connections) {
-    std::map<std::uint64_t, std::vector<std::uint64_t>> seen;
+    std::map<std::uint64_t, std::vector<std::uint64_t>> received;
     std::atomic<std::size_t> count{0};
     auto options = node_called("n1", log);
     options.channels = {{.name = "wide", .parallelism = 8}};
-    const auto n1 = opened(options, [&](node& here) { here.spawn<ledger>("ledger", seen, count); });
+    const auto n1 =
+        opened(options, [&](node& here) { here.spawn<order_recorder>("ledger", received, count); });
     options.name = "n2";
     const auto n2 = second(*n1, options);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     constexpr std::uint64_t senders = 20;
-    constexpr std::uint64_t parcels = 200;
+    constexpr std::uint64_t messages_each = 200;
     n2->post([&](node& here) {
         for (std::uint64_t sender = 0; sender < senders; ++sender) {
             here.spawn_fiber("", [=](fiber_context& self) {
                 const auto to = actor_id::named(node_id("n1"), "ledger");
-                for (std::uint64_t number = 0; number < parcels; ++number) {
+                for (std::uint64_t number = 0; number < messages_each; ++number) {
                     const blob content(content_of(number % 7 == 0 ? 50'000 : 10));
                     self.send(to, data_message{sender, number, content}, {.channel = wide});
                     if (number % 20 == 0) self.sleep(1ms);
@@ -226,16 +227,16 @@ TEST_F(socket_nodes, keep_the_order_of_each_sender_over_eight_connections) {
             });
         }
     });
-    ASSERT_TRUE(eventually([&] { return count == senders * parcels; })) << count;
+    ASSERT_TRUE(eventually([&] { return count == senders * messages_each; })) << count;
     n1->run([&](node&) {
-        for (const auto& [sender, numbers] : seen) {
+        for (const auto& [sender, numbers] : received) {
             EXPECT_TRUE(std::is_sorted(numbers.begin(), numbers.end())) << sender;
-            EXPECT_EQ(numbers.size(), parcels);
+            EXPECT_EQ(numbers.size(), messages_each);
         }
     });
 }
 
-/// Its time goes by while something is handled.
+/// Busy-waits, so that time passes inside a handler.
 void spend(duration time) {
     const auto until = std::chrono::steady_clock::now() + time;
     while (std::chrono::steady_clock::now() < until) {
@@ -259,11 +260,12 @@ void hold_the_first(node& here, direction where) {
 class hooks_of_socket_nodes : public socket_nodes,
                               public ::testing::WithParamInterface<direction> {};
 
-TEST_P(hooks_of_socket_nodes, hold_what_comes_behind_until_the_held_one_has_left) {
-    std::map<std::uint64_t, std::vector<std::uint64_t>> seen;
+TEST_P(hooks_of_socket_nodes, keep_later_messages_behind_a_held_one) {
+    std::map<std::uint64_t, std::vector<std::uint64_t>> received;
     std::atomic<std::size_t> count{0};
-    const auto n1 = opened(node_called("n1", log),
-                           [&](node& here) { here.spawn<ledger>("ledger", seen, count); });
+    const auto n1 = opened(node_called("n1", log), [&](node& here) {
+        here.spawn<order_recorder>("ledger", received, count);
+    });
     const auto n2 = second(*n1, node_called("n2", log));
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
     (GetParam() == direction::send ? n2 : n1)->run([](node& here) {
@@ -276,7 +278,7 @@ TEST_P(hooks_of_socket_nodes, hold_what_comes_behind_until_the_held_one_has_left
         });
     });
     ASSERT_TRUE(eventually([&] { return count == 4; })) << count;
-    n1->run([&](node&) { EXPECT_EQ(seen[1], (std::vector<std::uint64_t>{0, 1, 2, 3})); });
+    n1->run([&](node&) { EXPECT_EQ(received[1], (std::vector<std::uint64_t>{0, 1, 2, 3})); });
 }
 
 INSTANTIATE_TEST_SUITE_P(when, hooks_of_socket_nodes,
@@ -285,7 +287,7 @@ INSTANTIATE_TEST_SUITE_P(when, hooks_of_socket_nodes,
                              return of.param == direction::send ? "sending" : "receiving";
                          });
 
-TEST_F(socket_nodes, wait_with_what_is_sent_before_there_is_a_connection) {
+TEST_F(socket_nodes, queue_messages_until_there_is_a_connection) {
     const auto both = [](const peer_spec& self, std::uint64_t) {
         return std::make_unique<preset_overlay>(self.id, std::vector{node_id("n1"), node_id("n2")});
     };
@@ -300,8 +302,8 @@ TEST_F(socket_nodes, wait_with_what_is_sent_before_there_is_a_connection) {
     std::promise<tl::expected<receipt, call_error>> answer;
     n2->post([&](node& here) {
         here.spawn_fiber("", [&](fiber_context& self) {
-            const auto office = actor_id::named(node_id("n1"), "server");
-            answer.set_value(self.call<receipt>(office, data_message{1, 1, blob("early")}, 9s));
+            const auto server_id = actor_id::named(node_id("n1"), "server");
+            answer.set_value(self.call<receipt>(server_id, data_message{1, 1, blob("early")}, 9s));
         });
     });
     ASSERT_TRUE(eventually([&] { return log.count("no connection to") != 0; }));
@@ -311,7 +313,7 @@ TEST_F(socket_nodes, wait_with_what_is_sent_before_there_is_a_connection) {
     EXPECT_TRUE(answer.get_future().get());
 }
 
-TEST_F(socket_nodes, connect_again_when_a_peer_comes_back_and_tell_of_both) {
+TEST_F(socket_nodes, reconnect_when_a_peer_restarts_and_report_down_and_up) {
     auto n1 = opened(node_called("n1", log), start_server);
     const std::string address = n1->self().address;
     const auto n2 = second(*n1, node_called("n2", log));
@@ -333,13 +335,13 @@ TEST_F(socket_nodes, connect_again_when_a_peer_comes_back_and_tell_of_both) {
     }
 }
 
-TEST_F(socket_nodes, that_a_cut_keeps_apart_lose_each_other_until_it_heals) {
+TEST_F(socket_nodes, stay_disconnected_during_a_partition_and_reconnect_after_it) {
     std::atomic<bool> cut{false};
     const auto on_that_network = [&](const std::string& name) {
         auto options = node_called(name, log);
         options.timing.silence_max = 200ms;
         options.timing.reconnect_most = 100ms;
-        // One way is enough.
+        // Cutting one direction is enough.
         options.passes = [&](node_id from, node_id) { return !cut || from == node_id("n2"); };
         return options;
     };
@@ -355,7 +357,7 @@ TEST_F(socket_nodes, that_a_cut_keeps_apart_lose_each_other_until_it_heals) {
     EXPECT_TRUE(are_connected(*n1, *n2)) << log.text();
 }
 
-TEST_F(socket_nodes, with_different_secrets_refuse_each_other_and_say_so) {
+TEST_F(socket_nodes, with_different_secrets_refuse_each_other_and_log_the_reason) {
     auto options = node_called("n1", log);
     options.security.secret = "the secret of the first node";
     const auto n1 = opened(options, start_server);
@@ -378,13 +380,13 @@ TEST_F(socket_nodes, of_different_clusters_refuse_each_other) {
     EXPECT_NE(log.count("cluster"), 0U) << log.text();
 }
 
-TEST_F(socket_nodes, say_which_option_is_wrong) {
+TEST_F(socket_nodes, report_which_option_is_invalid) {
     const auto n1 = opened(node_called("n1", log));
     const auto error_of = [&](auto&& change) {
         auto options = node_called("n2", log);
         change(options);
-        const auto made = socket_node::open(options, {});
-        return made ? std::string("opened") : made.error();
+        const auto result = socket_node::open(options, {});
+        return result ? std::string("opened") : result.error();
     };
     const auto has = [](const std::string& text, const std::string& part) {
         return text.find(part) != std::string::npos;
@@ -415,7 +417,7 @@ TEST_F(socket_nodes, say_which_option_is_wrong) {
 }
 
 TEST_F(socket_nodes, run_actors_of_one_node_on_several_threads) {
-    std::array<std::atomic<bool>, 6> knows{};
+    std::array<std::atomic<bool>, 6> has_route{};
     std::atomic<int> answers{0};
     std::array<std::atomic<int>, 4> errors{};  // by call_error
     auto options = node_called("n1", log);
@@ -425,17 +427,17 @@ TEST_F(socket_nodes, run_actors_of_one_node_on_several_threads) {
     options.name = "n2";
     const auto n2 = second(*n1, options);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log.text();
-    // The other threads learn the way there, or back, a moment later than the first.
+    // The other threads learn the routes slightly later than the first.
     ASSERT_TRUE(eventually([&] {
         for (std::size_t thread = 0; thread < 3; ++thread) {
-            n2->post_to(thread, [&knows, thread](node& here) {
-                knows[thread] = here.overlay().next_hop(node_id("n1")).has_value();
+            n2->post_to(thread, [&has_route, thread](node& here) {
+                has_route[thread] = here.overlay().next_hop(node_id("n1")).has_value();
             });
-            n1->post_to(thread, [&knows, thread](node& here) {
-                knows[3 + thread] = here.overlay().next_hop(node_id("n2")).has_value();
+            n1->post_to(thread, [&has_route, thread](node& here) {
+                has_route[3 + thread] = here.overlay().next_hop(node_id("n2")).has_value();
             });
         }
-        return std::all_of(knows.begin(), knows.end(),
+        return std::all_of(has_route.begin(), has_route.end(),
                            [](const auto& each) { return each.load(); });
     }));
     for (std::size_t thread = 0; thread < 3; ++thread) {
@@ -458,17 +460,17 @@ TEST_F(socket_nodes, run_actors_of_one_node_on_several_threads) {
         << log.text();
 }
 
-TEST_F(socket_nodes, hear_what_they_tell_themselves_when_a_timer_is_all_that_happens) {
+TEST_F(socket_nodes, deliver_local_messages_when_only_a_timer_wakes_them) {
     const auto n1 = opened(node_called("n1", log));
-    std::promise<std::string> told;
+    std::promise<std::string> outcome;
     n1->post([&](node& here) {
         here.spawn_fiber("", [&](fiber_context& self) {
             self.sleep(50ms);
             self.monitor(actor_id::named(node_id("n2"), "nobody"));
-            told.set_value(self.receive<down>()->reason);
+            outcome.set_value(self.receive<down>()->reason);
         });
     });
-    auto reason = told.get_future();
+    auto reason = outcome.get_future();
     ASSERT_EQ(reason.wait_for(20s), std::future_status::ready) << "it sleeps";
     EXPECT_FALSE(reason.get().empty());
 }

@@ -1,4 +1,4 @@
-// Nodes on sockets that move to another overlay while they work.
+// Nodes on sockets that switch to another overlay under load.
 
 #include <partita/runtime/overlay_change.hpp>
 
@@ -24,32 +24,32 @@ struct letter {
 PARTITA_MESSAGE(letter, from, number)
 
 constexpr std::uint32_t nodes = 4;
-constexpr std::uint32_t letters = 2'000;  // longer than the old overlay lasts
+constexpr std::uint32_t message_count = 2'000;  // outlasts the old overlay
 
-/// How often each letter came, by who sent it.
+/// How often each message arrived, by sender.
 using received = std::array<std::vector<std::atomic<int>>, nodes>;
 
 node_id n(std::uint32_t number) { return node_id("n" + std::to_string(number + 1)); }
 
-struct postbox {
+struct arrival_counter {
     using accepts = messages<letter>;
     received* here;
     void on_message(context&, const letter& it) { ++here->at(it.from).at(it.number); }
 };
 
-/// Counts who is said to be gone.
-struct mourner {
+/// Counts down notifications.
+struct down_counter {
     using accepts = messages<down>;
-    std::atomic<int>* missed;
+    std::atomic<int>* downs;
     void on_start(context& self) {
         for (std::uint32_t each = 0; each < nodes; ++each)
             if (n(each) != self.node()) self.monitor(actor_id::named(n(each), "postbox"));
     }
-    void on_message(context&, const down&) { ++*missed; }
+    void on_message(context&, const down&) { ++*downs; }
 };
 
-void write_letters(fiber_context& self, std::uint32_t from) {
-    for (std::uint32_t number = 0; number < letters; ++number) {
+void send_messages(fiber_context& self, std::uint32_t from) {
+    for (std::uint32_t number = 0; number < message_count; ++number) {
         for (std::uint32_t to = 0; to < nodes; ++to) {
             if (to == from) continue;
             self.send(actor_id::named(n(to), "postbox"), letter{from, number}, {.reliable = true});
@@ -58,12 +58,12 @@ void write_letters(fiber_context& self, std::uint32_t from) {
     }
 }
 
-TEST(overlay_change, on_sockets_loses_no_letter_and_misses_nobody) {
+TEST(overlay_change, on_sockets_loses_no_message_and_reports_no_node_down) {
     log_lines log;
-    std::atomic<int> missed{0};
+    std::atomic<int> downs{0};
     std::vector<received> all(nodes);
     for (received& each : all)
-        for (auto& from : each) from = std::vector<std::atomic<int>>(letters);
+        for (auto& from : each) from = std::vector<std::atomic<int>>(message_count);
     std::vector<std::unique_ptr<socket_node>> running;
     for (std::uint32_t each = 0; each < nodes; ++each) {
         std::vector<peer_spec> contacts;
@@ -82,19 +82,20 @@ TEST(overlay_change, on_sockets_loses_no_letter_and_misses_nobody) {
             running[each]->run([&](node& here) { action(here, each); });
     };
     on_each([&](node& here, std::uint32_t at) {
-        here.spawn_behaviour(
-            "postbox", std::make_unique<detail::handler_behaviour<postbox>>(postbox{&all[at]}));
+        here.spawn_behaviour("postbox",
+                             std::make_unique<detail::handler_behaviour<arrival_counter>>(
+                                 arrival_counter{&all[at]}));
     });
     on_each([&](node& here, std::uint32_t) {
         here.spawn_behaviour(
-            "", std::make_unique<detail::handler_behaviour<mourner>>(mourner{&missed}));
+            "", std::make_unique<detail::handler_behaviour<down_counter>>(down_counter{&downs}));
     });
     on_each([](node& here, std::uint32_t at) {
-        here.spawn_fiber("writer", [at](fiber_context& self) { write_letters(self, at); });
+        here.spawn_fiber("writer", [at](fiber_context& self) { send_messages(self, at); });
     });
     running[2]->run([](node& here) {
-        const auto asked = switch_overlay(here, "hyparview:active=2,passive=4");
-        EXPECT_TRUE(asked) << asked.error();
+        const auto switched = switch_overlay(here, "hyparview:active=2,passive=4");
+        EXPECT_TRUE(switched) << switched.error();
     });
     for (auto& each : running) {
         EXPECT_TRUE(eventually(
@@ -105,7 +106,7 @@ TEST(overlay_change, on_sockets_loses_no_letter_and_misses_nobody) {
             },
             60s));
     }
-    const auto came = [&] {
+    const auto all_arrived_once = [&] {
         for (std::uint32_t at = 0; at < nodes; ++at) {
             for (std::uint32_t from = 0; from < nodes; ++from) {
                 for (const auto& each : all[at][from])
@@ -114,8 +115,8 @@ TEST(overlay_change, on_sockets_loses_no_letter_and_misses_nobody) {
         }
         return true;
     };
-    EXPECT_TRUE(eventually(came, 60s));
-    EXPECT_EQ(missed, 0) << log.text();
+    EXPECT_TRUE(eventually(all_arrived_once, 60s));
+    EXPECT_EQ(downs, 0) << log.text();
 }
 
 }  // namespace overlay_change_test

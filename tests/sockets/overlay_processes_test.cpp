@@ -1,6 +1,6 @@
-// A partial view over real sockets, a process a node: it forms, loses half of its nodes to kill -9,
-// repairs itself, and a message still reaches all that are left. With 24 processes here;
-// PARTITA_PROCESSES=200 has the numbers of docs/overlays.md.
+// A partial view over real sockets, with one process per node. It forms, loses half of its nodes to
+// kill -9 and repairs itself, and a message still reaches all remaining nodes. The default is 24
+// processes; PARTITA_PROCESSES=200 gives the numbers of docs/overlays.md.
 
 #include <partita/runtime/socket_node.hpp>
 
@@ -32,23 +32,24 @@ struct word {
 };
 PARTITA_MESSAGE(word, number)
 
-/// Passes each word on, once, to all its neighbours.
-class teller {
+/// Forwards each word once to all its neighbours.
+class flooder {
    public:
     using accepts = messages<word>;
-    teller(const overlay& ways, std::set<std::uint64_t>& heard) : ways_(&ways), heard_(&heard) {}
-    void on_message(context& self, const word& said) {
-        if (!heard_->insert(said.number).second) return;
-        for (const node_id each : ways_->neighbours()) self.send(self.peer(each), said);
+    flooder(const overlay& routes, std::set<std::uint64_t>& received)
+        : routes_(&routes), received_(&received) {}
+    void on_message(context& self, const word& message) {
+        if (!received_->insert(message.number).second) return;
+        for (const node_id each : routes_->neighbours()) self.send(self.peer(each), message);
     }
 
    private:
-    const overlay* ways_;
-    std::set<std::uint64_t>* heard_;
+    const overlay* routes_;
+    std::set<std::uint64_t>* received_;
 };
 
-/// Answers each line that comes by the socket with one line.
-[[noreturn]] void live(int line, const std::string& name, const std::string& contact) {
+/// Runs a node and answers each line from the socket with one line.
+[[noreturn]] void run_node(int line, const std::string& name, const std::string& contact) {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     overlay_options overlay;
     overlay.kind = overlay_kind::hyparview;
@@ -57,24 +58,24 @@ class teller {
     socket_node_options options;
     options.name = name;
     options.log = [](const std::string&) {};
-    options.overlay_with = [&](const peer_spec& self, std::uint64_t life) {
-        return make_overlay(overlay, self, life);
+    options.overlay_with = [&](const peer_spec& self, std::uint64_t incarnation) {
+        return make_overlay(overlay, self, incarnation);
     };
-    std::set<std::uint64_t> heard;
+    std::set<std::uint64_t> received;
     auto here = socket_node::open(
-        options, [&](node& fresh) { fresh.spawn<teller>("teller", fresh.overlay(), heard); });
+        options, [&](node& fresh) { fresh.spawn<flooder>("teller", fresh.overlay(), received); });
     if (!here) ::_exit(1);
     std::FILE* const in = ::fdopen(line, "r");
-    char asked[64];
-    while (std::fgets(asked, sizeof asked, in) != nullptr) {
-        std::istringstream words(asked);
+    char request[64];
+    while (std::fgets(request, sizeof request, in) != nullptr) {
+        std::istringstream words(request);
         std::string what;
         std::uint64_t number = 0;
         words >> what >> number;
         std::string answer;
         (void)(*here)->run([&](node& where) {
             if (what == "address") answer = (*here)->self().address;
-            if (what == "heard") answer = heard.contains(number) ? "yes" : "no";
+            if (what == "heard") answer = received.contains(number) ? "yes" : "no";
             if (what == "neighbours") {
                 for (const node_id each : where.overlay().neighbours()) answer += each.name() + " ";
             }
@@ -98,7 +99,7 @@ class process {
         id_ = ::fork();
         if (id_ == 0) {
             ::close(ends[0]);
-            live(ends[1], name, contact);
+            run_node(ends[1], name, contact);
         }
         ::close(ends[1]);
         line_ = ::fdopen(ends[0], "r+");
@@ -132,9 +133,9 @@ class process {
 
 using cluster = std::map<std::string, std::unique_ptr<process>>;
 
-/// Whether every node has neighbours, all of them alive, and is one of theirs; and all hold
-/// together.
-bool is_whole(cluster& all) {
+/// Returns true if every node has neighbours, all of them are alive, all views are symmetric, and
+/// the graph is connected.
+bool is_healthy(cluster& all) {
     std::map<std::string, std::set<std::string>> views;
     for (auto& [name, each] : all) {
         std::istringstream words(each->ask("neighbours"));
@@ -169,7 +170,7 @@ bool within(std::chrono::seconds most, const Condition& holds) {
     return true;
 }
 
-bool all_hear(cluster& all, std::uint64_t number) {
+bool reaches_all(cluster& all, std::uint64_t number) {
     (void)all.begin()->second->ask("tell " + std::to_string(number));
     return within(20s, [&] {
         return std::all_of(all.begin(), all.end(), [&](auto& each) {
@@ -179,8 +180,8 @@ bool all_hear(cluster& all, std::uint64_t number) {
 }
 
 TEST(hyparview_processes, survive_the_loss_of_half) {
-    const char* const asked = std::getenv("PARTITA_PROCESSES");
-    const int count = asked == nullptr ? 24 : std::atoi(asked);
+    const char* const setting = std::getenv("PARTITA_PROCESSES");
+    const int count = setting == nullptr ? 24 : std::atoi(setting);
     cluster all;
     std::string contact;
     for (int number = 1; number <= count; ++number) {
@@ -189,17 +190,17 @@ TEST(hyparview_processes, survive_the_loss_of_half) {
         if (number == 1) contact = all[name]->ask("address");
         ASSERT_FALSE(all[name]->ask("address").empty()) << name << " did not open";
     }
-    ASSERT_TRUE(within(60s, [&] { return is_whole(all); })) << "it does not form";
-    EXPECT_TRUE(all_hear(all, 1));
+    ASSERT_TRUE(within(60s, [&] { return is_healthy(all); })) << "it does not form";
+    EXPECT_TRUE(reaches_all(all, 1));
 
     std::mt19937 random(7);
     while (all.size() > static_cast<std::size_t>(count) / 2) {
-        const auto gone = std::next(all.begin(), static_cast<long>(random() % all.size()));
-        gone->second->kill();
-        all.erase(gone);
+        const auto victim = std::next(all.begin(), static_cast<long>(random() % all.size()));
+        victim->second->kill();
+        all.erase(victim);
     }
-    EXPECT_TRUE(within(60s, [&] { return is_whole(all); })) << "it does not repair itself";
-    EXPECT_TRUE(all_hear(all, 2));
+    EXPECT_TRUE(within(60s, [&] { return is_healthy(all); })) << "it does not repair itself";
+    EXPECT_TRUE(reaches_all(all, 2));
 }
 
 }  // namespace overlay_processes_test

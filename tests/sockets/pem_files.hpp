@@ -31,7 +31,7 @@ using certificate_handle = std::unique_ptr<X509, releasing<X509_free>>;
 
 constexpr long day_s = 24L * 60 * 60;
 
-/// A certificate to be.
+/// The parameters of a certificate.
 struct wish {
     std::string common_name;
     std::string alternatives;  ///< as openssl.cnf writes them: "DNS:n1"
@@ -46,17 +46,17 @@ struct pair_of {
 };
 
 inline void add_extension(X509* to, int kind, const std::string& value) {
-    X509_EXTENSION* made = X509V3_EXT_conf_nid(nullptr, nullptr, kind, value.c_str());
-    ASSERT_NE(made, nullptr) << value;
-    X509_add_ext(to, made, -1);
-    X509_EXTENSION_free(made);
+    X509_EXTENSION* result = X509V3_EXT_conf_nid(nullptr, nullptr, kind, value.c_str());
+    ASSERT_NE(result, nullptr) << value;
+    X509_add_ext(to, result, -1);
+    X509_EXTENSION_free(result);
 }
 
 /// Signed by `by`, or by itself.
 inline pair_of make(const wish& wanted, const pair_of* by = nullptr) {
     static long serial = 0;
-    pair_of made{key_handle(EVP_EC_gen("P-256")), certificate_handle(X509_new())};
-    X509* certificate = made.certificate.get();
+    pair_of result{key_handle(EVP_EC_gen("P-256")), certificate_handle(X509_new())};
+    X509* certificate = result.certificate.get();
     X509_set_version(certificate, X509_VERSION_3);
     ASN1_INTEGER_set(X509_get_serialNumber(certificate), ++serial);
     X509_gmtime_adj(X509_getm_notBefore(certificate), -2 * day_s);
@@ -66,18 +66,18 @@ inline pair_of make(const wish& wanted, const pair_of* by = nullptr) {
                                -1, -1, 0);
     const X509* issuer = by != nullptr ? by->certificate.get() : certificate;
     X509_set_issuer_name(certificate, X509_get_subject_name(issuer));
-    X509_set_pubkey(certificate, made.key.get());
+    X509_set_pubkey(certificate, result.key.get());
     add_extension(certificate, NID_basic_constraints,
                   wanted.is_authority ? "critical,CA:TRUE" : "critical,CA:FALSE");
     if (!wanted.alternatives.empty()) {
         add_extension(certificate, NID_subject_alt_name, wanted.alternatives);
     }
-    EXPECT_GT(X509_sign(certificate, by != nullptr ? by->key.get() : made.key.get(), EVP_sha256()),
-              0);
-    return made;
+    EXPECT_GT(
+        X509_sign(certificate, by != nullptr ? by->key.get() : result.key.get(), EVP_sha256()), 0);
+    return result;
 }
 
-/// A folder of PEM files, gone at the end of the test.
+/// A folder of PEM files that is removed at the end of the test.
 class pem_files {
    public:
     [[nodiscard]] std::string path(const std::string& name) const { return folder_ / name; }

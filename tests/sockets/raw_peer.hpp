@@ -21,7 +21,7 @@
 
 namespace partita::testing {
 
-/// A blocking TCP socket under a test's own control, for what no node would do.
+/// A blocking TCP socket that a test controls directly, for behaviour that no real node has.
 class raw_socket {
    public:
     explicit raw_socket(int descriptor) : descriptor_(descriptor) {}
@@ -64,11 +64,11 @@ class raw_socket {
 
     [[nodiscard]] static sockaddr_in endpoint(const std::string& address) {
         const auto parsed = parse_address(address);
-        sockaddr_in made{};
-        made.sin_family = AF_INET;
-        made.sin_port = htons(static_cast<std::uint16_t>(std::stoi(parsed->port)));
-        inet_pton(AF_INET, parsed->host.c_str(), &made.sin_addr);
-        return made;
+        sockaddr_in result{};
+        result.sin_family = AF_INET;
+        result.sin_port = htons(static_cast<std::uint16_t>(std::stoi(parsed->port)));
+        inet_pton(AF_INET, parsed->host.c_str(), &result.sin_addr);
+        return result;
     }
 
    private:
@@ -84,7 +84,7 @@ class raw_frames {
     void send(detail::frame_kind kind, std::span<const std::byte> body) {
         socket_.write(detail::small_frame(kind, sent_.take(), body));
     }
-    /// Nothing: the other side closed, or sent what is no frame.
+    /// Returns nothing if the peer closed the connection or sent an invalid frame.
     std::optional<std::pair<detail::frame_kind, std::vector<std::byte>>> receive() {
         std::array<std::byte, detail::frame_header_bytes> head{};
         if (!socket_.read(head)) return std::nullopt;
@@ -94,7 +94,7 @@ class raw_frames {
         if (!socket_.read(body)) return std::nullopt;
         return std::pair(header->kind, std::move(body));
     }
-    /// Plays one side of a handshake to its end; false when it failed.
+    /// Runs one side of a handshake to its end. Returns false if it failed.
     template <typename Side>
     bool shake_hands(Side& side) {
         for (;;) {
@@ -106,7 +106,7 @@ class raw_frames {
             if (step.done) return true;
         }
     }
-    /// As dialler of that lane.
+    /// Runs the handshake as the dialler of the default lane.
     bool dial_as(const std::string& name, const std::string& cluster = "partita") {
         detail::handshake_options self;
         self.self = {name, 1, "127.0.0.1:1", ""};
@@ -151,18 +151,18 @@ class deaf_peer {
 
    private:
     void serve(const std::string& called) {
-        std::vector<raw_socket> kept;
+        std::vector<raw_socket> sockets;
         while (!stopping_) {
-            const int came = ::accept(listener_, nullptr, nullptr);
-            if (came < 0) return;
-            raw_socket socket(came);
+            const int accepted = ::accept(listener_, nullptr, nullptr);
+            if (accepted < 0) return;
+            raw_socket socket(accepted);
             detail::handshake_options self;
             self.self = {called, 1, address(), ""};
             self.cluster = "partita";
             self.nonce.fill(3);
             detail::accepting side(self, {});
             if (raw_frames(socket).shake_hands(side)) ++greeted_;
-            kept.push_back(std::move(socket));
+            sockets.push_back(std::move(socket));
         }
     }
 

@@ -16,7 +16,7 @@
 
 #include "storage/file_storage.hpp"
 
-/// Directories for tests of file_storage.hpp, and what is in them.
+/// Directories for tests of file_storage.hpp, and their contents.
 namespace partita::storage_test {
 
 namespace fs = std::filesystem;

@@ -1,5 +1,5 @@
-// What a membership strategy hears, on sockets, of a node that is not there: the same as in
-// simulation. One `lost` each time it asks for the node, and one for a connection that ends.
+// On sockets, a membership strategy gets the same events for a missing node as in simulation: one
+// `lost` for each request for the node, and one for a connection that ends.
 
 #include <partita/runtime/membership_strategy.hpp>
 
@@ -25,39 +25,39 @@ PARTITA_MESSAGE(numbered, number)
 
 enum class asks_by : std::uint8_t { connection, warmth, word };
 
-/// What the test sees of a strategy, which lives on the thread of its node.
-struct account {
-    std::atomic<int> asked{0}, found{0}, lost{0}, heard{0}, first_heard{0};
+/// The counters that the test reads. The strategy runs on the thread of its node.
+struct event_counts {
+    std::atomic<int> requests{0}, found{0}, lost{0}, received{0}, first_received{0};
 };
 
 /// Requests one node, and repeats the request after each loss, up to the given count.
-class insistent final : public strategy_of<insistent, numbered> {
+class retrying_strategy final : public strategy_of<retrying_strategy, numbered> {
    public:
-    insistent(account& told, peer_address wanted, asks_by how, int most)
-        : told_(&told), wanted_(std::move(wanted)), how_(how), most_(most) {}
+    retrying_strategy(event_counts& counts, peer_address wanted, asks_by how, int most)
+        : counts_(&counts), wanted_(std::move(wanted)), how_(how), most_(most) {}
     void start() override { ask(); }
     void join(const peer_address&) override {}
-    void found(const peer_address&) override { ++told_->found; }
-    void lost(const peer_address& gone) override {
-        if (gone != wanted_) return;
-        ++told_->lost;
+    void found(const peer_address&) override { ++counts_->found; }
+    void lost(const peer_address& peer) override {
+        if (peer != wanted_) return;
+        ++counts_->lost;
         release(wanted_);
         ask();
     }
     void on(node_id, const numbered& word) {
-        if (told_->heard++ == 0) told_->first_heard = word.number;
+        if (counts_->received++ == 0) counts_->first_received = word.number;
     }
 
    private:
     void ask() {
-        if (told_->asked == most_) return;
-        const int number = ++told_->asked;
+        if (counts_->requests == most_) return;
+        const int number = ++counts_->requests;
         if (how_ == asks_by::connection) connect(wanted_);
         if (how_ == asks_by::warmth) keep_warm(wanted_);
         if (how_ == asks_by::word) say(wanted_, numbered{number});
     }
 
-    account* told_;
+    event_counts* counts_;
     peer_address wanted_;
     asks_by how_;
     int most_;
@@ -66,141 +66,145 @@ class insistent final : public strategy_of<insistent, numbered> {
 struct no_word {};
 PARTITA_MESSAGE(no_word)
 
-/// Asks for a connection, and some time later no longer.
-class wavering final : public strategy_of<wavering, no_word> {
+/// Requests a connection and releases it some time later.
+class releasing_strategy final : public strategy_of<releasing_strategy, no_word> {
    public:
-    wavering(account& told, peer_address wanted) : told_(&told), wanted_(std::move(wanted)) {}
+    releasing_strategy(event_counts& counts, peer_address wanted)
+        : counts_(&counts), wanted_(std::move(wanted)) {}
     void start() override {
         connect(wanted_);
         wake_after(100ms, 0);
     }
     void join(const peer_address&) override {}
-    void found(const peer_address&) override { ++told_->found; }
-    void lost(const peer_address&) override { ++told_->lost; }
+    void found(const peer_address&) override { ++counts_->found; }
+    void lost(const peer_address&) override { ++counts_->lost; }
     void wake(std::uint32_t) override { release(wanted_); }
     void on(node_id, const no_word&) {}
 
    private:
-    account* told_;
+    event_counts* counts_;
     peer_address wanted_;
 };
 
 class strategy_losses : public ::testing::Test {
    protected:
-    std::unique_ptr<socket_node> node_with(const std::string& name, account& told,
+    std::unique_ptr<socket_node> node_with(const std::string& name, event_counts& counts,
                                            const peer_address& wanted, asks_by how, int most,
                                            const std::string& listen = "127.0.0.1:0") {
         socket_node_options options = node_called(name, log);
         options.listen = listen;
         options.timing.reconnect_least = pause;
         options.timing.reconnect_most = pause;
-        options.overlay_with = [=, &told](const peer_spec& self, std::uint64_t incarnation) {
-            return make_strategy_overlay(std::make_unique<insistent>(told, wanted, how, most), self,
-                                         incarnation, {});
+        options.overlay_with = [=, &counts](const peer_spec& self, std::uint64_t incarnation) {
+            return make_strategy_overlay(
+                std::make_unique<retrying_strategy>(counts, wanted, how, most), self, incarnation,
+                {});
         };
         return opened(options);
     }
 
-    std::unique_ptr<socket_node> wavering_node(const std::string& name, account& told,
-                                               const peer_address& wanted,
-                                               const std::string& listen = "127.0.0.1:0") {
+    std::unique_ptr<socket_node> releasing_node(const std::string& name, event_counts& counts,
+                                                const peer_address& wanted,
+                                                const std::string& listen = "127.0.0.1:0") {
         socket_node_options options = node_called(name, log);
         options.listen = listen;
         options.timing.unasked_max = 100ms;
-        options.overlay_with = [=, &told](const peer_spec& self, std::uint64_t incarnation) {
-            return make_strategy_overlay(std::make_unique<wavering>(told, wanted), self,
+        options.overlay_with = [=, &counts](const peer_spec& self, std::uint64_t incarnation) {
+            return make_strategy_overlay(std::make_unique<releasing_strategy>(counts, wanted), self,
                                          incarnation, {});
         };
         return opened(options);
     }
 
-    /// Long enough for one `lost` too many to be seen; one that comes later is missed.
+    /// Waits long enough to detect an extra `lost`. A later one goes undetected.
     static void wait_for_more() { std::this_thread::sleep_for(300ms); }
 
     log_lines log;
     std::chrono::milliseconds pause = 20ms;
 };
 
-TEST_F(strategy_losses, are_told_each_time_that_a_node_is_asked_for) {
-    const reserved_port nobody;
+TEST_F(strategy_losses, are_reported_for_each_request_for_a_missing_node) {
+    const reserved_port unused_port;
     for (const asks_by how : {asks_by::connection, asks_by::warmth, asks_by::word}) {
-        account told;
-        const auto n1 = node_with("n1", told, {node_id("ghost"), nobody.address()}, how, 5);
-        EXPECT_TRUE(eventually([&] { return told.lost == 5; }))
-            << static_cast<int>(how) << ": " << told.lost << "\n"
+        event_counts counts;
+        const auto n1 = node_with("n1", counts, {node_id("ghost"), unused_port.address()}, how, 5);
+        EXPECT_TRUE(eventually([&] { return counts.lost == 5; }))
+            << static_cast<int>(how) << ": " << counts.lost << "\n"
             << log.text();
         wait_for_more();
-        EXPECT_EQ(told.lost, 5) << static_cast<int>(how);
-        EXPECT_EQ(told.found, 0);
+        EXPECT_EQ(counts.lost, 5) << static_cast<int>(how);
+        EXPECT_EQ(counts.found, 0);
     }
 }
 
-TEST_F(strategy_losses, are_told_soon_though_the_node_is_dialled_seldom) {
+TEST_F(strategy_losses, are_reported_promptly_despite_a_long_reconnect_interval) {
     pause = 1h;
-    const reserved_port nobody;
-    account told;
+    const reserved_port unused_port;
+    event_counts counts;
     const auto n1 =
-        node_with("n1", told, {node_id("ghost"), nobody.address()}, asks_by::connection, 3);
-    EXPECT_TRUE(eventually([&] { return told.lost == 3; })) << told.lost << "\n" << log.text();
+        node_with("n1", counts, {node_id("ghost"), unused_port.address()}, asks_by::connection, 3);
+    EXPECT_TRUE(eventually([&] { return counts.lost == 3; })) << counts.lost << "\n" << log.text();
 }
 
-TEST_F(strategy_losses, are_told_of_a_node_that_nobody_knows_the_address_of) {
+TEST_F(strategy_losses, are_reported_for_a_node_without_a_known_address) {
     for (const asks_by how : {asks_by::connection, asks_by::word}) {
-        account told;
-        const auto n1 = node_with("n1", told, {node_id("ghost"), {}}, how, 3);
-        EXPECT_TRUE(eventually([&] { return told.lost == 3; })) << static_cast<int>(how);
+        event_counts counts;
+        const auto n1 = node_with("n1", counts, {node_id("ghost"), {}}, how, 3);
+        EXPECT_TRUE(eventually([&] { return counts.lost == 3; })) << static_cast<int>(how);
     }
 }
 
-TEST_F(strategy_losses, are_those_words_that_are_not_heard_later) {
+TEST_F(strategy_losses, match_the_messages_that_are_never_delivered) {
     reserved_port later;
-    account told;
+    event_counts counts;
     const peer_address n2_there{node_id("n2"), later.address()};
-    const auto n1 = node_with("n1", told, n2_there, asks_by::word, 1'000'000);
-    ASSERT_TRUE(eventually([&] { return told.lost >= 3; })) << log.text();
-    account there;
-    const auto n2 = node_with("n2", there, {}, asks_by::word, 0, later.address());
-    ASSERT_TRUE(eventually([&] { return there.heard != 0; })) << log.text();
-    EXPECT_EQ(there.first_heard, told.lost + 1);
-    EXPECT_EQ(there.heard, 1);
+    const auto n1 = node_with("n1", counts, n2_there, asks_by::word, 1'000'000);
+    ASSERT_TRUE(eventually([&] { return counts.lost >= 3; })) << log.text();
+    event_counts peer_counts;
+    const auto n2 = node_with("n2", peer_counts, {}, asks_by::word, 0, later.address());
+    ASSERT_TRUE(eventually([&] { return peer_counts.received != 0; })) << log.text();
+    EXPECT_EQ(peer_counts.first_received, counts.lost + 1);
+    EXPECT_EQ(peer_counts.received, 1);
 }
 
-TEST_F(strategy_losses, are_told_once_of_a_connection_that_ends) {
-    account there;
-    auto n2 = node_with("n2", there, {}, asks_by::word, 0);
-    account told;
+TEST_F(strategy_losses, are_reported_once_for_a_connection_that_ends) {
+    event_counts peer_counts;
+    auto n2 = node_with("n2", peer_counts, {}, asks_by::word, 0);
+    event_counts counts;
     const auto n1 =
-        node_with("n1", told, {node_id("n2"), n2->self().address}, asks_by::connection, 1);
-    ASSERT_TRUE(eventually([&] { return told.found != 0; })) << log.text();
+        node_with("n1", counts, {node_id("n2"), n2->self().address}, asks_by::connection, 1);
+    ASSERT_TRUE(eventually([&] { return counts.found != 0; })) << log.text();
     n2.reset();
-    ASSERT_TRUE(eventually([&] { return told.lost != 0; })) << log.text();
+    ASSERT_TRUE(eventually([&] { return counts.lost != 0; })) << log.text();
     wait_for_more();
-    EXPECT_EQ(told.lost, 1) << log.text();
+    EXPECT_EQ(counts.lost, 1) << log.text();
 }
 
-TEST_F(strategy_losses, are_none_while_the_other_side_asks_for_the_connection) {
-    account there;
+TEST_F(strategy_losses, do_not_occur_while_the_other_side_wants_the_connection) {
+    event_counts peer_counts;
     reserved_port place;
     const std::string address = place.address();
-    account told;
-    const auto n1 = wavering_node("n1", told, {node_id("n2"), address});
-    const auto n2 = node_with("n2", there, {node_id("n1"), n1->self().address}, asks_by::connection,
-                              1, address);
-    ASSERT_TRUE(eventually([&] { return there.found != 0 && told.found != 0; })) << log.text();
+    event_counts counts;
+    const auto n1 = releasing_node("n1", counts, {node_id("n2"), address});
+    const auto n2 = node_with("n2", peer_counts, {node_id("n1"), n1->self().address},
+                              asks_by::connection, 1, address);
+    ASSERT_TRUE(eventually([&] { return peer_counts.found != 0 && counts.found != 0; }))
+        << log.text();
     wait_for_more();
     wait_for_more();
     EXPECT_TRUE(is_connected(*n1, node_id("n2")) && is_connected(*n2, node_id("n1")));
-    EXPECT_EQ(there.lost, 0) << log.text();
+    EXPECT_EQ(peer_counts.lost, 0) << log.text();
 }
 
-TEST_F(strategy_losses, are_none_where_neither_side_asks_and_the_connection_ends) {
-    account there;
-    account told;
+TEST_F(strategy_losses, the_connection_closes_when_neither_side_wants_it) {
+    event_counts peer_counts;
+    event_counts counts;
     reserved_port place;
     const std::string address = place.address();
-    const auto n1 = wavering_node("n1", told, {node_id("n2"), address});
-    const auto n2 = wavering_node("n2", there, {node_id("n1"), n1->self().address}, address);
-    ASSERT_TRUE(eventually([&] { return there.found != 0 && told.found != 0; })) << log.text();
+    const auto n1 = releasing_node("n1", counts, {node_id("n2"), address});
+    const auto n2 = releasing_node("n2", peer_counts, {node_id("n1"), n1->self().address}, address);
+    ASSERT_TRUE(eventually([&] { return peer_counts.found != 0 && counts.found != 0; }))
+        << log.text();
     EXPECT_TRUE(eventually([&] {
         return !is_connected(*n1, node_id("n2")) && !is_connected(*n2, node_id("n1"));
     })) << log.text();

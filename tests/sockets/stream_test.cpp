@@ -12,7 +12,7 @@
 #include "protocol/frame_writer.hpp"
 #include "protocol/send_queue.hpp"
 
-// What a connection does with messages between its two ends, without a socket.
+// How a connection writes and reads messages, tested without a socket.
 
 namespace stream_test {
 
@@ -46,21 +46,21 @@ bool same(const letter& left, const letter& right) {
 }
 
 envelope_ptr enveloped(envelope_pool& pool, const letter& content, std::uint64_t ordinal) {
-    envelope_ptr made = pool.make();
-    made->type = &message_type_of<letter>;
-    made->source = actor_id{node_id("n1"), 17};
-    made->destination = actor_id{node_id("n2"), 34};
-    made->ordinal = ordinal;
-    made->correlation = ordinal * 3;
-    made->partition_key = ordinal * 5;
-    made->is_reply = ordinal % 2 == 0;
-    encode(made->payload, content);
-    return made;
+    envelope_ptr result = pool.make();
+    result->type = &message_type_of<letter>;
+    result->source = actor_id{node_id("n1"), 17};
+    result->destination = actor_id{node_id("n2"), 34};
+    result->ordinal = ordinal;
+    result->correlation = ordinal * 3;
+    result->partition_key = ordinal * 5;
+    result->is_reply = ordinal % 2 == 0;
+    encode(result->payload, content);
+    return result;
 }
 
-/// Moves what is queued to the reader in pieces of the sizes drawn; calls `seen` for each message.
-template <typename Seen>
-void move_all(send_queue& from, frame_reader& to, random_source& sizes, const Seen& seen) {
+/// Moves queued bytes to the reader in pieces of random size. Calls `on_frame` for each frame.
+template <typename Handler>
+void move_all(send_queue& from, frame_reader& to, random_source& sizes, const Handler& on_frame) {
     payload content;
     while (!from.empty()) {
         const std::size_t wanted = 1 + sizes.below(sizes.chance(1, 2) ? 40 : 300'000);
@@ -68,16 +68,16 @@ void move_all(send_queue& from, frame_reader& to, random_source& sizes, const Se
             const auto* at = static_cast<const std::byte*>(piece.iov_base);
             std::size_t left = piece.iov_len;
             while (left != 0) {
-                const std::span<std::byte> room = to.room(left);
-                std::memcpy(room.data(), at, room.size());
-                to.filled(room.size());
-                at += room.size();
-                left -= room.size();
+                const std::span<std::byte> buffer = to.room(left);
+                std::memcpy(buffer.data(), at, buffer.size());
+                to.filled(buffer.size());
+                at += buffer.size();
+                left -= buffer.size();
                 for (;;) {
                     const auto frame = to.next(content);
                     RC_ASSERT(frame.has_value());
                     if (!*frame) break;
-                    seen(**frame, content);
+                    on_frame(**frame, content);
                 }
             }
             from.consume(piece.iov_len);
@@ -85,7 +85,7 @@ void move_all(send_queue& from, frame_reader& to, random_source& sizes, const Se
     }
 }
 
-TEST(net_stream, gives_a_blob_the_bytes_it_was_made_of) {
+TEST(net_stream, decodes_a_blob_without_copying_its_bytes) {
     payload encoded;
     const letter sent = letter_of(10, 100'000, 5'000);
     encode(encoded, sent);
@@ -103,7 +103,7 @@ TEST(net_stream, gives_a_blob_the_bytes_it_was_made_of) {
     EXPECT_TRUE(same(sent, again));
 }
 
-TEST(net_stream, never_changes_a_blob_through_the_payload_it_came_in) {
+TEST(net_stream, changing_a_payload_does_not_change_a_decoded_blob) {
     payload encoded;
     encode(encoded, letter_of(1, 50'000, 0));
     (void)std::as_const(encoded).bytes();
@@ -126,7 +126,7 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
     };
     std::vector<letter> sent;
     const int count = *rc::gen::inRange(1, 12);
-    for (int made = 0; made < count; ++made)
+    for (int index = 0; index < count; ++index)
         sent.push_back(letter_of(size() % 300, size(), size()));
     frame_writer writer(*rc::gen::element(0, 0, 3), frame_limits{}.frame_bytes_max);
     send_queue queue;
@@ -172,14 +172,14 @@ RC_GTEST_PROP(net_stream, carries_messages_in_any_pieces, ()) {
 
 /// The dependencies of a causal message when this many nodes all know of each other.
 causal_past past_of(std::uint64_t nodes) {
-    causal_past made;
+    causal_past result;
     for (std::uint64_t row = 1; row <= nodes; ++row) {
-        made.rows.push_back({node_id("n" + std::to_string(row)), 1, row, false, {}});
+        result.rows.push_back({node_id("n" + std::to_string(row)), 1, row, false, {}});
         for (std::uint64_t entry = 1; entry <= nodes; ++entry)
-            made.rows.back().entries.push_back(
+            result.rows.back().entries.push_back(
                 {node_id("n" + std::to_string(entry)), 1, row * entry});
     }
-    return made;
+    return result;
 }
 
 TEST(net_stream, carries_the_stamps_of_a_hundred_nodes_in_causal_order) {
@@ -210,7 +210,7 @@ TEST(net_stream, carries_the_stamps_of_a_hundred_nodes_in_causal_order) {
     EXPECT_EQ(got, sizes.size());
 }
 
-TEST(net_stream, refuses_what_says_it_grows_beyond_the_limit) {
+TEST(net_stream, refuses_a_frame_that_decompresses_beyond_the_limit) {
     envelope_pool pool;
     frame_writer writer(19, frame_limits{}.frame_bytes_max);
     send_queue queue;
@@ -224,10 +224,10 @@ TEST(net_stream, refuses_what_says_it_grows_beyond_the_limit) {
     for (const iovec& piece : queue.gather(1'000'000)) {
         const auto* at = static_cast<const std::byte*>(piece.iov_base);
         for (std::size_t done = 0; done < piece.iov_len && !error;) {
-            const auto room = reader.room(piece.iov_len - done);
-            std::memcpy(room.data(), at + done, room.size());
-            reader.filled(room.size());
-            done += room.size();
+            const auto buffer = reader.room(piece.iov_len - done);
+            std::memcpy(buffer.data(), at + done, buffer.size());
+            reader.filled(buffer.size());
+            done += buffer.size();
             for (;;) {
                 const auto frame = reader.next(content);
                 if (!frame) error = frame.error();

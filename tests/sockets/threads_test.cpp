@@ -30,7 +30,7 @@ PARTITA_MESSAGE(leave)
 
 constexpr std::size_t threads = 3;
 constexpr channel wide{"wide"};
-constexpr channel kept{"kept"};
+constexpr channel reliable_channel{"kept"};
 
 /// Passes tokens on to the next in a line; the last one counts them.
 class line_member {
@@ -50,23 +50,23 @@ class line_member {
     std::atomic<std::uint64_t>& hops_;
 };
 
-/// What came of each sender; filled on several threads.
+/// The numbers received from each sender. Several threads write to it.
 class record {
    public:
     void add(const numbered& it) {
         const std::lock_guard guard(mutex_);
-        seen_[it.sender].push_back(it.number);
+        numbers_[it.sender].push_back(it.number);
         ++count_;
     }
     [[nodiscard]] std::size_t count() const { return count_; }
-    [[nodiscard]] std::map<std::uint64_t, std::vector<std::uint64_t>> seen() const {
+    [[nodiscard]] std::map<std::uint64_t, std::vector<std::uint64_t>> by_sender() const {
         const std::lock_guard guard(mutex_);
-        return seen_;
+        return numbers_;
     }
 
    private:
     mutable std::mutex mutex_;
-    std::map<std::uint64_t, std::vector<std::uint64_t>> seen_;
+    std::map<std::uint64_t, std::vector<std::uint64_t>> numbers_;
     std::atomic<std::size_t> count_{0};
 };
 
@@ -84,16 +84,16 @@ class reader {
 class watcher {
    public:
     using accepts = messages<down>;
-    watcher(std::vector<actor_id> watched, std::atomic<int>& told)
-        : watched_(std::move(watched)), told_(told) {}
+    watcher(std::vector<actor_id> watched, std::atomic<int>& downs)
+        : watched_(std::move(watched)), downs_(downs) {}
     void on_start(context& self) {
         for (const actor_id each : watched_) self.monitor(each, {.reliable = true});
     }
-    void on_message(context&, const down& it) { told_ += it.reason == "exit: told to" ? 1 : 1000; }
+    void on_message(context&, const down& it) { downs_ += it.reason == "exit: told to" ? 1 : 1000; }
 
    private:
     std::vector<actor_id> watched_;
-    std::atomic<int>& told_;
+    std::atomic<int>& downs_;
 };
 
 template <typename Do>
@@ -111,8 +111,9 @@ class socket_nodes_of_several_threads : public ::testing::Test {
         ASSERT_TRUE(eventually([&] {
             return is_connected(*n1_, n2_->id()) && is_connected(*n2_, n1_->id());
         })) << log_.text();
-        // The other threads learn the way a moment later than the first.
-        ASSERT_TRUE(eventually([&] { return all_know(*n1_, *n2_) && all_know(*n2_, *n1_); }));
+        // The other threads learn the route slightly later than the first.
+        ASSERT_TRUE(
+            eventually([&] { return all_have_route(*n1_, *n2_) && all_have_route(*n2_, *n1_); }));
     }
     std::unique_ptr<socket_node> node_of_threads(const std::string& name,
                                                  const socket_node* other) {
@@ -124,7 +125,7 @@ class socket_nodes_of_several_threads : public ::testing::Test {
                             {.name = "kept", .parallelism = 4, .reliable = true}};
         return opened(options);
     }
-    static bool all_know(socket_node& from, socket_node& to) {
+    static bool all_have_route(socket_node& from, socket_node& to) {
         bool all = true;
         for (std::size_t thread = 0; thread < threads; ++thread) {
             all = all && on_thread(from, thread, [&](node& here) {
@@ -135,15 +136,15 @@ class socket_nodes_of_several_threads : public ::testing::Test {
     }
     /// Three readers on each thread of n2.
     std::vector<actor_id> readers(record& to) {
-        std::vector<actor_id> made;
+        std::vector<actor_id> result;
         for (std::size_t at = 0; at < 3 * threads; ++at) {
-            made.push_back(on_thread(*n2_, at % threads,
-                                     [&](node& here) { return here.spawn<reader>("", to); }));
+            result.push_back(on_thread(*n2_, at % threads,
+                                       [&](node& here) { return here.spawn<reader>("", to); }));
         }
-        return made;
+        return result;
     }
-    /// A fiber on every thread of n1 for each reader, each of which says 0 to `last`.
-    void say_numbers(const std::vector<actor_id>& to, std::uint64_t last, const channel& by) {
+    /// Starts a fiber on every thread of n1 for each reader. Each fiber sends 0 to `last`.
+    void send_numbers(const std::vector<actor_id>& to, std::uint64_t last, const channel& by) {
         for (std::size_t thread = 0; thread < threads; ++thread) {
             for (std::size_t at = 0; at < to.size(); ++at) {
                 const std::uint64_t sender = thread * 100 + at;
@@ -189,13 +190,13 @@ class lanes_of_several_threads : public socket_nodes_of_several_threads,
                                  public ::testing::WithParamInterface<channel> {};
 
 TEST_P(lanes_of_several_threads, keep_the_order_of_each_sender_to_each_reader) {
-    record came;
+    record received;
     start();
-    const auto to = readers(came);
-    say_numbers(to, 99, GetParam());
+    const auto to = readers(received);
+    send_numbers(to, 99, GetParam());
     const std::size_t senders = threads * to.size();
-    EXPECT_TRUE(eventually([&] { return came.count() == senders * 100; })) << came.count();
-    for (const auto& [sender, numbers] : came.seen()) {
+    EXPECT_TRUE(eventually([&] { return received.count() == senders * 100; })) << received.count();
+    for (const auto& [sender, numbers] : received.by_sender()) {
         EXPECT_TRUE(std::is_sorted(numbers.begin(), numbers.end())) << sender;
         EXPECT_EQ(numbers.size(), 100U) << sender;
     }
@@ -203,11 +204,11 @@ TEST_P(lanes_of_several_threads, keep_the_order_of_each_sender_to_each_reader) {
     n2_.reset();
 }
 
-INSTANTIATE_TEST_SUITE_P(of, lanes_of_several_threads, ::testing::Values(wide, kept),
+INSTANTIATE_TEST_SUITE_P(of, lanes_of_several_threads, ::testing::Values(wide, reliable_channel),
                          [](const auto& of) { return std::string(of.param.name); });
 
 TEST_F(socket_nodes_of_several_threads, hold_messages_back_and_send_them_by_their_own_lane) {
-    record came;
+    record received;
     start();
     for (std::size_t thread = 0; thread < threads; ++thread) {
         on_thread(*n1_, thread, [](node& here) {
@@ -219,18 +220,18 @@ TEST_F(socket_nodes_of_several_threads, hold_messages_back_and_send_them_by_thei
         });
     }
     const auto connections = n2_->count().accepted;
-    const auto to = readers(came);
-    say_numbers(to, 49, wide);
+    const auto to = readers(received);
+    send_numbers(to, 49, wide);
     const std::size_t senders = threads * to.size();
-    EXPECT_TRUE(eventually([&] { return came.count() == senders * 50; })) << came.count();
-    for (const auto& [sender, numbers] : came.seen())
+    EXPECT_TRUE(eventually([&] { return received.count() == senders * 50; })) << received.count();
+    for (const auto& [sender, numbers] : received.by_sender())
         EXPECT_TRUE(std::is_sorted(numbers.begin(), numbers.end())) << sender;
     EXPECT_EQ(n2_->count().accepted, connections) << log_.text();
     n1_.reset();
     n2_.reset();
 }
 
-TEST_F(socket_nodes_of_several_threads, leave_the_members_alone_that_an_actor_goes_through) {
+TEST_F(socket_nodes_of_several_threads, do_not_change_the_member_list_while_an_actor_reads_it) {
     start();
     const bool same = on_thread(*n1_, 1, [&](node& here) {
         const std::vector<node_id>& members = here.members();
@@ -238,7 +239,7 @@ TEST_F(socket_nodes_of_several_threads, leave_the_members_alone_that_an_actor_go
         const auto first_thread_has = [&] {
             return on_thread(*n1_, 0, [](node& first) { return first.members().size(); });
         };
-        // What it has when it is asked again it has told the others.
+        // By the time it answers again, the first thread has notified the others.
         if (!eventually([&] { return first_thread_has() == 1; })) return false;
         (void)first_thread_has();
         (void)here.overlay().next_hop(node_id("n2"));  // as for a message
@@ -249,15 +250,15 @@ TEST_F(socket_nodes_of_several_threads, leave_the_members_alone_that_an_actor_go
         [&] { return on_thread(*n1_, 1, [](node& here) { return here.members().size(); }) == 1; }));
 }
 
-TEST_F(socket_nodes_of_several_threads, tell_monitors_on_any_thread_why_an_actor_ended) {
-    record came;
-    std::atomic<int> told{0};
+TEST_F(socket_nodes_of_several_threads, report_exit_reasons_to_monitors_on_any_thread) {
+    record received;
+    std::atomic<int> downs{0};
     start();
-    const auto watched = readers(came);
+    const auto watched = readers(received);
     for (std::size_t thread = 0; thread < threads; ++thread) {
         for (socket_node* each : {n1_.get(), n2_.get()}) {
             on_thread(*each, thread,
-                      [&](node& here) { return here.spawn<watcher>("", watched, told); });
+                      [&](node& here) { return here.spawn<watcher>("", watched, downs); });
         }
     }
     n1_->post([watched](node& here) {
@@ -267,30 +268,31 @@ TEST_F(socket_nodes_of_several_threads, tell_monitors_on_any_thread_why_an_actor
     });
     const int expected = static_cast<int>(2 * threads * watched.size());
     // An actor that exited before it was watched is also reported, with a different reason.
-    EXPECT_TRUE(eventually([&] { return told % 1000 + told / 1000 == expected; })) << told;
-    EXPECT_GT(told % 1000, 0);
+    EXPECT_TRUE(eventually([&] { return downs % 1000 + downs / 1000 == expected; })) << downs;
+    EXPECT_GT(downs % 1000, 0);
     n1_.reset();
     n2_.reset();
 }
 
-TEST_F(socket_nodes_of_several_threads, tell_monitors_on_any_thread_that_a_node_is_gone) {
-    record came;
-    std::atomic<int> told{0};
+TEST_F(socket_nodes_of_several_threads, report_a_stopped_node_to_monitors_on_any_thread) {
+    record received;
+    std::atomic<int> downs{0};
     start();
-    const auto watched = readers(came);
+    const auto watched = readers(received);
     for (std::size_t thread = 0; thread < threads; ++thread) {
-        on_thread(*n1_, thread, [&](node& here) { return here.spawn<watcher>("", watched, told); });
+        on_thread(*n1_, thread,
+                  [&](node& here) { return here.spawn<watcher>("", watched, downs); });
     }
     n2_.reset();
     const int expected = static_cast<int>(threads * watched.size());
-    EXPECT_TRUE(eventually([&] { return told % 1000 + told / 1000 == expected; })) << told;
+    EXPECT_TRUE(eventually([&] { return downs % 1000 + downs / 1000 == expected; })) << downs;
     n1_.reset();
 }
 
 TEST_F(socket_nodes_of_several_threads, reach_an_actor_by_its_name_from_every_thread) {
-    record came;
+    record received;
     start();
-    on_thread(*n1_, 2, [&](node& here) { return here.spawn<reader>("reader", came); });
+    on_thread(*n1_, 2, [&](node& here) { return here.spawn<reader>("reader", received); });
     for (std::size_t thread = 0; thread < threads; ++thread) {
         for (socket_node* each : {n1_.get(), n2_.get()}) {
             each->post_to(thread, [thread](node& here) {
@@ -301,18 +303,18 @@ TEST_F(socket_nodes_of_several_threads, reach_an_actor_by_its_name_from_every_th
             });
         }
     }
-    EXPECT_TRUE(eventually([&] { return came.count() == 2 * threads; })) << came.count();
+    EXPECT_TRUE(eventually([&] { return received.count() == 2 * threads; })) << received.count();
     n1_.reset();
     n2_.reset();
 }
 
-TEST_F(socket_nodes_of_several_threads, have_no_causal_order_and_say_so) {
+TEST_F(socket_nodes_of_several_threads, refuse_a_causal_channel_with_an_error) {
     auto options = node_called("n1", log_);
     options.threads = 2;
     options.channels = {{.name = "told", .causal = true}};
-    const auto made = socket_node::open(options, {});
-    ASSERT_FALSE(made);
-    EXPECT_EQ(made.error(), "channel 'told': causal order needs a node of one thread, not of 2");
+    const auto result = socket_node::open(options, {});
+    ASSERT_FALSE(result);
+    EXPECT_EQ(result.error(), "channel 'told': causal order needs a node of one thread, not of 2");
 }
 
 TEST_F(socket_nodes_of_several_threads, refuse_causal_order_for_one_message) {

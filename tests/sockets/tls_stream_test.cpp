@@ -33,7 +33,7 @@ using partita::tls_options;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-/// Two connected, non-blocking sockets that take little before they block.
+/// Two connected, non-blocking sockets with small send buffers.
 class socket_pair {
    public:
     socket_pair() {
@@ -58,7 +58,7 @@ class socket_pair {
     std::array<int, 2> ends_{-1, -1};
 };
 
-/// Both ends of a session, not yet shaken hands.
+/// Both ends of a session, before the handshake.
 struct session {
     socket_pair sockets;
     std::unique_ptr<tls_stream> dialler;
@@ -79,7 +79,7 @@ struct session {
         return result.status == io_status::would_block_read ||
                result.status == io_status::would_block_write;
     }
-    /// What the handshakes end with, dialler's first.
+    /// Runs both handshakes and returns their results, the dialler's first.
     std::pair<io_result, io_result> shake() const {
         std::pair<io_result, io_result> ends;
         for (int round = 0; round < 100; ++round) {
@@ -105,10 +105,10 @@ io_result write_text(byte_stream& to, std::string text) {
 }
 
 std::string read_text(byte_stream& from) {
-    std::array<std::byte, 1000> room;
-    const io_result got = from.read(room);
+    std::array<std::byte, 1000> buffer;
+    const io_result got = from.read(buffer);
     return got.status == io_status::moved
-               ? std::string(reinterpret_cast<const char*>(room.data()), got.bytes)
+               ? std::string(reinterpret_cast<const char*>(buffer.data()), got.bytes)
                : "nothing: " + got.failure;
 }
 
@@ -122,7 +122,7 @@ struct transfer {
     std::vector<std::byte> arrived{};
     int blocked = 0;
 
-    /// One write. The bytes lie elsewhere each time, cut otherwise, as in a queue that moves on.
+    /// One write. The bytes have a new address and a new split each time, as in a send queue.
     void write(std::size_t step) {
         if (written == all.size()) return;
         moving.assign(all.begin() + static_cast<std::ptrdiff_t>(written), all.end());
@@ -141,21 +141,21 @@ struct transfer {
         written += result.bytes;
     }
     void read(std::size_t step) {
-        std::vector<std::byte> room(1 + (step * 7919) % 40'000);
-        const io_result result = to.read(room);
+        std::vector<std::byte> buffer(1 + (step * 7919) % 40'000);
+        const io_result result = to.read(buffer);
         ASSERT_NE(result.status, io_status::failed) << result.failure;
-        arrived.insert(arrived.end(), room.begin(),
-                       room.begin() + static_cast<std::ptrdiff_t>(result.bytes));
+        arrived.insert(arrived.end(), buffer.begin(),
+                       buffer.begin() + static_cast<std::ptrdiff_t>(result.bytes));
     }
 };
 
 std::vector<std::byte> noise(std::size_t bytes, std::uint32_t state) {
-    std::vector<std::byte> made(bytes);
-    for (auto& each : made) {
+    std::vector<std::byte> result(bytes);
+    for (auto& each : result) {
         state = state * 1664525 + 1013904223;
         each = static_cast<std::byte>(state >> 24);
     }
-    return made;
+    return result;
 }
 
 /// Large amounts in both directions at once, with every kind of partial write.
@@ -204,7 +204,7 @@ TEST_F(net_tls, two_members_of_one_authority_connect_by_tls_1_3_and_know_each_ot
     EXPECT_EQ(read_text(*pair.dialler), "variation");
 }
 
-TEST_F(net_tls, what_follows_the_handshake_at_once_is_left_in_the_socket) {
+TEST_F(net_tls, data_right_after_the_handshake_is_left_in_the_socket) {
     // A poller would not report it otherwise, and the acceptor would wait indefinitely.
     const session pair(n1_, n2_);
     (void)pair.dialler->handshake();
@@ -226,7 +226,7 @@ TEST_F(net_tls, both_ends_of_a_session_have_one_binding_and_each_session_its_own
     EXPECT_NE(pair.dialler->binding(), other.dialler->binding());
 }
 
-TEST_F(net_tls, a_dialler_without_a_certificate_is_turned_away) {
+TEST_F(net_tls, a_dialler_without_a_certificate_is_rejected) {
     const session pair(n1_, n2_);
     std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> bare(SSL_CTX_new(TLS_client_method()));
     std::unique_ptr<SSL, ssl_release> ssl(SSL_new(bare.get()));
@@ -240,19 +240,19 @@ TEST_F(net_tls, a_dialler_without_a_certificate_is_turned_away) {
     }
     EXPECT_EQ(accepted.status, io_status::failed);
     EXPECT_THAT(accepted.failure, HasSubstr("peer did not return a certificate"));
-    std::array<std::byte, 10> room;
-    const io_result told = dialler.read(room);
-    EXPECT_EQ(told.status, io_status::failed);
-    EXPECT_THAT(told.failure, HasSubstr("certificate required"));
-    // Nor does asking again help.
+    std::array<std::byte, 10> buffer;
+    const io_result alert = dialler.read(buffer);
+    EXPECT_EQ(alert.status, io_status::failed);
+    EXPECT_THAT(alert.failure, HasSubstr("certificate required"));
+    // Later calls fail in the same way.
     EXPECT_EQ(pair.acceptor->handshake().status, io_status::failed);
-    EXPECT_EQ(pair.acceptor->read(room).failure, accepted.failure);
+    EXPECT_EQ(pair.acceptor->read(buffer).failure, accepted.failure);
     EXPECT_EQ(write_text(*pair.acceptor, "hello").failure, accepted.failure);
     EXPECT_EQ(pair.acceptor->shutdown().failure, accepted.failure);
 }
 
-TEST_F(net_tls, a_member_of_another_authority_is_turned_away_whichever_side_it_is) {
-    // Its name does not help it.
+TEST_F(net_tls, a_member_of_another_authority_is_rejected_on_either_side) {
+    // It makes no difference whether the other authority has the same name.
     for (const auto& [name, why] : {std::pair("authority", "certificate signature failure"),
                                     std::pair("another", "unable to get local issuer")}) {
         const pair_of other = make({.common_name = name, .alternatives = "", .is_authority = true});
@@ -265,7 +265,7 @@ TEST_F(net_tls, a_member_of_another_authority_is_turned_away_whichever_side_it_i
     }
 }
 
-TEST_F(net_tls, an_expired_certificate_is_turned_away_whichever_side_it_is) {
+TEST_F(net_tls, an_expired_certificate_is_rejected_on_either_side) {
     const tls_options expired = files_of({"old", "DNS:old", -day_s});
     const session dialled(n1_, expired);
     EXPECT_THAT(dialled.shake().first.failure, HasSubstr("certificate has expired"));
@@ -273,11 +273,11 @@ TEST_F(net_tls, an_expired_certificate_is_turned_away_whichever_side_it_is) {
     EXPECT_THAT(accepted.shake().second.failure, HasSubstr("certificate has expired"));
 }
 
-TEST_F(net_tls, a_certificate_signed_by_a_member_is_turned_away) {
-    // A member's certificate is no authority, so no member can make others.
+TEST_F(net_tls, a_certificate_signed_by_a_member_is_rejected) {
+    // A member's certificate is not an authority, so no member can issue certificates.
     const pair_of member = make({"n3", "DNS:n3"}, &authority_);
-    const pair_of made = make({"n4", "DNS:n4"}, &member);
-    tls_options own = files_.node("n4", made, authority_);
+    const pair_of result = make({"n4", "DNS:n4"}, &member);
+    tls_options own = files_.node("n4", result, authority_);
     std::ofstream chain(own.certificate_file, std::ios::app);
     chain << std::ifstream(files_.write("n3.pem", member.certificate.get())).rdbuf();
     chain.close();
@@ -285,7 +285,7 @@ TEST_F(net_tls, a_certificate_signed_by_a_member_is_turned_away) {
     EXPECT_THAT(accepted.shake().second.failure, HasSubstr("invalid CA certificate"));
 }
 
-/// What the node says to a stranger who wants it one way only.
+/// Returns the acceptor's error for a dialler that insists on the settings in `wanted`.
 static std::string refusal_of(SSL_CTX* wanted, const session& pair) {
     std::unique_ptr<SSL, ssl_release> ssl(SSL_new(wanted));
     SSL_set_fd(ssl.get(), pair.sockets[0]);
@@ -297,20 +297,20 @@ static std::string refusal_of(SSL_CTX* wanted, const session& pair) {
     return accepted.failure;
 }
 
-TEST_F(net_tls, an_older_tls_is_turned_away) {
+TEST_F(net_tls, an_older_tls_version_is_rejected) {
     std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> older(SSL_CTX_new(TLS_client_method()));
     SSL_CTX_set_max_proto_version(older.get(), TLS1_2_VERSION);
     EXPECT_THAT(refusal_of(older.get(), session(n1_, n2_)), HasSubstr("unsupported protocol"));
 }
 
 /// A flood of such handshakes would block all other peers.
-TEST_F(net_tls, a_key_exchange_that_costs_much_is_turned_away) {
+TEST_F(net_tls, an_expensive_key_exchange_is_rejected) {
     std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> costly(SSL_CTX_new(TLS_client_method()));
     SSL_CTX_set1_groups_list(costly.get(), "P-521:P-384");
     EXPECT_THAT(refusal_of(costly.get(), session(n1_, n2_)), HasSubstr("no suitable key share"));
 }
 
-TEST_F(net_tls, a_plain_dialler_is_turned_away) {
+TEST_F(net_tls, a_plain_dialler_is_rejected) {
     const session pair(n1_, n2_);
     plain_stream plain(pair.sockets[0]);
     EXPECT_EQ(write_text(plain, "not TLS, but long enough for a record's header").status,
@@ -323,26 +323,26 @@ TEST_F(net_tls, a_name_is_compared_as_x509_check_host_does) {
         files_of({"common", "DNS:*.blue.example,DNS:n9,IP:10.0.0.1,email:n8@example"});
     const session pair(n1_, wide);
     ASSERT_TRUE(pair.connect());
-    const tls_stream& seen = *pair.dialler;
-    EXPECT_THAT(peer_names(seen), ElementsAre("*.blue.example", "n9"));
-    EXPECT_TRUE(seen.certificate_names("n7.blue.example"));
-    EXPECT_TRUE(seen.certificate_names("n9"));
-    EXPECT_TRUE(seen.certificate_names("N9"));
+    const tls_stream& stream = *pair.dialler;
+    EXPECT_THAT(peer_names(stream), ElementsAre("*.blue.example", "n9"));
+    EXPECT_TRUE(stream.certificate_names("n7.blue.example"));
+    EXPECT_TRUE(stream.certificate_names("n9"));
+    EXPECT_TRUE(stream.certificate_names("N9"));
     for (const std::string_view other : {"n7.green.example", "a.n7.blue.example", "blue.example",
                                          "common", "10.0.0.1", "n8@example", "n8", "*", "n"}) {
-        EXPECT_FALSE(seen.certificate_names(other)) << other;
+        EXPECT_FALSE(stream.certificate_names(other)) << other;
     }
 }
 
-TEST_F(net_tls, a_name_that_would_be_read_as_many_is_none) {
+TEST_F(net_tls, a_suffix_empty_or_nul_terminated_name_does_not_match) {
     const session pair(n1_, files_of({"wide", "DNS:n7.blue.example"}));
     ASSERT_TRUE(pair.connect());
-    const tls_stream& seen = *pair.dialler;
-    EXPECT_TRUE(seen.certificate_names("n7.blue.example"));
-    EXPECT_FALSE(seen.certificate_names(".blue.example"));
-    EXPECT_FALSE(seen.certificate_names(""));
-    EXPECT_FALSE(seen.certificate_names(std::string_view("n7.blue.example").substr(0, 0)));
-    EXPECT_FALSE(seen.certificate_names(std::string_view("n7.blue.example\0", 16)));
+    const tls_stream& stream = *pair.dialler;
+    EXPECT_TRUE(stream.certificate_names("n7.blue.example"));
+    EXPECT_FALSE(stream.certificate_names(".blue.example"));
+    EXPECT_FALSE(stream.certificate_names(""));
+    EXPECT_FALSE(stream.certificate_names(std::string_view("n7.blue.example").substr(0, 0)));
+    EXPECT_FALSE(stream.certificate_names(std::string_view("n7.blue.example\0", 16)));
 }
 
 TEST_F(net_tls, the_common_name_counts_where_there_is_no_dns_name) {
@@ -371,7 +371,7 @@ TEST_F(net_tls, many_small_pieces_make_one_record) {
     EXPECT_LT(on_the_way, static_cast<ssize_t>(50 * text.size() + 40));  // one header, one tag
 }
 
-TEST_F(net_tls, a_write_that_would_block_may_come_back_with_more_after_it) {
+TEST_F(net_tls, a_blocked_write_may_be_retried_with_more_data) {
     const session pair(n1_, n2_);
     ASSERT_TRUE(pair.connect());
     std::string sent;
@@ -390,15 +390,15 @@ TEST_F(net_tls, a_write_that_would_block_may_come_back_with_more_after_it) {
         ASSERT_NE(result.status, io_status::failed) << result.failure;
         sent += waiting.substr(0, result.bytes);
         waiting.erase(0, result.bytes);
-        std::array<std::byte, 3000> room;
-        const io_result got = pair.acceptor->read(room);
-        arrived.append(reinterpret_cast<const char*>(room.data()), got.bytes);
+        std::array<std::byte, 3000> buffer;
+        const io_result got = pair.acceptor->read(buffer);
+        arrived.append(reinterpret_cast<const char*>(buffer.data()), got.bytes);
     }
     EXPECT_TRUE(waiting.empty());
     EXPECT_TRUE(arrived == sent);
 }
 
-TEST_F(net_tls, a_write_that_leaves_out_what_it_began_fails) {
+TEST_F(net_tls, a_blocked_write_retried_with_less_data_fails) {
     const session pair(n1_, n2_);
     ASSERT_TRUE(pair.connect());
     const std::string large(tls_record_bytes_max, 'x');
@@ -412,26 +412,26 @@ TEST_F(net_tls, a_write_that_leaves_out_what_it_began_fails) {
     EXPECT_THAT(result.failure, HasSubstr("retried write is shorter"));
 }
 
-TEST_F(net_tls, a_goodbye_is_told_from_a_cut) {
-    const session polite(n1_, n2_);
-    ASSERT_TRUE(polite.connect());
-    EXPECT_EQ(write_text(*polite.dialler, "last").status, io_status::moved);
-    EXPECT_EQ(polite.dialler->shutdown().status, io_status::moved);
-    EXPECT_EQ(read_text(*polite.acceptor), "last");
-    std::array<std::byte, 10> room;
-    EXPECT_EQ(polite.acceptor->read(room).status, io_status::closed);
-    EXPECT_EQ(polite.acceptor->read(room).status, io_status::closed);
-    EXPECT_EQ(write_text(*polite.acceptor, "still heard").status, io_status::moved);
+TEST_F(net_tls, a_clean_shutdown_is_distinguished_from_a_broken_connection) {
+    const session clean(n1_, n2_);
+    ASSERT_TRUE(clean.connect());
+    EXPECT_EQ(write_text(*clean.dialler, "last").status, io_status::moved);
+    EXPECT_EQ(clean.dialler->shutdown().status, io_status::moved);
+    EXPECT_EQ(read_text(*clean.acceptor), "last");
+    std::array<std::byte, 10> buffer;
+    EXPECT_EQ(clean.acceptor->read(buffer).status, io_status::closed);
+    EXPECT_EQ(clean.acceptor->read(buffer).status, io_status::closed);
+    EXPECT_EQ(write_text(*clean.acceptor, "still heard").status, io_status::moved);
 
     session cut(n1_, n2_);
     ASSERT_TRUE(cut.connect());
     cut.sockets.close(0);
-    const io_result end = cut.acceptor->read(room);
+    const io_result end = cut.acceptor->read(buffer);
     EXPECT_EQ(end.status, io_status::failed);
     EXPECT_THAT(end.failure, HasSubstr("unexpected eof"));
 }
 
-TEST_F(net_tls, writing_to_a_peer_that_is_gone_fails_without_a_signal) {
+TEST_F(net_tls, writing_to_a_closed_peer_fails_without_a_signal) {
     session pair(n1_, n2_);
     ASSERT_TRUE(pair.connect());
     pair.sockets.close(1);
@@ -440,7 +440,7 @@ TEST_F(net_tls, writing_to_a_peer_that_is_gone_fails_without_a_signal) {
     EXPECT_THAT(end.failure, HasSubstr("Broken pipe"));
 }
 
-TEST_F(net_tls, one_flipped_bit_on_the_way_ends_the_session) {
+TEST_F(net_tls, one_flipped_bit_in_transit_ends_the_session) {
     const session pair(n1_, n2_);
     ASSERT_TRUE(pair.connect());
     ASSERT_EQ(write_text(*pair.dialler, "theme").status, io_status::moved);
@@ -449,15 +449,15 @@ TEST_F(net_tls, one_flipped_bit_on_the_way_ends_the_session) {
     ASSERT_GT(count, 10);
     bytes[9] = static_cast<char>(bytes[9] ^ 4);
     ASSERT_EQ(::send(pair.sockets[0], bytes.data(), static_cast<std::size_t>(count), 0), count);
-    std::array<std::byte, 10> room;
-    const io_result got = pair.acceptor->read(room);
+    std::array<std::byte, 10> buffer;
+    const io_result got = pair.acceptor->read(buffer);
     EXPECT_EQ(got.status, io_status::failed);
     EXPECT_THAT(got.failure, HasSubstr("bad record mac"));
 }
 
 TEST_F(net_tls, files_that_cannot_be_used_are_named_with_the_reason) {
-    const auto error_of = [](const tls_options& given) {
-        const auto loaded = tls_context::load(given);
+    const auto error_of = [](const tls_options& options) {
+        const auto loaded = tls_context::load(options);
         return loaded ? std::string("none") : loaded.error().message;
     };
     EXPECT_EQ(error_of(n1_), "none");
@@ -489,21 +489,21 @@ TEST(net_plain, large_transfers_go_both_ways_in_partial_writes) {
     expect_both_ways(left, right);
 }
 
-TEST(net_plain, says_that_it_would_block_is_closed_or_failed) {
+TEST(net_plain, reports_would_block_closed_and_failed) {
     socket_pair sockets;
     plain_stream left(sockets[0]);
     plain_stream right(sockets[1]);
-    std::array<std::byte, 10> room;
-    EXPECT_EQ(left.read(room).status, io_status::would_block_read);
+    std::array<std::byte, 10> buffer;
+    EXPECT_EQ(left.read(buffer).status, io_status::would_block_read);
     EXPECT_EQ(left.read({}).status, io_status::moved);
     EXPECT_EQ(left.write({}).status, io_status::moved);
     EXPECT_EQ(right.shutdown().status, io_status::moved);
-    EXPECT_EQ(left.read(room).status, io_status::closed);
+    EXPECT_EQ(left.read(buffer).status, io_status::closed);
     EXPECT_EQ(write_text(left, "still heard").bytes, 11u);
     sockets.close(1);
-    const io_result gone = write_text(left, "anyone?");
-    EXPECT_EQ(gone.status, io_status::failed);
-    EXPECT_EQ(gone.failure, "Broken pipe");
+    const io_result failed = write_text(left, "anyone?");
+    EXPECT_EQ(failed.status, io_status::failed);
+    EXPECT_EQ(failed.failure, "Broken pipe");
 }
 
 }  // namespace tls_stream_test

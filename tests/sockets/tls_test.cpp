@@ -17,13 +17,13 @@ struct letter {
 };
 PARTITA_MESSAGE(letter, content)
 
-class mirror {
+class echo_server {
    public:
     using accepts = messages<letter>;
     void on_message(context& self, const letter& it) { self.reply(self.caller(), it); }
 };
 
-void start_mirror(node& here) { here.spawn<mirror>("mirror"); }
+void start_echo_server(node& here) { here.spawn<echo_server>("mirror"); }
 
 std::string content_of(std::size_t bytes) {
     std::string content(bytes, ' ');
@@ -49,15 +49,15 @@ class socket_nodes_with_tls : public ::testing::Test {
         options.channels = {{.name = "packed", .compression = 3}, {.name = "", .parallelism = 2}};
         options.security.tls = tls;
         options.security.secret = secret;
-        return opened(options, start_mirror);
+        return opened(options, start_echo_server);
     }
     [[nodiscard]] bool are_connected(socket_node& one, socket_node& other) const {
         return eventually(
             [&] { return is_connected(one, other.id()) && is_connected(other, one.id()); });
     }
-    /// Whether the mirror of n1 gives the content back.
-    static bool is_mirrored(socket_node& from, const std::string& content,
-                            const send_options& how = {}) {
+    /// Returns true if the echo server on n1 returns the content unchanged.
+    static bool is_echoed(socket_node& from, const std::string& content,
+                          const send_options& how = {}) {
         std::promise<bool> same;
         from.post([&](node& here) {
             here.spawn_fiber("", [&](fiber_context& self) {
@@ -68,7 +68,7 @@ class socket_nodes_with_tls : public ::testing::Test {
         });
         return same.get_future().get();
     }
-    /// The two never get to each other's actors, and one of them says why.
+    /// Checks that the two nodes exchange no messages and that one of them logs the reason.
     void expect_refused(socket_node& n1, socket_node& n2, const std::string& why) {
         EXPECT_TRUE(eventually([&] { return log_.count(why) != 0; })) << log_.text();
         EXPECT_FALSE(is_connected(n1, n2.id()));
@@ -88,8 +88,8 @@ TEST_F(socket_nodes_with_tls, of_one_authority_exchange_contents_of_every_size) 
     const auto n2 = node_with("n2", files_of("n2", "n2", authority_), n1.get());
     ASSERT_TRUE(are_connected(*n1, *n2)) << log_.text();
     for (const std::size_t bytes : {0UL, 1UL, 16'383UL, 16'384UL, 70'000UL, 5'000'000UL}) {
-        EXPECT_TRUE(is_mirrored(*n2, content_of(bytes))) << bytes;
-        EXPECT_TRUE(is_mirrored(*n2, content_of(bytes), {.channel = channel("packed")})) << bytes;
+        EXPECT_TRUE(is_echoed(*n2, content_of(bytes))) << bytes;
+        EXPECT_TRUE(is_echoed(*n2, content_of(bytes), {.channel = channel("packed")})) << bytes;
     }
 }
 
@@ -98,7 +98,7 @@ TEST_F(socket_nodes_with_tls, and_a_secret_need_both) {
     const auto n1 = node_with("n1", files_of("n1", "n1", authority_), nullptr, secret);
     const auto n2 = node_with("n2", files_of("n2", "n2", authority_), n1.get(), secret);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log_.text();
-    EXPECT_TRUE(is_mirrored(*n2, content_of(100'000)));
+    EXPECT_TRUE(is_echoed(*n2, content_of(100'000)));
     const auto n3 = node_with("n3", files_of("n3", "n3", authority_), n1.get(),
                               "what some other cluster knows");
     EXPECT_TRUE(eventually([&] { return n1->count().refused != 0; }));
@@ -113,7 +113,7 @@ TEST_F(socket_nodes_with_tls, of_another_authority_are_refused) {
     expect_refused(*n1, *n2, "certificate");
 }
 
-TEST_F(socket_nodes_with_tls, that_are_refused_hear_why) {
+TEST_F(socket_nodes_with_tls, that_are_refused_log_the_reason) {
     const pair_of stranger =
         make({.common_name = "stranger", .alternatives = "", .is_authority = true});
     // It trusts the authority of n1, and has its own certificate from another.
@@ -126,7 +126,7 @@ TEST_F(socket_nodes_with_tls, that_are_refused_hear_why) {
     EXPECT_EQ(log_.count("reset"), 0U) << log_.text();
 }
 
-TEST_F(socket_nodes_with_tls, and_without_say_that_this_is_what_is_wrong) {
+TEST_F(socket_nodes_with_tls, log_a_mismatch_with_a_plain_node) {
     const auto n1 = node_with("n1", files_of("n1", "n1", authority_));
     const auto plain = node_with("n2", std::nullopt, n1.get());
     EXPECT_TRUE(eventually([&] {
@@ -139,13 +139,13 @@ TEST_F(socket_nodes_with_tls, and_without_say_that_this_is_what_is_wrong) {
     })) << log_.text();
 }
 
-TEST_F(socket_nodes_with_tls, may_not_go_by_the_name_of_another) {
+TEST_F(socket_nodes_with_tls, may_not_use_the_name_of_another_node) {
     const auto n1 = node_with("n1", files_of("n1", "n1", authority_));
     const auto n2 = node_with("n2", files_of("n2", "n7", authority_), n1.get());
     expect_refused(*n1, *n2, "names n7");
 }
 
-TEST_F(socket_nodes_with_tls, refuse_a_node_without_in_either_direction) {
+TEST_F(socket_nodes_with_tls, refuse_a_plain_node_in_either_direction) {
     const auto n1 = node_with("n1", files_of("n1", "n1", authority_));
     const auto plain = node_with("n2", std::nullopt, n1.get());
     EXPECT_TRUE(eventually([&] { return n1->count().refused != 0; })) << log_.text();
@@ -156,7 +156,7 @@ TEST_F(socket_nodes_with_tls, refuse_a_node_without_in_either_direction) {
     EXPECT_EQ(n1->count().messages_received + plain->count().messages_received, 0U);
 }
 
-TEST_F(socket_nodes_with_tls, connect_again_when_a_peer_comes_back) {
+TEST_F(socket_nodes_with_tls, reconnect_when_a_peer_restarts) {
     auto n1 = node_with("n1", files_of("n1", "n1", authority_));
     const std::string address = n1->self().address;
     const auto n2 = node_with("n2", files_of("n2", "n2", authority_), n1.get());
@@ -166,9 +166,9 @@ TEST_F(socket_nodes_with_tls, connect_again_when_a_peer_comes_back) {
     options.channels = {{.name = "packed", .compression = 3}, {.name = "", .parallelism = 2}};
     options.listen = address;
     options.security.tls = files_of("n1", "n1", authority_);
-    n1 = opened(options, start_mirror);
+    n1 = opened(options, start_echo_server);
     ASSERT_TRUE(are_connected(*n1, *n2)) << log_.text();
-    EXPECT_TRUE(is_mirrored(*n2, content_of(200'000)));
+    EXPECT_TRUE(is_echoed(*n2, content_of(200'000)));
 }
 
 }  // namespace tls_test

@@ -23,19 +23,19 @@ using detail::log_gate;
 using detail::strangers;
 using detail::unauthenticated_set;
 
-TEST(unauthenticated_set, lets_the_oldest_of_the_largest_crowd_go) {
-    unauthenticated_set room(4);
-    EXPECT_FALSE(room.enter(1, "a"));
-    EXPECT_FALSE(room.enter(2, "flood"));
-    EXPECT_FALSE(room.enter(3, "flood"));
-    EXPECT_FALSE(room.enter(4, "b"));
-    EXPECT_EQ(room.enter(5, "flood"), 2U);
-    EXPECT_EQ(room.enter(6, "c"), 3U);
-    EXPECT_EQ(room.size(), 4U);
-    EXPECT_TRUE(room.leave(1));
-    EXPECT_FALSE(room.leave(1));
-    EXPECT_FALSE(room.enter(7, "c"));
-    EXPECT_EQ(room.enter(8, "d"), 6U) << "now c is the crowd";
+TEST(unauthenticated_set, evicts_the_oldest_connection_of_the_largest_group) {
+    unauthenticated_set pending(4);
+    EXPECT_FALSE(pending.enter(1, "a"));
+    EXPECT_FALSE(pending.enter(2, "flood"));
+    EXPECT_FALSE(pending.enter(3, "flood"));
+    EXPECT_FALSE(pending.enter(4, "b"));
+    EXPECT_EQ(pending.enter(5, "flood"), 2U);
+    EXPECT_EQ(pending.enter(6, "c"), 3U);
+    EXPECT_EQ(pending.size(), 4U);
+    EXPECT_TRUE(pending.leave(1));
+    EXPECT_FALSE(pending.leave(1));
+    EXPECT_FALSE(pending.enter(7, "c"));
+    EXPECT_EQ(pending.enter(8, "d"), 6U) << "now c is the crowd";
 }
 
 /// How many of the new connections it takes to evict "0", which sorts first and was the last to
@@ -51,13 +51,13 @@ int newcomers_outlasted(strangers& all, std::uint64_t from, int most) {
     return most;
 }
 
-TEST(strangers, with_more_addresses_than_there_is_room_do_not_throw_out_always_the_same) {
+TEST(strangers, from_more_addresses_than_slots_are_not_evicted_in_a_fixed_order) {
     strangers all(50);
     int outlasted = 0;
     for (std::uint64_t time = 1; time <= 100; ++time)
         outlasted += newcomers_outlasted(all, time * 1'000'000, 10) == 10 ? 1 : 0;
     EXPECT_GT(outlasted, 50) << "four in five, in the long run";
-    // Who proved himself is not thrown out by those who did not.
+    // Unauthenticated peers do not evict an authenticated one.
     strangers some(50);
     (void)some.enter(1, "0");
     (void)some.greet(1);
@@ -65,7 +65,7 @@ TEST(strangers, with_more_addresses_than_there_is_room_do_not_throw_out_always_t
     EXPECT_EQ(newcomers_outlasted(some, 100, 1'000), 1'000);
 }
 
-TEST(strangers, that_said_a_hello_do_not_make_room_for_the_silent) {
+TEST(strangers, that_sent_a_hello_are_not_evicted_by_silent_ones) {
     strangers all(2);
     EXPECT_FALSE(all.enter(1, "x"));
     EXPECT_FALSE(all.greet(1));
@@ -79,20 +79,20 @@ TEST(strangers, that_said_a_hello_do_not_make_room_for_the_silent) {
     EXPECT_EQ(all.size(), 0U);
 }
 
-TEST(unauthenticated_set, that_gets_smaller_lets_go_who_has_no_room_any_more) {
-    unauthenticated_set room(10);
+TEST(unauthenticated_set, evicts_the_excess_when_it_shrinks) {
+    unauthenticated_set pending(10);
     for (std::uint64_t number = 1; number <= 10; ++number)
-        ASSERT_FALSE(room.enter(number, number % 3 == 0 ? "a" : "flood"));
-    std::size_t gone = 0;
-    while (room.shrink(4)) ++gone;
-    EXPECT_EQ(gone, 6U);
-    EXPECT_TRUE(room.enter(11, "b"));
-    EXPECT_EQ(room.size(), 4U);
+        ASSERT_FALSE(pending.enter(number, number % 3 == 0 ? "a" : "flood"));
+    std::size_t evicted = 0;
+    while (pending.shrink(4)) ++evicted;
+    EXPECT_EQ(evicted, 6U);
+    EXPECT_TRUE(pending.enter(11, "b"));
+    EXPECT_EQ(pending.size(), 4U);
 }
 
 time_point at(duration since) { return time_point(since + 1h); }
 
-TEST(log_gate, counts_what_it_leaves_out) {
+TEST(log_gate, counts_suppressed_lines) {
     log_gate gate;
     std::size_t passed = 0;
     for (int number = 0; number < 10'000; ++number)
@@ -107,7 +107,7 @@ TEST(log_gate, counts_what_it_leaves_out) {
     EXPECT_TRUE(gate.pass("a connection ended: again", at(100s))) << "all was quiet";
 }
 
-TEST(log_gate, shows_what_strangers_wrote_as_one_line) {
+TEST(log_gate, escapes_untrusted_text_into_one_line) {
     log_gate gate;
     EXPECT_EQ(gate.pass("said: \x1b[2J\n\xc2\x9b"
                         "1m\xe2\x80\xae!",
@@ -138,7 +138,7 @@ TEST(strangers, that_flood_a_node_do_not_keep_a_new_one_out) {
     EXPECT_LT(log.count("a connection ended"), 3 * log_gate::freely);
 }
 
-TEST(strangers, are_told_when_there_are_as_many_members_as_may_be) {
+TEST(strangers, are_refused_when_the_connection_limit_is_reached) {
     log_lines log;
     auto options = node_called("n1", log);
     options.limits.connections_max = 2;
