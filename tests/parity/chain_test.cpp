@@ -1,4 +1,4 @@
-// A chain, n1 - n2 - n3, whose ends are no neighbours and know nothing of each other.
+// A chain, n1 - n2 - n3, whose ends are not neighbours and do not know each other.
 
 #include "parity_program.hpp"
 
@@ -17,46 +17,46 @@ class parity_of_a_chain : public parity {
 
    private:
     static overlay_options linked_with_the_one_before(const std::string& name) {
-        overlay_options made{.kind = overlay_kind::static_links};
-        if (name != "n1") made.contacts = {contact_named(name == "n2" ? "n1" : "n2")};
-        return made;
+        overlay_options options{.kind = overlay_kind::static_links};
+        if (name != "n1") options.contacts = {contact_named(name == "n2" ? "n1" : "n2")};
+        return options;
     }
     std::string neighbours(const std::string& name) {
-        std::string seen;
+        std::string names;
         stage_->on(name, [&](node& here) {
-            for (const node_id each : here.connected()) seen += each.name() + " ";
+            for (const node_id each : here.connected()) names += each.name() + " ";
         });
-        return seen;
+        return names;
     }
 };
 INSTANTIATE_TEST_SUITE_P(on, parity_of_a_chain, both_places, place_name);
 
-/// Broadcasts what it hears from its own node, and tells what it hears from others.
-struct speaker {
+/// Broadcasts numbers from its own node and records numbers from other nodes.
+struct broadcaster {
     using accepts = messages<number>;
-    void on_message(context& self, const number& heard) {
-        if (self.sender().node == self.node()) return self.broadcast(heard);
-        say(self, std::to_string(heard.value) + " by " + self.sender().node.name());
+    void on_message(context& self, const number& message) {
+        if (self.sender().node == self.node()) return self.broadcast(message);
+        say(self, std::to_string(message.value) + " by " + self.sender().node.name());
     }
 };
 
-TEST_P(parity_of_a_chain, a_broadcast_reaches_all_once) {
-    start([](node& here) { here.spawn<speaker>("speaker"); });
-    const auto speak = [this](const std::string& node, std::int64_t value) {
+TEST_P(parity_of_a_chain, a_broadcast_reaches_all_nodes_once) {
+    start([](node& here) { here.spawn<broadcaster>("speaker"); });
+    const auto broadcast_from = [this](const std::string& node, std::int64_t value) {
         play(node,
              [value](fiber_context& self) { self.send(self.local("speaker"), number{value}); });
     };
-    speak("n1", 1);
+    broadcast_from("n1", 1);
     EXPECT_EQ(said("n3", 1), (texts{"1 by n1"}));
-    speak("n3", 2);
+    broadcast_from("n3", 2);
     EXPECT_EQ(said("n1", 1), (texts{"2 by n3"}));
-    speak("n2", 3);
+    broadcast_from("n2", 3);
     EXPECT_EQ(said("n1", 2), (texts{"2 by n3", "3 by n2"}));
     EXPECT_EQ(said("n3", 2), (texts{"1 by n1", "3 by n2"}));
     EXPECT_EQ(said("n2"), (texts{"1 by n1", "2 by n3"}));
 }
 
-TEST_P(parity_of_a_chain, calls_and_monitors_find_their_way_and_answers_the_way_back) {
+TEST_P(parity_of_a_chain, calls_monitors_and_their_answers_are_routed_in_both_directions) {
     start([](node& here) {
         if (is(here, "n3")) here.spawn<echo>("echo");
     });
@@ -66,8 +66,8 @@ TEST_P(parity_of_a_chain, calls_and_monitors_find_their_way_and_answers_the_way_
             say(self, answer ? std::to_string(answer->value) : "nothing");
         }
         self.monitor(at("n3", "nobody"));
-        const auto told = self.receive<down>(20s);
-        say(self, told ? told->reason : "nothing");
+        const auto notice = self.receive<down>(20s);
+        say(self, notice ? notice->reason : "nothing");
     });
     EXPECT_EQ(said("n1", 4), (texts{"1", "2", "3", "no such actor"}));
 }
@@ -88,16 +88,18 @@ TEST_P(parity_of_a_chain, reliable_messages_to_its_end_keep_their_order) {
     EXPECT_EQ(said("n3", all.size()), all);
 }
 
-/// Of the topic, if its node is an end of the chain.
+/// Subscribes to the topic if its node is an end of the chain.
 struct reader {
     using accepts = messages<number>;
     void on_start(context& self) {
         if (self.node() != node_id("n2")) self.subscribe("news");
     }
-    void on_message(context& self, const number& heard) { say(self, std::to_string(heard.value)); }
+    void on_message(context& self, const number& message) {
+        say(self, std::to_string(message.value));
+    }
 };
 
-TEST_P(parity_of_a_chain, a_topic_reaches_its_subscribers_over_a_node_that_is_none) {
+TEST_P(parity_of_a_chain, a_topic_reaches_its_subscribers_through_a_non_subscriber) {
     start([](node& here) { here.spawn<reader>("reader"); });
     const auto publish = [this](const std::string& node, std::int64_t value) {
         play(node, [value](fiber_context& self) { self.publish("news", number{value}); });

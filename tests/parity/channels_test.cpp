@@ -25,7 +25,7 @@ constexpr channel wide{"wide"};
 constexpr channel news{"news"};
 constexpr channel packed{"packed"};
 
-/// Notes when a sender's items are not in order, and once all of them came.
+/// Records when a sender's items are out of order, and when all items have arrived.
 struct collector {
     using accepts = messages<item>;
     std::size_t expected = 0;
@@ -66,7 +66,7 @@ TEST_P(parity_of_channels, eight_connections_keep_the_order_of_each_sender) {
 
 constexpr std::uint64_t newest = 300;
 
-/// Takes news, which may only become newer, up to the newest.
+/// Records when a value is older than the previous one, and when the newest arrives.
 struct reader {
     using accepts = messages<item>;
     std::uint64_t last = 0;
@@ -77,7 +77,7 @@ struct reader {
     }
 };
 
-TEST_P(parity_of_channels, a_monotonic_channel_drops_what_is_obsolete_and_never_goes_back) {
+TEST_P(parity_of_channels, a_monotonic_channel_drops_obsolete_messages_and_keeps_the_order) {
     stage_->start({.boot =
                        [](node& here) {
                            if (is(here, "n2")) here.spawn<reader>("reader");
@@ -85,7 +85,7 @@ TEST_P(parity_of_channels, a_monotonic_channel_drops_what_is_obsolete_and_never_
                    .channels = {{.name = "news", .monotonic = true, .send_window = 20ms}},
                    .simulated_bandwidth = 10'000'000});
     stage_->on("n1", [](node& here) {
-        // All at once, so that most of them find another waiting.
+        // Sent in one burst, so that most of them find another message queued.
         here.spawn<starter>("", [](context& self) {
             const blob content(std::string(20'000, 'n'));
             for (std::uint64_t value = 1; value < newest; ++value) {
@@ -94,7 +94,7 @@ TEST_P(parity_of_channels, a_monotonic_channel_drops_what_is_obsolete_and_never_
         });
     });
     play("n1", [](fiber_context& self) {
-        // Said once: it takes the place of what waits before it.
+        // Sent once: it replaces the message queued before it.
         self.send(at("n2", "reader"), item{1, newest, {}}, {.channel = news});
         self.sleep(250ms);
     });
@@ -111,15 +111,15 @@ std::string content_of(std::size_t bytes, bool repeats) {
     return content;
 }
 
-/// Answers with the digest of what came.
-struct notary {
+/// Answers with the digest of the content.
+struct digest_server {
     using accepts = messages<item>;
     void on_message(context& self, const item& it) {
         self.reply(self.caller(), digest{it.content.size(), digest_of(it.content.bytes())});
     }
 };
 
-/// Sends contents of these sizes from n1 to the notary of n2, and says what came back.
+/// Sends contents of these sizes from n1 to the digest server on n2 and records the results.
 void send_contents(fiber_context& self, std::initializer_list<std::size_t> sizes,
                    const send_options& how) {
     for (const std::size_t bytes : sizes) {
@@ -134,9 +134,9 @@ void send_contents(fiber_context& self, std::initializer_list<std::size_t> sizes
     }
 }
 
-TEST_P(parity_of_channels, blobs_of_every_size_arrive_whole) {
+TEST_P(parity_of_channels, blobs_of_every_size_arrive_intact) {
     stage_->start({.boot = [](node& here) {
-        if (is(here, "n2")) here.spawn<notary>("notary");
+        if (is(here, "n2")) here.spawn<digest_server>("notary");
     }});
     play("n1", [](fiber_context& self) {
         send_contents(self, {0, 1, 71, 4'095, 4'096, 16'384, 131'073, 3'000'000}, {});
@@ -148,7 +148,7 @@ TEST_P(parity_of_channels, blobs_of_every_size_arrive_whole) {
 TEST_P(parity_of_channels, compression_changes_nothing_that_an_actor_sees) {
     stage_->start({.boot =
                        [](node& here) {
-                           if (is(here, "n2")) here.spawn<notary>("notary");
+                           if (is(here, "n2")) here.spawn<digest_server>("notary");
                        },
                    .channels = {{.name = "packed", .compression = 3}}});
     play("n1", [](fiber_context& self) {

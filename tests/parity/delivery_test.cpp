@@ -56,13 +56,13 @@ TEST_P(parity_of_delivery, plain_messages_do_not_survive_omissions) {
     EXPECT_EQ(stage_->seen().drops("omitted"), 3U);
 }
 
-TEST_P(parity_of_delivery, a_repetition_reaches_the_actor_unless_delivery_is_reliable) {
+TEST_P(parity_of_delivery, a_duplicate_reaches_the_actor_unless_delivery_is_reliable) {
     stage_->start({.boot = [](node& here) {
         record_on_n2(here);
         if (is(here, "n2")) return;
         here.hooks().install("twice", [](direction way, const envelope& message) {
-            const bool meant = way == direction::send && message.type->name == "number";
-            return meant ? disposition::duplicate(1, "twice") : disposition::pass();
+            const bool matches = way == direction::send && message.type->name == "number";
+            return matches ? disposition::duplicate(1, "twice") : disposition::pass();
         });
         here.spawn<starter>("main", [](context& self) {
             send_numbers(self, 1, 2);
@@ -73,7 +73,7 @@ TEST_P(parity_of_delivery, a_repetition_reaches_the_actor_unless_delivery_is_rel
     EXPECT_EQ(said("n2", 8), numbers({1, 1, 2, 2, 3, 4, 5, 5}));
 }
 
-/// n1 tells n3 of 1, which takes long, then n2 of 2, which makes n2 tell n3 of 3.
+/// n1 sends 1 to n3 with a long delay, then 2 to n2, which makes n2 send 3 to n3.
 cast triangle(const send_options& how) {
     return {.nodes = 3, .boot = [how](node& here) {
                 if (is(here, "n3")) here.spawn<recorder>("last");
@@ -105,16 +105,16 @@ TEST_P(parity_of_delivery, a_causal_effect_waits_for_its_cause) {
     EXPECT_EQ(said("n3", 2), numbers({1, 3}));
 }
 
-/// Answers each letter with letters to the others, and notes what comes too early.
-class correspondent {
+/// Answers each message with messages to the other nodes, and records order violations.
+class causal_peer {
    public:
     using accepts = messages<letter>;
-    correspondent(node_id self, send_options how) : kept_(self, 1), how_(how) {}
+    causal_peer(node_id self, send_options how) : checker_(self, 1), how_(how) {}
     void on_start(context& self) {
         for (int time = 0; time < 4; ++time) send_to_others(self, 2);
     }
     void on_message(context& self, const letter& it) {
-        if (const auto wrong = kept_.read(self.sender().node, it)) say(self, *wrong);
+        if (const auto wrong = checker_.read(self.sender().node, it)) say(self, *wrong);
         if (it.hops != 0) send_to_others(self, it.hops - 1);
         // From each of two others: four at first, eight answers to those, sixteen to these.
         if (++count_ == 2 * (4 + 8 + 16)) say(self, "all came");
@@ -123,16 +123,16 @@ class correspondent {
    private:
     void send_to_others(context& self, std::uint64_t hops) {
         for (const node_id to : {node_id("n1"), node_id("n2"), node_id("n3")}) {
-            if (to != self.node()) self.send(self.peer(to), kept_.write(to, hops), how_);
+            if (to != self.node()) self.send(self.peer(to), checker_.write(to, hops), how_);
         }
     }
-    correspondence kept_;
+    correspondence checker_;
     send_options how_;
     int count_ = 0;
 };
 
-/// All write to all, and every message is held back for a time of its own.
-cast correspondents(const send_options& how) {
+/// All nodes send to all others, and every message has a different delay.
+cast causal_peers(const send_options& how) {
     return {.nodes = 3, .boot = [how](node& here) {
                 here.hooks().install("delays", [](direction way, const envelope& message) {
                     if (way == direction::receive || message.type->name != "letter") {
@@ -142,17 +142,17 @@ cast correspondents(const send_options& how) {
                         mix_bits(message.ordinal * 31 + message.destination.node.bits());
                     return disposition::reorder(1ms * static_cast<int>(digits % 40), "slow");
                 });
-                here.spawn<correspondent>("correspondent", here.id(), how);
+                here.spawn<causal_peer>("correspondent", here.id(), how);
             }};
 }
 
-TEST_P(parity_of_delivery, causal_letters_never_come_before_what_they_follow) {
-    stage_->start(correspondents({.causal = true}));
+TEST_P(parity_of_delivery, causal_messages_never_arrive_before_their_causes) {
+    stage_->start(causal_peers({.causal = true}));
     for (const auto* node : {"n1", "n2", "n3"}) EXPECT_EQ(said(node, 1), (texts{"all came"}));
 }
 
-TEST_P(parity_of_delivery, the_checker_of_letters_finds_what_is_not_causal) {
-    stage_->start(correspondents({.reliable = false}));
+TEST_P(parity_of_delivery, the_checker_detects_violations_of_causal_order) {
+    stage_->start(causal_peers({.reliable = false}));
     const texts found = said("n3", 2);
     EXPECT_NE(found.front().find("came after one that follows it"), std::string::npos);
 }

@@ -20,7 +20,7 @@ std::string all_of(disk_file& file) {
     return text;
 }
 
-TEST_P(parity_of_disks, files_are_those_of_posix_and_survive_when_synced) {
+TEST_P(parity_of_disks, files_follow_posix_and_survive_when_synced) {
     stage_->start({.nodes = 1});
     play("n1", [](fiber_context& self) {
         file_port& files = self.files();
@@ -35,8 +35,8 @@ TEST_P(parity_of_disks, files_are_those_of_posix_and_survive_when_synced) {
         say(self, joined(files.names()) + ": " + all_of(*files.open("old", false).value()));
         done = done && files.remove("old") && !files.remove("old") && !files.rename("old", "db");
         say(self, std::to_string(files.names().size()) + " names, and still " + all_of(*file));
-        const auto kept = files.open("kept", true).value();
-        done = done && write(*kept, 0, "for good") && kept->sync() && files.sync_names();
+        const auto durable = files.open("kept", true).value();
+        done = done && write(*durable, 0, "for good") && durable->sync() && files.sync_names();
         say(self, done ? "done" : "failed");
     });
     EXPECT_EQ(said("n1", 6), (texts{"none", "0000tail 8", "headta0", "old: headta0",
@@ -48,16 +48,16 @@ TEST_P(parity_of_disks, files_are_those_of_posix_and_survive_when_synced) {
     EXPECT_EQ(said("n1", 7).back(), "for good");
 }
 
-/// Writes three batches at once, and says of each when it is there.
-struct clerk {
+/// Writes three batches at once and records when each is stored.
+struct batch_writer {
     using accepts = messages<written>;
-    std::vector<request_id> asked;
+    std::vector<request_id> requests;
     void on_start(context& self) {
         for (const char* key : {"a", "b", "c"})
-            asked.push_back(self.write({{key, "1"}, {"x", key}}));
+            requests.push_back(self.write({{key, "1"}, {"x", key}}));
     }
     void on_message(context& self, const written& it) {
-        const auto at = std::find(asked.begin(), asked.end(), it.id) - asked.begin();
+        const auto at = std::find(requests.begin(), requests.end(), it.id) - requests.begin();
         const std::string key(1, static_cast<char>('a' + at));
         say(self, key + (it.error ? " failed" : self.storage().value_of(key) ? " is there" : "?"));
     }
@@ -65,7 +65,7 @@ struct clerk {
 
 TEST_P(parity_of_disks, batches_become_durable_in_their_order_and_a_fiber_waits_for_its_own) {
     stage_->start({.nodes = 1});
-    stage_->on("n1", [](partita::node& here) { here.spawn<clerk>("clerk"); });
+    stage_->on("n1", [](partita::node& here) { here.spawn<batch_writer>("clerk"); });
     EXPECT_EQ(said("n1", 3), (texts{"a is there", "b is there", "c is there"}));
     play("n1", [](fiber_context& self) {
         const bool done = self.sync_write({{"a", std::nullopt}, {"d", "2"}}).has_value();

@@ -16,8 +16,8 @@
 
 #include "program.hpp"
 
-// n1 and n2 live here; n3 is a process of its own that is killed with signal 9 in the middle of
-// what they say to it, and comes back at the same address. It writes down what reaches it.
+// n1 and n2 run in this process. n3 is a separate process that is killed with signal 9 while they
+// send to it, and restarts at the same address. It writes the messages it receives to a file.
 
 namespace partita::parity {
 namespace kill_test {
@@ -25,13 +25,13 @@ namespace kill_test {
 using namespace std::chrono_literals;
 using test::number;
 
-/// The nodes of both processes: who is called how and listens where.
-struct place_of {
+/// The name and listen address of a node in either process.
+struct node_address {
     std::string name;
     std::string address;
 };
 
-socket_node_options member(const place_of& self, testing::log_lines& log) {
+socket_node_options member(const node_address& self, testing::log_lines& log) {
     auto options = testing::node_called(self.name, log);
     options.listen = self.address;
     options.overlay_with = [](const peer_spec& own, std::uint64_t) {
@@ -40,18 +40,18 @@ socket_node_options member(const place_of& self, testing::log_lines& log) {
     };
     return options;
 }
-void connect(socket_node& from, const place_of& to) {
+void connect(socket_node& from, const node_address& to) {
     from.connect({node_id(to.name), to.name, to.address, ""});
 }
 
 /// Lines that survive the process that wrote them.
-class lasting_lines {
+class durable_lines {
    public:
-    explicit lasting_lines(const std::string& file)
+    explicit durable_lines(const std::string& file)
         : file_(::open(file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600)) {}
-    lasting_lines(const lasting_lines&) = delete;
-    lasting_lines& operator=(const lasting_lines&) = delete;
-    ~lasting_lines() { ::close(file_); }
+    durable_lines(const durable_lines&) = delete;
+    durable_lines& operator=(const durable_lines&) = delete;
+    ~durable_lines() { ::close(file_); }
     void write(const std::string& line) const {
         const std::string whole = line + "\n";
         if (::write(file_, whole.data(), whole.size()) < 0) ::_exit(3);
@@ -63,32 +63,32 @@ class lasting_lines {
 
 struct writer {
     using accepts = messages<number, letter>;
-    const lasting_lines* to;
-    correspondence kept;
+    const durable_lines* to;
+    correspondence checker;
     void on_message(context&, const number& it) { to->write("number " + std::to_string(it.value)); }
     void on_message(context& self, const letter& it) {
-        if (const auto wrong = kept.read(self.sender().node, it)) to->write("wrong " + *wrong);
+        if (const auto wrong = checker.read(self.sender().node, it)) to->write("wrong " + *wrong);
         to->write("letter");
     }
 };
 
-/// On n1: a letter to n3, and one to n2, which writes to n3 for it.
+/// On n1: sends a message to n3, and one to n2 that makes n2 send to n3.
 struct first_writer {
     using accepts = messages<test::tick>;
-    correspondence kept;
+    correspondence checker;
     void on_start(context& self) { on_message(self, {}); }
     void on_message(context& self, const test::tick&) {
-        self.send(test::at("n3", "writer"), kept.write(node_id("n3"), 0), {.causal = true});
-        self.send(test::at("n2", "second"), kept.write(node_id("n2"), 0), {.causal = true});
+        self.send(test::at("n3", "writer"), checker.write(node_id("n3"), 0), {.causal = true});
+        self.send(test::at("n2", "second"), checker.write(node_id("n2"), 0), {.causal = true});
         (void)self.send_after(10ms, test::tick{});
     }
 };
 struct second_writer {
     using accepts = messages<letter>;
-    correspondence kept;
+    correspondence checker;
     void on_message(context& self, const letter& it) {
-        EXPECT_FALSE(kept.read(self.sender().node, it));
-        self.send(test::at("n3", "writer"), kept.write(node_id("n3"), 0), {.causal = true});
+        EXPECT_FALSE(checker.read(self.sender().node, it));
+        self.send(test::at("n3", "writer"), checker.write(node_id("n3"), 0), {.causal = true});
     }
 };
 
@@ -120,46 +120,47 @@ class process {
     pid_t id_ = 0;
 };
 
-/// What the lives of n3 wrote.
+/// The output of each incarnation of n3.
 struct written {
     std::vector<std::vector<std::int64_t>> numbers{{}};
     std::vector<std::size_t> letters{0};
     std::vector<std::string> wrong;
     [[nodiscard]] std::set<std::int64_t> all() const {
         std::set<std::int64_t> every;
-        for (const auto& life : numbers) every.insert(life.begin(), life.end());
+        for (const auto& incarnation : numbers)
+            every.insert(incarnation.begin(), incarnation.end());
         return every;
     }
 };
 written read(const std::string& file) {
-    written made;
+    written result;
     std::ifstream from(file);
     for (std::string line; std::getline(from, line);) {
         if (line == "life ends") {
-            made.numbers.emplace_back();
-            made.letters.push_back(0);
+            result.numbers.emplace_back();
+            result.letters.push_back(0);
         } else if (line.starts_with("number ")) {
-            made.numbers.back().push_back(std::stoll(line.substr(7)));
+            result.numbers.back().push_back(std::stoll(line.substr(7)));
         } else if (line == "letter") {
-            ++made.letters.back();
+            ++result.letters.back();
         } else {
-            made.wrong.push_back(line);
+            result.wrong.push_back(line);
         }
     }
-    return made;
+    return result;
 }
 
-TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_life_and_none_out_of_order) {
+TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_incarnation_and_in_order) {
     constexpr std::int64_t last = 500;
     const test::temporary_directory directory;
     const std::string file = (directory.path() / "written").string();
-    const std::array places{place_of{"n1", own_address(1)}, place_of{"n2", own_address(2)},
-                            place_of{"n3", own_address(3)}};
+    const std::array places{node_address{"n1", own_address(1)}, node_address{"n2", own_address(2)},
+                            node_address{"n3", own_address(3)}};
     testing::log_lines log;
     const auto n1 = testing::opened(member(places[0], log));
     const auto n2 = testing::opened(member(places[1], log));
-    for (const place_of& each : {places[1], places[2]}) connect(*n1, each);
-    for (const place_of& each : {places[0], places[2]}) connect(*n2, each);
+    for (const node_address& each : {places[1], places[2]}) connect(*n1, each);
+    for (const node_address& each : {places[0], places[2]}) connect(*n2, each);
     const std::vector<std::string> arguments{places[2].address, file, places[0].address,
                                              places[1].address};
     process n3(arguments);
@@ -185,7 +186,7 @@ TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_life_and_none_ou
             return now.numbers.back().size() > 40 && now.letters.back() > 4;
         })) << log.text();
         time == 0 ? n3.kill() : next->kill();
-        lasting_lines(file).write("life ends");
+        durable_lines(file).write("life ends");
         next = std::make_unique<process>(arguments);
     }
     EXPECT_TRUE(testing::eventually([&] { return read(file).all().size() == last; }))
@@ -194,9 +195,10 @@ TEST(a_node_that_is_killed, gets_every_reliable_message_in_some_life_and_none_ou
     EXPECT_EQ(all.wrong, std::vector<std::string>());
     EXPECT_EQ(*all.all().rbegin(), last);
     ASSERT_EQ(all.numbers.size(), 4U);
-    for (const auto& life : all.numbers) {
-        EXPECT_TRUE(std::is_sorted(life.begin(), life.end()));
-        EXPECT_EQ(std::adjacent_find(life.begin(), life.end()), life.end()) << "repeated";
+    for (const auto& incarnation : all.numbers) {
+        EXPECT_TRUE(std::is_sorted(incarnation.begin(), incarnation.end()));
+        EXPECT_EQ(std::adjacent_find(incarnation.begin(), incarnation.end()), incarnation.end())
+            << "repeated";
     }
 }
 
@@ -207,7 +209,7 @@ int live_until_killed(const std::vector<std::string>& arguments) {
     if (arguments.size() != 4) return 2;
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     testing::log_lines log;
-    const lasting_lines lines(arguments[1]);
+    const durable_lines lines(arguments[1]);
     const auto node = testing::opened(member({"n3", arguments[0]}, log), [&](partita::node& here) {
         here.spawn<writer>("writer", &lines, correspondence(here.id(), 1));
     });

@@ -8,7 +8,7 @@ class parity_of_lives : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_lives, both_places, place_name);
 
 /// Exits as instructed.
-struct mortal {
+struct exiting_actor {
     using accepts = messages<word>;
     void on_message(context& self, const word& how) {
         if (how.text == "exit") return self.exit();
@@ -17,14 +17,14 @@ struct mortal {
 };
 
 std::string next_down(fiber_context& self) {
-    const auto told = self.receive<down>(20s);
-    return told ? told->reason : "nothing";
+    const auto notice = self.receive<down>(20s);
+    return notice ? notice->reason : "nothing";
 }
 
-TEST_P(parity_of_lives, monitors_tell_once_why_an_actor_is_gone) {
+TEST_P(parity_of_lives, monitors_report_once_why_an_actor_ended) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n1")) return;
-        for (const auto* name : {"one", "two", "three"}) here.spawn<mortal>(name);
+        for (const auto* name : {"one", "two", "three"}) here.spawn<exiting_actor>(name);
     }});
     play("n1", [](fiber_context& self) {
         self.monitor(at("n2", "one"));
@@ -47,7 +47,7 @@ TEST_P(parity_of_lives, monitors_tell_once_why_an_actor_is_gone) {
                                     "nothing else"}));
 }
 
-/// Notes which connections come and go.
+/// Records connections and disconnections.
 struct node_watcher {
     using accepts = messages<node_up, node_down, member_joined, member_left>;
     void on_start(context& self) { self.monitor_nodes(); }
@@ -59,7 +59,7 @@ struct node_watcher {
     void on_message(context&, const member_left&) {}
 };
 
-TEST_P(parity_of_lives, node_events_tell_of_each_life_of_a_peer) {
+TEST_P(parity_of_lives, node_events_report_each_incarnation_of_a_peer) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n1")) here.spawn<node_watcher>("watcher");
     }});
@@ -92,11 +92,12 @@ TEST_P(parity_of_lives, a_name_survives_a_restart_and_an_actor_does_not) {
     stage_->on("n2", [&](node& here) { former = here.spawn<echo>("other"); });
     play("n1", [former](fiber_context& self) {
         self.monitor_nodes();
-        for (int life = 1; life <= 2; ++life) {
+        for (int incarnation = 1; incarnation <= 2; ++incarnation) {
             say(self, "up " + std::to_string(self.receive<node_up>()->incarnation));
-            const auto named = self.call_monitored<number>(at("n2", "echo"), number{life}, 20s);
+            const auto named =
+                self.call_monitored<number>(at("n2", "echo"), number{incarnation}, 20s);
             say(self, named ? "name answers" : "name: " + text_of(named.error()));
-            const auto one = self.call_monitored<number>(former, number{life}, 20s);
+            const auto one = self.call_monitored<number>(former, number{incarnation}, 20s);
             say(self, one ? "actor answers" : "actor: " + text_of(one.error()));
         }
     });
@@ -107,15 +108,15 @@ TEST_P(parity_of_lives, a_name_survives_a_restart_and_an_actor_does_not) {
                                     "actor: no actor"}));
 }
 
-TEST_P(parity_of_lives, storage_survives_what_memory_does_not) {
+TEST_P(parity_of_lives, storage_survives_restarts) {
     stage_->start({.nodes = 1, .boot = [](node& here) {
                        here.spawn<starter>("clerk", [](context& self) {
-                           storage_port& kept = self.storage();
-                           const std::string before = kept.value_of("lives").value_or("");
-                           kept.put("lives", before + "I");
-                           kept.sync();
-                           say(self, "life " + before + "I, " + std::to_string(kept.keys().size()) +
-                                         " key");
+                           storage_port& storage = self.storage();
+                           const std::string before = storage.value_of("lives").value_or("");
+                           storage.put("lives", before + "I");
+                           storage.sync();
+                           say(self, "life " + before + "I, " +
+                                         std::to_string(storage.keys().size()) + " key");
                        });
                    }});
     for (int time = 1; time <= 2; ++time) {
@@ -129,8 +130,8 @@ TEST_P(parity_of_lives, storage_survives_what_memory_does_not) {
 TEST_P(parity_of_lives, linked_actors_of_two_nodes_end_together) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n1")) return;
-        here.spawn<mortal>("one");
-        here.spawn<mortal>("two");
+        here.spawn<exiting_actor>("one");
+        here.spawn<exiting_actor>("two");
     }});
     play("n1", [](fiber_context& self) {
         const auto linked_with = [&](const char* name) {
@@ -158,13 +159,13 @@ TEST_P(parity_of_lives, linked_actors_of_two_nodes_end_together) {
     EXPECT_EQ(said("n1", 3).back(), "linked: node down");
 }
 
-TEST_P(parity_of_lives, a_supervisor_starts_again_what_another_node_ended) {
+TEST_P(parity_of_lives, a_supervisor_restarts_a_child_that_another_node_ended) {
     stage_->start({.boot = [](node& here) {
         if (is(here, "n1")) return;
         here.spawn<supervisor>(
-            "top",
-            supervision{.strategy = restart_strategy::rest_for_one,
-                        .children = {child<mortal>("a"), child<mortal>("b"), child<mortal>("c")}});
+            "top", supervision{.strategy = restart_strategy::rest_for_one,
+                               .children = {child<exiting_actor>("a"), child<exiting_actor>("b"),
+                                            child<exiting_actor>("c")}});
     }});
     play("n1", [](fiber_context& self) {
         const auto starts = [&] {

@@ -7,7 +7,7 @@
 
 namespace {
 
-/// Takes `--soak-seconds=N`; false when it is no such thing.
+/// Parses `--soak-seconds=N`. Returns false for any other argument.
 bool take_seconds(std::string_view argument) {
     constexpr std::string_view flag = "--soak-seconds=";
     if (!argument.starts_with(flag)) return false;

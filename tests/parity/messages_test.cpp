@@ -10,12 +10,12 @@ class parity_of_messages : public parity {};
 INSTANTIATE_TEST_SUITE_P(on, parity_of_messages, both_places, place_name);
 
 /// Stores the caller and replies on request.
-struct late_riser {
+struct late_replier {
     using accepts = messages<number, test::tick>;
-    std::vector<caller> asked;
-    void on_message(context& self, const number&) { asked.push_back(self.caller()); }
+    std::vector<caller> callers;
+    void on_message(context& self, const number&) { callers.push_back(self.caller()); }
     void on_message(context& self, const test::tick&) {
-        for (const caller& each : asked) self.reply(each, number{-1});
+        for (const caller& each : callers) self.reply(each, number{-1});
         say(self, "answered");
     }
 };
@@ -34,17 +34,17 @@ TEST_P(parity_of_messages, ping_pong) {
     EXPECT_EQ(said("n1", 1), (texts{"number{value: 5050}"}));
 }
 
-TEST_P(parity_of_messages, a_call_that_nobody_answers_times_out_and_its_late_reply_is_dropped) {
+TEST_P(parity_of_messages, an_unanswered_call_times_out_and_its_late_reply_is_dropped) {
     stage_->start({.boot = [](node& here) {
         if (!is(here, "n2")) return;
-        here.spawn<late_riser>("late");
+        here.spawn<late_replier>("late");
         here.spawn<echo>("echo");
     }});
     play("n1", [](fiber_context& self) {
         const auto none = self.call<number>(at("n2", "late"), number{1}, 50ms);
         if (!none && none.error() == call_error::timeout) say(self, "timeout");
         self.send(at("n2", "late"), test::tick{});
-        // Comes behind the late reply, on the same connection.
+        // Arrives after the late reply, on the same connection.
         const auto own = self.call<number>(at("n2", "echo"), number{2}, 20s);
         say(self, "answer " + std::to_string(own->value));
         if (!self.receive<number>(10ms)) say(self, "nothing else");
@@ -53,39 +53,39 @@ TEST_P(parity_of_messages, a_call_that_nobody_answers_times_out_and_its_late_rep
     EXPECT_EQ(said("n2"), (texts{"answered"}));
 }
 
-/// Asks without waiting.
-struct asker {
+/// Sends requests without blocking.
+struct requester {
     using accepts = messages<test::tick, number, request_failed>;
-    std::vector<request_id> asked;
+    std::vector<request_id> requests;
     void on_start(context& self) {
-        asked.push_back(self.request(at("n2", "late"), number{1}, 50ms));
+        requests.push_back(self.request(at("n2", "late"), number{1}, 50ms));
     }
     void on_message(context& self, const request_failed& it) {
-        if (it.id == asked[0] && it.why == call_error::timeout) say(self, "first: timeout");
-        if (asked.size() > 1 && it.why == call_error::no_actor) say(self, "third: no actor");
-        if (asked.size() > 1) return;
+        if (it.id == requests[0] && it.why == call_error::timeout) say(self, "first: timeout");
+        if (requests.size() > 1 && it.why == call_error::no_actor) say(self, "third: no actor");
+        if (requests.size() > 1) return;
         self.send(at("n2", "late"), test::tick{});
-        asked.push_back(self.request(at("n2", "echo"), number{2}, 20s));
+        requests.push_back(self.request(at("n2", "echo"), number{2}, 20s));
     }
     void on_message(context& self, const number& it) {
-        const bool second = asked.size() == 2 && self.answered() == asked[1];
+        const bool second = requests.size() == 2 && self.answered() == requests[1];
         say(self, (second ? "second: " : "not asked: ") + std::to_string(it.value));
-        asked.push_back(self.request(at("n2", "nobody"), number{3}, 20s));
+        requests.push_back(self.request(at("n2", "nobody"), number{3}, 20s));
     }
     void on_message(context&, const test::tick&) {}
 };
 
 TEST_P(parity_of_messages, a_request_is_answered_once_by_its_reply_or_its_failure) {
     stage_->start({.boot = [](node& here) {
-        if (is(here, "n1")) return (void)here.spawn<asker>("asker");
-        here.spawn<late_riser>("late");
+        if (is(here, "n1")) return (void)here.spawn<requester>("asker");
+        here.spawn<late_replier>("late");
         here.spawn<echo>("echo");
     }});
     EXPECT_EQ(said("n1", 3), (texts{"first: timeout", "second: 2", "third: no actor"}));
     EXPECT_EQ(stage_->seen().drops("late reply"), 1U);
 }
 
-TEST_P(parity_of_messages, multicall_tells_what_became_of_each) {
+TEST_P(parity_of_messages, multicall_returns_a_result_for_each_target) {
     stage_->start({.nodes = 4, .boot = [](node& here) {
                        if (is(here, "n2") || is(here, "n3")) here.spawn<echo>("echo");
                    }});
@@ -93,21 +93,21 @@ TEST_P(parity_of_messages, multicall_tells_what_became_of_each) {
     play("n1", [](fiber_context& self) {
         const std::vector<actor_id> all{at("n1", "echo"), at("n2", "echo"), at("n3", "echo"),
                                         at("n4", "echo")};
-        std::string told;
+        std::string text;
         for (const auto& each : self.multicall<number>(all, number{7}, 20s)) {
-            told += each.actor.node.name() + " ";
-            told += each.answer ? std::to_string(each.answer->value)
+            text += each.actor.node.name() + " ";
+            text += each.answer ? std::to_string(each.answer->value)
                     : each.answer.error() == call_error::no_actor  ? "no actor"
                     : each.answer.error() == call_error::node_down ? "node down"
                                                                    : "?";
-            told += "; ";
+            text += "; ";
         }
-        say(self, told);
+        say(self, text);
     });
     EXPECT_EQ(said("n1", 1), (texts{"n1 no actor; n2 7; n3 7; n4 node down; "}));
 }
 
-/// Sets timers in one order, and takes one back.
+/// Sets timers out of order and cancels one.
 struct sleeper {
     using accepts = messages<number>;
     void on_start(context& self) {
@@ -142,7 +142,7 @@ TEST_P(parity_of_messages, a_seed_gives_the_same_random_numbers) {
     EXPECT_EQ(said("n1", 1), other.seen().notes("n1"));
 }
 
-/// A counter, after gen_server; `tick` resets it.
+/// A counter in the style of gen_server; `tick` resets it.
 struct counter {
     using calls = messages<number>;
     using casts = messages<test::tick>;

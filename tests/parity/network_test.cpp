@@ -8,7 +8,7 @@
 #include "parity_stage.hpp"
 #include "tcp_proxy.hpp"
 
-// Two nodes with a bad network between them: n1 says numbers to n2, and all of them arrive, once
+// Two nodes with a bad network between them: n1 sends numbers to n2, and all of them arrive, once
 // and in order.
 
 namespace partita::parity::network_test {
@@ -22,7 +22,7 @@ struct data_message {
 };
 PARTITA_MESSAGE(data_message, value, content)
 
-/// What arrived, for another thread to look at.
+/// The received values, readable from another thread.
 class arrivals {
    public:
     void add(std::uint64_t value) {
@@ -40,7 +40,7 @@ class arrivals {
     std::vector<std::uint64_t> values_;
 };
 
-struct taker {
+struct receiver {
     using accepts = messages<data_message>;
     arrivals* into;
     void on_message(context&, const data_message& it) { into->add(it.value); }
@@ -58,7 +58,7 @@ class two_nodes_on_a_bad_network : public ::testing::Test {
     void start(const std::function<void(socket_node_options&)>& change = {}) {
         n1_ = node(1, change);
         n2_ = node(2, change);
-        n2_->run([this](partita::node& here) { here.spawn<taker>("taker", &came_); });
+        n2_->run([this](partita::node& here) { here.spawn<receiver>("taker", &received_); });
         connect(*n1_, 2);
         connect(*n2_, 1);
         ASSERT_TRUE(eventually([this] { return connected(); })) << log_.text();
@@ -67,25 +67,25 @@ class two_nodes_on_a_bad_network : public ::testing::Test {
         return testing::is_connected(*n1_, node_id("n2")) &&
                testing::is_connected(*n2_, node_id("n1"));
     }
-    /// A fiber of n1 that says 1 to `last`.
-    void say_numbers(std::uint64_t last, std::size_t bytes, duration pause,
-                     const send_options& how) {
+    /// Starts a fiber on n1 that sends 1 to `last`.
+    void send_numbers(std::uint64_t last, std::size_t bytes, duration pause,
+                      const send_options& how) {
         n1_->post([=, this](partita::node& here) {
             here.spawn_fiber("", [=, this](fiber_context& self) {
                 const blob content(std::string(bytes, 'p'));
                 for (std::uint64_t value = 1; value <= last; ++value) {
                     self.send(test::at("n2", "taker"), data_message{value, content}, how);
-                    ++said_;
+                    ++sent_;
                     if (pause > duration{0}) self.sleep(pause);
                 }
             });
         });
     }
 
-    tcp_proxy before_n1{own_address(11), own_address(1)};
-    tcp_proxy before_n2{own_address(12), own_address(2)};
-    arrivals came_;
-    std::atomic<std::uint64_t> said_{0};
+    tcp_proxy proxy_of_n1{own_address(11), own_address(1)};
+    tcp_proxy proxy_of_n2{own_address(12), own_address(2)};
+    arrivals received_;
+    std::atomic<std::uint64_t> sent_{0};
     testing::log_lines log_;
     std::unique_ptr<socket_node> n1_;
     std::unique_ptr<socket_node> n2_;
@@ -109,82 +109,83 @@ class two_nodes_on_a_bad_network : public ::testing::Test {
     }
 };
 
-TEST_F(two_nodes_on_a_bad_network, reliable_messages_survive_resets_again_and_again) {
+TEST_F(two_nodes_on_a_bad_network, reliable_messages_survive_repeated_resets) {
     start();
     constexpr std::uint64_t last = 400;
-    say_numbers(last, 2'000, 2ms, {.reliable = true});
-    while (said_ < last) {
-        before_n2.reset_all();
-        before_n1.reset_all();
+    send_numbers(last, 2'000, 2ms, {.reliable = true});
+    while (sent_ < last) {
+        proxy_of_n2.reset_all();
+        proxy_of_n1.reset_all();
         std::this_thread::sleep_for(40ms);
     }
-    EXPECT_TRUE(eventually([this] { return came_.count() >= last; })) << came_.count();
-    EXPECT_EQ(came_.values(), up_to(last));
-    EXPECT_GE(before_n2.resets(), 3U);
+    EXPECT_TRUE(eventually([this] { return received_.count() >= last; })) << received_.count();
+    EXPECT_EQ(received_.values(), up_to(last));
+    EXPECT_GE(proxy_of_n2.resets(), 3U);
 }
 
 TEST_F(two_nodes_on_a_bad_network, plain_messages_may_be_lost_by_resets_but_keep_their_order) {
     start();
     constexpr std::uint64_t last = 400;
-    say_numbers(last, 2'000, 1ms, {});
-    while (said_ < last) {
-        before_n2.reset_all();
+    send_numbers(last, 2'000, 1ms, {});
+    while (sent_ < last) {
+        proxy_of_n2.reset_all();
         std::this_thread::sleep_for(30ms);
     }
     ASSERT_TRUE(eventually([this] { return connected(); }));
     // A final marker: all outstanding messages arrive before it.
-    say_numbers(1, 0, duration{0}, {.reliable = true});
-    ASSERT_TRUE(eventually([this] { return came_.count() != 0 && came_.values().back() == 1; }));
-    auto values = came_.values();
+    send_numbers(1, 0, duration{0}, {.reliable = true});
+    ASSERT_TRUE(
+        eventually([this] { return received_.count() != 0 && received_.values().back() == 1; }));
+    auto values = received_.values();
     values.pop_back();
     EXPECT_TRUE(std::is_sorted(values.begin(), values.end()));
     EXPECT_EQ(std::adjacent_find(values.begin(), values.end()), values.end());
     EXPECT_GT(values.size(), 20U);
 }
 
-TEST_F(two_nodes_on_a_bad_network, a_half_open_connection_is_noticed_and_made_again) {
+TEST_F(two_nodes_on_a_bad_network, a_half_open_connection_is_detected_and_reopened) {
     start([](auto& options) {
         options.timing.silence_max = 200ms;
         options.limits.handshake_max = 500ms;
     });
     constexpr std::uint64_t last = 300;
-    say_numbers(last, 100, 1ms, {.reliable = true});
-    ASSERT_TRUE(eventually([this] { return came_.count() > 10; }));
-    before_n1.freeze(true);
-    before_n2.freeze(true);
+    send_numbers(last, 100, 1ms, {.reliable = true});
+    ASSERT_TRUE(eventually([this] { return received_.count() > 10; }));
+    proxy_of_n1.freeze(true);
+    proxy_of_n2.freeze(true);
     EXPECT_TRUE(eventually([this] { return !testing::is_connected(*n1_, node_id("n2")); }));
     EXPECT_TRUE(eventually([this] { return !testing::is_connected(*n2_, node_id("n1")); }));
     EXPECT_GT(log_.count("no sign of life"), 0U) << log_.text();
-    before_n1.freeze(false);
-    before_n2.freeze(false);
-    EXPECT_TRUE(eventually([this] { return came_.count() >= last; })) << came_.count();
-    EXPECT_EQ(came_.values(), up_to(last));
+    proxy_of_n1.freeze(false);
+    proxy_of_n2.freeze(false);
+    EXPECT_TRUE(eventually([this] { return received_.count() >= last; })) << received_.count();
+    EXPECT_EQ(received_.values(), up_to(last));
     EXPECT_TRUE(eventually([this] { return connected(); }));
 }
 
 TEST_F(two_nodes_on_a_bad_network, a_slow_peer_makes_senders_wait_and_loses_nothing) {
-    // More than the buffers of the kernel take.
+    // More than the kernel buffers hold.
     constexpr std::size_t queue = 256 * 1024;
     constexpr std::size_t content = 32 * 1024;
     start([](auto& options) { options.limits.queue_bytes_max = queue; });
-    before_n2.limit(1'500'000);
+    proxy_of_n2.limit(1'500'000);
     constexpr std::uint64_t last = 150;
-    say_numbers(last, content, duration{0}, {});
+    send_numbers(last, content, duration{0}, {});
     std::uint64_t most = 0;
     bool waited = false;
     EXPECT_TRUE(eventually([&] {
         const std::uint64_t queued = n1_->count().queued_bytes;
         most = std::max(most, queued);
-        waited = waited || (queued > queue / 2 && said_ < last);
-        return came_.count() >= last;
-    })) << came_.count();
-    EXPECT_EQ(came_.values(), up_to(last));
+        waited = waited || (queued > queue / 2 && sent_ < last);
+        return received_.count() >= last;
+    })) << received_.count();
+    EXPECT_EQ(received_.values(), up_to(last));
     EXPECT_TRUE(waited);
     EXPECT_LE(most, queue / 2 + 2 * content);
     EXPECT_EQ(n1_->count().messages_shed, 0U);
 }
 
-TEST_F(two_nodes_on_a_bad_network, a_port_that_somebody_else_has_is_one_clear_error) {
+TEST_F(two_nodes_on_a_bad_network, a_port_in_use_gives_one_clear_error) {
     start();
     auto options = testing::node_called("n3", log_);
     options.listen = own_address(1);

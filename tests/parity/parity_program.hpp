@@ -40,12 +40,12 @@ class parity : public ::testing::TestWithParam<place> {
     void TearDown() override { EXPECT_EQ(stage_->seen().failures(), ""); }
 
     [[nodiscard]] texts said(std::string_view node) const { return stage_->seen().notes(node); }
-    /// Waits until that node has said so much, and gives it.
+    /// Waits until the node has recorded `count` notes, and returns its notes.
     [[nodiscard]] texts said(const std::string& node, std::size_t count) {
         (void)stage_->until([&] { return stage_->seen().notes(node).size() >= count; });
         return said(node);
     }
-    /// A fiber on that node, from now on.
+    /// Starts a fiber on the node.
     void play(const std::string& node, std::function<void(fiber_context&)> body) {
         stage_->on(node, [&](partita::node& here) { here.spawn_fiber("", std::move(body)); });
     }

@@ -23,17 +23,17 @@
 /// One program of actors, run in a simulated world and on real sockets.
 namespace partita::parity {
 
-/// What nodes note, drop and fail at, from any thread.
+/// Records the notes, drops and failures of all nodes. Thread-safe.
 class notebook final : public observer {
    public:
     event_id record(const trace_event& event) override {
         const std::lock_guard guard(mutex_);
         trace_.append(event);
         if (event.kind == event_kind::note) {
-            test::word said;
+            test::word note;
             const bool is_word = event.message->type->hash == message_type_of<test::word>.hash &&
-                                 decode(event.message->payload, said);
-            notes_[event.node].push_back(is_word ? said.text : event.message->text());
+                                 decode(event.message->payload, note);
+            notes_[event.node].push_back(is_word ? note.text : event.message->text());
         } else if (event.kind == event_kind::drop) {
             ++drops_[std::string(event.text)];
         } else if (event.kind == event_kind::failure || event.kind == event_kind::bound) {
@@ -41,8 +41,7 @@ class notebook final : public observer {
         }
         return {};
     }
-    /// The words, and other things as text, in the order in which that node said them, over all
-    /// its lives.
+    /// Returns the notes of a node as text, in order, over all its incarnations.
     [[nodiscard]] std::vector<std::string> notes(std::string_view of) const {
         const std::lock_guard guard(mutex_);
         const auto found = notes_.find(node_id(of));
@@ -59,7 +58,7 @@ class notebook final : public observer {
         return failures_;
     }
 
-    /// Notes, commands and failures. Requires: nothing happens any more, or once all is quiet.
+    /// Notes, commands and failures. Requires: all nodes are stopped or quiescent.
     [[nodiscard]] const trace& kept() const { return trace_; }
 
    private:
@@ -75,10 +74,10 @@ struct cast {
     int nodes = 2;                      ///< n1, n2, ...
     std::function<void(node&)> boot{};  ///< at the start of a node, and at each restart
     std::vector<channel_options> channels{};
-    /// By the name of the node, with contacts by name, of nodes before it. Empty: a full mesh, all
-    /// connected before the first of them boots.
+    /// Returns the overlay for a node name. Contacts are names of earlier nodes. If empty, the
+    /// nodes form a full mesh and are all connected before the first one boots.
     std::function<overlay_options(const std::string& name)> overlay{};
-    /// Bytes a second that a simulated connection carries; sockets carry what they can.
+    /// Bytes per second of a simulated connection. Sockets are not limited.
     std::uint64_t simulated_bandwidth = link_model::unlimited;
 };
 
@@ -92,7 +91,7 @@ class stage {
     virtual void restart(const std::string& name) = 0;
     /// Runs `action` with that node, now.
     virtual void on(const std::string& name, const std::function<void(node&)>& action) = 0;
-    /// Lets the program go on until that holds; false after a bound that only a hang reaches.
+    /// Runs the program until the condition holds. Returns false at a bound only a hang reaches.
     virtual bool until(const std::function<bool()>& holds) = 0;
     /// How others join that node.
     [[nodiscard]] virtual peer_spec contact(const std::string& name) const = 0;
@@ -147,7 +146,7 @@ class simulated_stage final : public stage {
     std::unique_ptr<world> world_;
 };
 
-/// An address of this process alone, so that a node that comes back finds its port free.
+/// An address unique to this process, so that a restarted node finds its port free.
 [[nodiscard]] inline std::string own_address(int number) {
     const int process = ::getpid();
     return "127." + std::to_string(1 + process / 256 % 250) + "." + std::to_string(process % 256) +
@@ -196,7 +195,7 @@ class socket_stage final : public stage {
         socket_node_options options = testing::node_called(name, log_);
         options.listen = address_of(name);
         options.channels = cast_.channels;
-        options.incarnation = ++lives_[name];
+        options.incarnation = ++incarnations_[name];
         options.seed = 0;
         options.storage_directory = (storage_.path() / name).string();
         if (cast_.overlay && cast_.overlay(name).kind == overlay_kind::client_server) {
@@ -237,7 +236,7 @@ class socket_stage final : public stage {
         }
         return true;
     }
-    /// What a node says while it boots must not reach one that has no actors yet.
+    /// A message sent during boot must not reach a node that has no actors yet.
     void boot_together(const std::vector<std::string>& names) {
         std::mutex mutex;
         std::condition_variable changed;
@@ -257,7 +256,7 @@ class socket_stage final : public stage {
     testing::log_lines log_;
     test::temporary_directory storage_;
     cast cast_;
-    std::map<std::string, std::uint64_t> lives_;
+    std::map<std::string, std::uint64_t> incarnations_;
     std::map<std::string, std::unique_ptr<socket_node>> nodes_;
 };
 

@@ -14,31 +14,31 @@
 
 namespace partita::parity::protocols_test {
 
-struct what_happened {
+struct trial_summary {
     partita::verdict verdict = verdict::holds;
     std::string violation;
     std::string responses;
     std::set<std::pair<std::string, std::string>> delivered;
     bool met = true;
-    bool operator==(const what_happened&) const = default;
+    bool operator==(const trial_summary&) const = default;
 };
 
-void PrintTo(const what_happened& it, std::ostream* to) {
+void PrintTo(const trial_summary& it, std::ostream* to) {
     *to << to_text(it.verdict) << " (" << it.violation << "); " << it.responses << "; delivered:";
     for (const auto& [node, value] : it.delivered) *to << " " << node << " " << value;
     *to << (it.met ? "" : "; site not met");
 }
 
-what_happened summary(const outcome& of, bool met) {
-    what_happened made{of.verdict, of.violation ? of.violation->kind : "", "", {}, met};
-    for (const operation& each : of.history) made.responses += to_text(each.response) + ", ";
+trial_summary summary(const outcome& of, bool met) {
+    trial_summary result{of.verdict, of.violation ? of.violation->kind : "", "", {}, met};
+    for (const operation& each : of.history) result.responses += to_text(each.response) + ", ";
     for (const auto& each : of.trace.notes<delivered>()) {
-        made.delivered.emplace(each.node.name(), each.value.value);
+        result.delivered.emplace(each.node.name(), each.value.value);
     }
-    return made;
+    return result;
 }
 
-/// Runs the workload of the application with this deviation, or none, at both places.
+/// Runs the workload with this deviation, or none, in simulation and on sockets.
 void expect_the_same(const application& of, const std::string& deviation, verdict expected) {
     const std::string text = "app " + of.name + " nodes=3\nn1 broadcast hello\n" + deviation;
     const auto with = parse_schedule(text);
@@ -47,7 +47,7 @@ void expect_the_same(const application& of, const std::string& deviation, verdic
     socket_venue venue(of, *with);
     const outcome real = drive(of, *with, venue);
     const bool met = deviation.empty() || venue.met(0);
-    const what_happened one = summary(simulated, true);
+    const trial_summary one = summary(simulated, true);
     EXPECT_EQ(summary(real, met), one) << text;
     EXPECT_EQ(one.verdict, expected) << text;
 }
@@ -63,7 +63,7 @@ TEST(protocols_on_sockets, lampson_2pc_fails_when_a_commit_is_lost) {
 TEST(protocols_on_sockets, bernstein_ctp_delivers_everywhere) {
     expect_the_same(commit::bernstein_ctp(), "", verdict::holds);
 }
-TEST(protocols_on_sockets, bernstein_ctp_asks_the_others_when_a_commit_is_lost) {
+TEST(protocols_on_sockets, bernstein_ctp_queries_its_peers_when_a_commit_is_lost) {
     expect_the_same(commit::bernstein_ctp(), lost_commit, verdict::holds);
 }
 TEST(protocols_on_sockets, skeen_3pc_delivers_everywhere) {

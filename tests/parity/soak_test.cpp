@@ -17,9 +17,9 @@
 
 #include "program.hpp"
 
-// Four nodes that talk while their connections are reset, they are cut off from each other, and
-// they stop and come back: order and delivery hold, and nothing grows. `tools/soak SECONDS` runs it
-// for longer.
+// Four nodes exchange messages while their connections are reset, they are partitioned, and they
+// stop and restart. Order and delivery must hold, and resource use must not grow. `tools/soak
+// SECONDS` runs the test for longer.
 
 namespace partita::parity::soak_test {
 
@@ -39,8 +39,8 @@ struct sure_number {
 };
 PARTITA_MESSAGE(sure_number, life, value)
 
-/// What is wrong, from any thread.
-class complaints {
+/// Collects violations. Thread-safe.
+class violation_log {
    public:
     void add(const std::string& what) {
         const std::lock_guard guard(mutex_);
@@ -57,7 +57,7 @@ class complaints {
     std::string text_;
 };
 
-/// What nodes logged last, from any thread: an hour of trouble is more than is read, or kept.
+/// Keeps the last log lines of the nodes, since an hour of faults logs too many. Thread-safe.
 class last_lines {
    public:
     void add(const std::string& line) {
@@ -78,93 +78,98 @@ class last_lines {
 };
 
 /// The state of one incarnation of a node. Used on the node's thread.
-struct ledger {
+struct node_state {
     using numbered = std::pair<std::uint64_t, std::uint64_t>;  // sender incarnation, value
     bool quiet = false;
     std::map<node_id, std::uint64_t> plain_sent;
-    std::map<node_id, std::uint64_t> sure_sent;
-    std::map<node_id, numbered> plain_came;
-    std::map<node_id, numbered> sure_came;
+    std::map<node_id, std::uint64_t> reliable_sent;
+    std::map<node_id, numbered> plain_received;
+    std::map<node_id, numbered> reliable_received;
     /// All values up to this one reached this incarnation or an earlier one.
-    std::map<node_id, numbered> sure_whole;
-    std::uint64_t letters_came = 0;
+    std::map<node_id, numbered> reliable_complete;
+    std::uint64_t causal_received = 0;
 };
 
 /// Sends to all nodes every few milliseconds.
-class talker {
+class traffic_source {
    public:
     using accepts = messages<tick, plain_number, sure_number, letter>;
-    talker(node_id self, std::uint64_t life, std::shared_ptr<ledger> kept, complaints* wrong)
-        : life_(life), kept_(std::move(kept)), wrong_(wrong), letters_(self, life) {}
+    traffic_source(node_id self, std::uint64_t incarnation, std::shared_ptr<node_state> state,
+                   violation_log* wrong)
+        : incarnation_(incarnation),
+          state_(std::move(state)),
+          wrong_(wrong),
+          checker_(self, incarnation) {}
 
     void on_start(context& self) { on_message(self, tick{}); }
     void on_message(context& self, const tick&) {
         (void)self.send_after(4ms, tick{});
-        if (kept_->quiet) return;
+        if (state_->quiet) return;
         const std::uint64_t turn = ++turns_;
         for (const node_id to : self.members()) {
             if (to == self.node()) continue;
             const actor_id peer = self.peer(to);
-            self.send(peer, plain_number{life_, ++kept_->plain_sent[to]});
-            if (turn % 2 == 0) say_surely(self, to);
-            if (turn % 8 == to.bits() % 8) self.send(peer, letters_.write(to, 1), causally);
+            self.send(peer, plain_number{incarnation_, ++state_->plain_sent[to]});
+            if (turn % 2 == 0) send_reliably(self, to);
+            if (turn % 8 == to.bits() % 8) self.send(peer, checker_.write(to, 1), causally);
         }
     }
     void on_message(context& self, const plain_number& it) {
-        ledger::numbered& last = kept_->plain_came[self.sender().node];
-        const ledger::numbered now(it.life, it.value);
-        if (now <= last) complain(self, "a plain message came twice, or out of order", last, now);
+        node_state::numbered& last = state_->plain_received[self.sender().node];
+        const node_state::numbered now(it.life, it.value);
+        if (now <= last) report(self, "a plain message came twice, or out of order", last, now);
         last = now;
     }
     void on_message(context& self, const sure_number& it) {
-        ledger::numbered& last = kept_->sure_came[self.sender().node];
-        ledger::numbered& whole = kept_->sure_whole[self.sender().node];
-        const ledger::numbered now(it.life, it.value);
+        node_state::numbered& last = state_->reliable_received[self.sender().node];
+        node_state::numbered& whole = state_->reliable_complete[self.sender().node];
+        const node_state::numbered now(it.life, it.value);
         if (whole.first < it.life) whole = {it.life, 0};
         // Values that an earlier incarnation acknowledged may be skipped.
-        if (now <= last) complain(self, "a reliable message came twice, or late", last, now);
-        if (it.value > whole.second + 1) complain(self, "a reliable one is lost", whole, now);
+        if (now <= last) report(self, "a reliable message came twice, or late", last, now);
+        if (it.value > whole.second + 1) report(self, "a reliable one is lost", whole, now);
         last = now;
         whole = std::max(whole, now);
     }
     void on_message(context& self, const letter& it) {
-        ++kept_->letters_came;
+        ++state_->causal_received;
         const node_id from = self.sender().node;
-        if (const auto late = letters_.read(from, it)) {
+        if (const auto late = checker_.read(from, it)) {
             wrong_->add(self.node().name() + ": " + *late);
         }
-        if (it.hops == 0 || kept_->quiet) return;
+        if (it.hops == 0 || state_->quiet) return;
         for (const node_id to : self.members()) {
             if (to == self.node() || to == from) continue;
-            self.send(self.peer(to), letters_.write(to, it.hops - 1), causally);
+            self.send(self.peer(to), checker_.write(to, it.hops - 1), causally);
         }
     }
 
    private:
     static constexpr send_options causally{.causal = true};
 
-    void say_surely(context& self, node_id to) {
-        self.send(self.peer(to), sure_number{life_, ++kept_->sure_sent[to]}, {.reliable = true});
+    void send_reliably(context& self, node_id to) {
+        self.send(self.peer(to), sure_number{incarnation_, ++state_->reliable_sent[to]},
+                  {.reliable = true});
     }
-    void complain(context& self, const char* what, const ledger::numbered& last,
-                  const ledger::numbered& now) {
-        const auto text = [](const ledger::numbered& it) {
+    void report(context& self, const char* what, const node_state::numbered& last,
+                const node_state::numbered& now) {
+        const auto text = [](const node_state::numbered& it) {
             return std::to_string(it.second) + " of life " + std::to_string(it.first);
         };
         wrong_->add(self.node().name() + ", from " + self.sender().node.name() + ": " + what +
                     ": after " + text(last) + " came " + text(now));
     }
 
-    std::uint64_t life_;
-    std::shared_ptr<ledger> kept_;
-    complaints* wrong_;
-    correspondence letters_;
+    std::uint64_t incarnation_;
+    std::shared_ptr<node_state> state_;
+    violation_log* wrong_;
+    correspondence checker_;
     std::uint64_t turns_ = 0;
 };
 
 std::string name_of(int number) { return "n" + std::to_string(number); }
 
-/// The nodes, each behind a proxy, and all that is done to them.
+/// The nodes, each behind a proxy, and the faults that can be injected.
 class disturbed_nodes {
    public:
     disturbed_nodes() {
@@ -177,16 +182,17 @@ class disturbed_nodes {
         options.log = [this](const std::string& line) { log_.add(line); };
         options.listen = own_address(number);
         options.advertise = own_address(10 + number);
-        options.incarnation = ++lives_[place];
+        options.incarnation = ++incarnations_[place];
         options.overlay_with = [](const peer_spec& self, std::uint64_t) {
             std::vector<node_id> all;
             for (int each = 1; each <= nodes; ++each) all.emplace_back(name_of(each));
             return std::make_unique<preset_overlay>(self.id, std::move(all));
         };
-        const auto former = std::exchange(ledgers_[place], std::make_shared<ledger>());
-        if (former) ledgers_[place]->sure_whole = former->sure_whole;
+        const auto former = std::exchange(states_[place], std::make_shared<node_state>());
+        if (former) states_[place]->reliable_complete = former->reliable_complete;
         nodes_[place] = testing::opened(options, [&](node& here) {
-            here.spawn<talker>("talker", here.id(), lives_[place], ledgers_[place], &wrong);
+            here.spawn<traffic_source>("talker", here.id(), incarnations_[place], states_[place],
+                                       &wrong);
         });
         for (int other = 1; other <= nodes; ++other) {
             if (other == number) continue;
@@ -197,7 +203,7 @@ class disturbed_nodes {
     }
     void stop(int number) { nodes_[at(number)].reset(); }
     void reset(int number) { proxies_[at(number)]->reset_all(); }
-    /// What these two say to each other is lost, or no longer.
+    /// Starts or stops dropping the messages between these two nodes.
     void cut(int one, int other, bool off) {
         for (const auto& [here, there] : {std::pair(one, other), std::pair(other, one)}) {
             nodes_[at(here)]->run([off, to = node_id(name_of(there))](node& it) {
@@ -210,29 +216,29 @@ class disturbed_nodes {
         }
     }
     /// Stops new sends and returns a snapshot of each ledger.
-    std::array<ledger, nodes> hush() {
-        std::array<ledger, nodes> all;
-        each_ledger([](ledger& it) { it.quiet = true; });
+    std::array<node_state, nodes> stop_sending() {
+        std::array<node_state, nodes> all;
+        each_state([](node_state& it) { it.quiet = true; });
         for (int number = 1; number <= nodes; ++number) all[at(number)] = copy_of(number);
         return all;
     }
-    void speak() {
-        each_ledger([](ledger& it) { it.quiet = false; });
+    void resume_sending() {
+        each_state([](node_state& it) { it.quiet = false; });
     }
-    [[nodiscard]] ledger copy_of(int number) {
-        ledger copy;
-        nodes_[at(number)]->run([&](node&) { copy = *ledgers_[at(number)]; });
+    [[nodiscard]] node_state copy_of(int number) {
+        node_state copy;
+        nodes_[at(number)]->run([&](node&) { copy = *states_[at(number)]; });
         return copy;
     }
     /// Whether each node has all reliable messages from the current incarnations of its peers.
     [[nodiscard]] bool all_arrived() {
-        const std::array<ledger, nodes> now = hush();
+        const std::array<node_state, nodes> now = stop_sending();
         for (int from = 1; from <= nodes; ++from) {
-            for (const auto& [to, last] : now[at(from)].sure_sent) {
-                const auto& came = now[at(std::stoi(to.name().substr(1)))].sure_whole;
-                const auto found = came.find(node_id(name_of(from)));
-                if (found == came.end() ||
-                    found->second != ledger::numbered(lives_[at(from)], last)) {
+            for (const auto& [to, last] : now[at(from)].reliable_sent) {
+                const auto& received = now[at(std::stoi(to.name().substr(1)))].reliable_complete;
+                const auto found = received.find(node_id(name_of(from)));
+                if (found == received.end() ||
+                    found->second != node_state::numbered(incarnations_[at(from)], last)) {
                     return false;
                 }
             }
@@ -249,15 +255,15 @@ class disturbed_nodes {
     }
     [[nodiscard]] std::string log() const { return log_.text(); }
 
-    complaints wrong;
+    violation_log wrong;
 
    private:
     static std::size_t at(int number) { return static_cast<std::size_t>(number - 1); }
 
     template <typename Change>
-    void each_ledger(const Change& change) {
+    void each_state(const Change& change) {
         for (std::size_t place = 0; place < nodes; ++place) {
-            nodes_[place]->run([&](node&) { change(*ledgers_[place]); });
+            nodes_[place]->run([&](node&) { change(*states_[place]); });
         }
     }
     static std::unique_ptr<tcp_proxy> proxy(int number) {
@@ -267,8 +273,8 @@ class disturbed_nodes {
     testing::log_lines unused_;
     last_lines log_;
     std::array<std::unique_ptr<tcp_proxy>, nodes> proxies_{proxy(1), proxy(2), proxy(3), proxy(4)};
-    std::array<std::uint64_t, nodes> lives_{};
-    std::array<std::shared_ptr<ledger>, nodes> ledgers_;
+    std::array<std::uint64_t, nodes> incarnations_{};
+    std::array<std::shared_ptr<node_state>, nodes> states_;
     std::array<std::unique_ptr<socket_node>, nodes> nodes_;
 };
 
@@ -289,34 +295,34 @@ std::size_t resident_megabytes() {
 #endif
 #endif
 #ifdef PARTITA_PARITY_SANITIZED
-constexpr std::size_t memory_slack_megabytes = 256;  // they keep what was freed
+constexpr std::size_t memory_slack_megabytes = 256;  // sanitizers keep freed memory
 #else
 constexpr std::size_t memory_slack_megabytes = 32;
 #endif
 
-/// One of the things that happen to them, and its end.
-void disturb(disturbed_nodes& all, random_source& dice) {
-    const int one = 1 + static_cast<int>(dice.below(nodes));
-    const int other = 1 + (one + static_cast<int>(dice.below(nodes - 1))) % nodes;
-    const auto while_later = 1ms * static_cast<int>(20 + dice.below(180));
-    switch (dice.below(4)) {
+/// Injects one random fault and ends it.
+void disturb(disturbed_nodes& all, random_source& random) {
+    const int one = 1 + static_cast<int>(random.below(nodes));
+    const int other = 1 + (one + static_cast<int>(random.below(nodes - 1))) % nodes;
+    const auto fault_time = 1ms * static_cast<int>(20 + random.below(180));
+    switch (random.below(4)) {
         case 0:
             all.stop(one);
-            std::this_thread::sleep_for(while_later);
+            std::this_thread::sleep_for(fault_time);
             return all.start(one);
         case 1:
             all.cut(one, other, true);
-            std::this_thread::sleep_for(while_later);
+            std::this_thread::sleep_for(fault_time);
             return all.cut(one, other, false);
         default:
             all.reset(one);
-            std::this_thread::sleep_for(while_later);
+            std::this_thread::sleep_for(fault_time);
     }
 }
 
-TEST(soak, keeps_its_promises_and_its_size) {
+TEST(soak, keeps_delivery_guarantees_and_bounded_resource_use) {
     constexpr std::uint64_t seed = 1;
-    random_source dice(seed);
+    random_source random(seed);
     disturbed_nodes all;
     ASSERT_TRUE(testing::eventually([&] { return all.all_connected(); })) << all.log();
     const std::size_t files = open_files();
@@ -325,14 +331,14 @@ TEST(soak, keeps_its_promises_and_its_size) {
     for (;;) {
         const auto passed = std::chrono::steady_clock::now() - begin;
         if (passed > soak_time || !all.wrong.text().empty()) break;
-        // What is allocated once is there after a quarter of the time.
+        // One-time allocations are complete after a quarter of the time.
         if (passed < soak_time / 4) memory = resident_megabytes();
-        disturb(all, dice);
+        disturb(all, random);
     }
     ASSERT_EQ(all.wrong.text(), "") << all.log();
     ASSERT_TRUE(testing::eventually([&] { return all.all_connected(); })) << all.log();
-    all.speak();
-    ASSERT_TRUE(testing::eventually([&] { return all.copy_of(1).letters_came > 0; }));
+    all.resume_sending();
+    ASSERT_TRUE(testing::eventually([&] { return all.copy_of(1).causal_received > 0; }));
     EXPECT_TRUE(testing::eventually([&] { return all.all_arrived(); })) << all.log();
     EXPECT_EQ(all.wrong.text(), "");
     EXPECT_TRUE(testing::eventually([&] { return open_files() <= files + 8; }))

@@ -56,11 +56,11 @@ class socket_venue final : public venue, private node_control_port {
         stage_.on(where.name(), [&](node& here) {
             here.spawn_fiber("command " + std::to_string(clients_.size()),
                              [this, mine, it, definition](fiber_context& self) {
-                                 response made = definition.run(self, it);
+                                 response answer = definition.run(self, it);
                                  const std::lock_guard guard(mine->mutex);
                                  mine->done.responded = now();
                                  mine->done.responded_position = ++position_;
-                                 mine->done.response = std::move(made);
+                                 mine->done.response = std::move(answer);
                              });
         });
         return clients_.size() - 1;
@@ -97,7 +97,7 @@ class socket_venue final : public venue, private node_control_port {
     }
 
    private:
-    /// A command that has begun; its fiber has it, too.
+    /// A command that has started. Its fiber shares this state.
     struct client {
         std::mutex mutex;
         operation done{};
@@ -123,7 +123,7 @@ class socket_venue final : public venue, private node_control_port {
     [[nodiscard]] static time_point now() {
         return time_point(std::chrono::steady_clock::now().time_since_epoch());
     }
-    /// Twice in a row no timer is set, no message waits, and all that was sent has arrived.
+    /// True if, twice in a row, no timer is set, no message is queued and all sends have arrived.
     [[nodiscard]] bool is_idle() {
         socket_node::counters all;
         bool busy = false;

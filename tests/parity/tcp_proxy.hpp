@@ -20,8 +20,8 @@
 
 namespace partita::parity {
 
-/// Stands between a node and those that dial it, and does to their connections what networks do.
-/// One thread of its own; the switches may be turned on any.
+/// A proxy between a node and its diallers that injects network faults into their connections. It
+/// runs on its own thread; any thread may call its controls.
 class tcp_proxy {
    public:
     /// Both are `host:port`, with an IPv4 address.
@@ -30,7 +30,7 @@ class tcp_proxy {
         const sockaddr_in own = endpoint(listen);
         const int yes = 1;
         ::setsockopt(listener_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-        // What is slow must not hide in the buffers of the kernel.
+        // Keep the kernel buffers small, so that they do not hide a slow link.
         ::setsockopt(listener_, SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes);
         if (::bind(listener_, reinterpret_cast<const sockaddr*>(&own), sizeof own) != 0 ||
             ::listen(listener_, 64) != 0) {
@@ -47,9 +47,9 @@ class tcp_proxy {
     tcp_proxy(const tcp_proxy&) = delete;
     tcp_proxy& operator=(const tcp_proxy&) = delete;
 
-    /// Nothing is forwarded or accepted, and nothing is closed, until it thaws.
+    /// While frozen, the proxy does not forward, accept or close anything.
     void freeze(bool frozen) { frozen_ = frozen; }
-    /// Bytes a second in each direction of each connection; 0: as fast as it goes.
+    /// Bytes per second in each direction of each connection; 0 means unlimited.
     void limit(std::size_t bytes_per_second) { limit_ = bytes_per_second; }
     /// Ends all connections by a reset.
     void reset_all() { ++resets_wanted_; }
@@ -60,7 +60,7 @@ class tcp_proxy {
    private:
     static constexpr int kind = SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK;
     static constexpr int buffer_bytes = 16 * 1024;
-    static constexpr int glance_ms = 5;
+    static constexpr int poll_timeout_ms = 5;
     struct flow {
         int from = -1;
         int to = -1;
@@ -75,13 +75,13 @@ class tcp_proxy {
 
     static sockaddr_in endpoint(const std::string& address) {
         const std::size_t colon = address.rfind(':');
-        sockaddr_in made{};
-        made.sin_family = AF_INET;
-        made.sin_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1))));
-        if (::inet_pton(AF_INET, address.substr(0, colon).c_str(), &made.sin_addr) != 1) {
+        sockaddr_in result{};
+        result.sin_family = AF_INET;
+        result.sin_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1))));
+        if (::inet_pton(AF_INET, address.substr(0, colon).c_str(), &result.sin_addr) != 1) {
             throw std::runtime_error("proxy: no address: " + address);
         }
-        return made;
+        return result;
     }
 
     void serve() {
@@ -114,7 +114,7 @@ class tcp_proxy {
             places.push_back({listener_, POLLIN, 0});
             for (const pair& each : pairs_) {
                 for (const flow& one : each.flows) {
-                    if (limit_ != 0) continue;  // those have to wait for time to pass
+                    if (limit_ != 0) continue;  // rate-limited flows wait for the poll timeout
                     if (!one.waiting.empty())
                         places.push_back({one.to, POLLOUT, 0});
                     else if (!one.ended)
@@ -122,7 +122,7 @@ class tcp_proxy {
                 }
             }
         }
-        ::poll(places.data(), places.size(), glance_ms);
+        ::poll(places.data(), places.size(), poll_timeout_ms);
     }
 
     void accept_all() {
@@ -138,7 +138,7 @@ class tcp_proxy {
         }
     }
 
-    /// Reads and writes as much as it may now.
+    /// Reads and writes as many bytes as the rate limit allows now.
     void move(flow& one, pair& of, double seconds) const {
         const std::size_t rate = limit_;
         const std::size_t most = rate == 0 ? 256 * 1024 : std::size_t{16} * 1024;
