@@ -19,8 +19,8 @@ using partita::discovery_options;
 using partita::parse_discovery;
 using addresses = std::vector<std::string>;
 
-/// Answers each question, given as its first line, with a whole response; an empty one keeps the
-/// asker waiting.
+/// Passes the first line of each request to a function that returns the whole response. An empty
+/// response keeps the client waiting.
 class http_server {
    public:
     using answer_function = std::function<std::string(const std::string& question)>;
@@ -95,22 +95,22 @@ constexpr auto pods = R"({"kind":"PodList","apiVersion":"v1","metadata":{"resour
 {"metadata":{"name":"kv-3"},"status":{"phase":"Running","podIP":"fd00::3"}},
 {"metadata":{"name":"kv-4"},"status":{"phase":"Pending"}}]})";
 
-TEST(discovery_http, kubernetes_names_the_pods_that_run) {
-    std::string asked;
+TEST(discovery_http, kubernetes_returns_the_running_pods) {
+    std::string request_line;
     http_server api([&](const std::string& question) {
-        asked = question;
+        request_line = question;
         return response("200 OK", pods);
     });
     const auto found =
         discover(options_of("kubernetes:app=kv:9000@" + api.url() + "/namespace=shop"));
     ASSERT_TRUE(found) << found.error();
     EXPECT_EQ(*found, (addresses{"10.1.0.7:9000", "10.1.0.8:9000", "[fd00::3]:9000"}));
-    EXPECT_EQ(asked,
+    EXPECT_EQ(request_line,
               "GET /api/v1/namespaces/shop/pods?fieldSelector=status.phase%3DRunning&labelSelector="
               "app%3Dkv HTTP/1.1");
 }
 
-TEST(discovery_http, an_api_on_this_machine_is_asked_without_the_proxy) {
+TEST(discovery_http, a_local_api_is_queried_without_the_proxy) {
     const http_server proxy([](const std::string&) { return response("503 Unavailable", ""); });
     const http_server api([](const std::string&) { return response("200 OK", pods); });
     ::unsetenv("no_proxy");
@@ -126,10 +126,10 @@ TEST(discovery_http, a_label_selector_needs_no_equals_sign) {
         EXPECT_EQ(error_of("kubernetes:" + selector + ":9000@" + api.url()), "found 3");
 }
 
-TEST(discovery_http, marathon_names_the_tasks_that_run) {
-    std::string asked;
+TEST(discovery_http, marathon_returns_the_running_tasks) {
+    std::string request_line;
     http_server api([&](const std::string& question) {
-        asked = question;
+        request_line = question;
         return response("200 OK", R"({"tasks":[
 {"id":"kv.1","host":"agent-2","ports":[31001,31002],"state":"TASK_RUNNING"},
 {"id":"kv.2","host":"agent-1","ports":[31005,31006],"state":"TASK_STAGING"},
@@ -139,12 +139,12 @@ TEST(discovery_http, marathon_names_the_tasks_that_run) {
     const auto found = discover(options_of("marathon:/shop/kv:1@" + api.url()));
     ASSERT_TRUE(found) << found.error();
     EXPECT_EQ(*found, (addresses{"agent-1:31008", "agent-2:31002"}));
-    EXPECT_EQ(asked, "GET /v2/apps/shop/kv/tasks HTTP/1.1");
+    EXPECT_EQ(request_line, "GET /v2/apps/shop/kv/tasks HTTP/1.1");
     EXPECT_NE(error_of("marathon:/shop/kv:2@" + api.url()).find("expected a port 2, found 2 ports"),
               std::string::npos);
 }
 
-TEST(discovery_http, what_goes_wrong_is_told_with_the_source) {
+TEST(discovery_http, reports_errors_with_their_source) {
     http_server api([&](const std::string& question) {
         if (question.find("%3Dsecret") != std::string::npos)
             return response("403 Forbidden", R"({"message":"pods is forbidden"})");
@@ -168,14 +168,14 @@ TEST(discovery_http, what_goes_wrong_is_told_with_the_source) {
 }
 
 TEST(discovery_http, an_agent_stops_while_it_waits_for_an_answer) {
-    std::atomic<bool> is_asked = false;
+    std::atomic<bool> has_request = false;
     http_server api([&](const std::string&) {
-        is_asked = true;
+        has_request = true;
         return std::string();
     });
     partita::discovery_agent agent(options_of("marathon:/kv@" + api.url() + "/timeout=1h"), {});
-    while (!is_asked) std::this_thread::sleep_for(1ms);
-    // Its destructor must not wait for an hour: the test would not end.
+    while (!has_request) std::this_thread::sleep_for(1ms);
+    // The destructor must not wait for the one-hour timeout, or the test hangs.
 }
 
 }  // namespace discovery_http_test

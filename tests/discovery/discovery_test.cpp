@@ -36,7 +36,7 @@ bool contains(const std::string& text, const std::string& part) {
     return text.find(part) != std::string::npos;
 }
 
-/// A long timeout, which only a test of silence may reach.
+/// A long timeout, which only a test of unanswered queries may reach.
 discovery_options a_records_at(const dns_server& server) {
     return {.source = dns_discovery{.name = "kv.test", .port = 9000, .server = server.address()},
             .lookup_timeout = 60s};
@@ -60,7 +60,7 @@ std::string error_of(const discovery_options& options) {
     return found ? "found " + std::to_string(found->size()) : found.error();
 }
 
-TEST(discover, a_static_list_is_sorted_and_each_address_is_there_once) {
+TEST(discover, a_static_list_is_sorted_and_deduplicated) {
     const discovery_options options{.source =
                                         static_discovery{{"n2:1", "[::1]:1", "n1:1", "n2:1"}}};
     EXPECT_EQ(discover(options), (addresses{"[::1]:1", "n1:1", "n2:1"}));
@@ -102,7 +102,7 @@ TEST(discover, a_dot_at_the_end_of_the_name_changes_nothing) {
     EXPECT_EQ(discover(options), (addresses{"10.0.0.1:9000"}));
 }
 
-TEST(discover, aliases_are_followed_and_strangers_in_the_answer_are_not_believed) {
+TEST(discover, aliases_are_followed_and_unrelated_records_are_ignored) {
     dns_server server;
     dns_reply reply;
     reply.answers = {address_entry("stranger.test", "10.6.6.6"),
@@ -124,7 +124,7 @@ TEST(discover, aliases_and_services_of_unrelated_names_are_ignored) {
     EXPECT_EQ(discover(services_at(server)), (addresses{"10.0.0.1:2"}));
 }
 
-TEST(discover, a_circle_of_aliases_is_a_name_without_addresses) {
+TEST(discover, an_alias_loop_is_a_name_without_addresses) {
     dns_server server;
     dns_reply reply;
     reply.answers = {alias_entry("kv.test", "b.test"), alias_entry("b.test", "kv.test")};
@@ -133,7 +133,7 @@ TEST(discover, a_circle_of_aliases_is_a_name_without_addresses) {
                                                   ": the name has no such records");
 }
 
-TEST(discover, services_with_additional_records_need_no_further_question) {
+TEST(discover, services_with_additional_records_need_no_further_query) {
     dns_server server;
     dns_reply reply;
     reply.answers = {service_entry(service, "n1.kv.test", 9001),
@@ -167,7 +167,7 @@ TEST(discover, services_without_additional_records_have_their_targets_resolved) 
     EXPECT_EQ(server.asked("n2.kv.test", dns_type::a), 0);
 }
 
-TEST(discover, a_target_that_is_gone_is_left_out) {
+TEST(discover, a_target_that_does_not_exist_is_skipped) {
     dns_server server;
     dns_reply reply;
     reply.answers = {service_entry(service, "gone.kv.test", 9001),
@@ -180,7 +180,7 @@ TEST(discover, a_target_that_is_gone_is_left_out) {
     EXPECT_TRUE(contains(error_of(services_at(server)), "none of their targets has an address"));
 }
 
-TEST(discover, a_target_that_nobody_could_tell_of_fails_the_look_up) {
+TEST(discover, a_server_failure_for_a_target_fails_the_look_up) {
     dns_server server;
     dns_reply reply;
     reply.answers = {service_entry(service, "n1.kv.test", 9001),
@@ -202,7 +202,7 @@ TEST(discover, a_service_that_is_not_offered_has_no_records) {
     EXPECT_EQ(server.asked("n1.kv.test", dns_type::a), 0);
 }
 
-TEST(discover, a_truncated_answer_is_asked_for_again_over_tcp) {
+TEST(discover, a_truncated_answer_is_retried_over_tcp) {
     dns_server server;
     addresses expected;
     dns_reply reply = a_reply({});
@@ -217,7 +217,7 @@ TEST(discover, a_truncated_answer_is_asked_for_again_over_tcp) {
     EXPECT_EQ(server.asked_over_tcp(), 1);
 }
 
-TEST(discover, the_error_names_question_and_server_and_tells_what_was_wrong) {
+TEST(discover, the_error_names_the_query_the_server_and_the_cause) {
     dns_server server;
     const auto options = a_records_at(server);
     const std::string begin = "no A records of kv.test from " + server.address() + ": ";
@@ -235,7 +235,7 @@ TEST(discover, the_error_names_question_and_server_and_tells_what_was_wrong) {
     }
 }
 
-TEST(discover, silence_ends_with_the_timeout) {
+TEST(discover, an_unanswered_query_times_out) {
     dns_server server;
     server.reply("kv.test", dns_type::a, {.silent = true});
     auto options = a_records_at(server);
@@ -245,7 +245,7 @@ TEST(discover, silence_ends_with_the_timeout) {
     EXPECT_GE(server.asked("kv.test", dns_type::a), 1);
 }
 
-TEST(discover, silence_about_a_target_ends_with_the_timeout) {
+TEST(discover, an_unanswered_query_for_a_target_times_out) {
     dns_server server;
     dns_reply reply;
     reply.answers = {service_entry(service, "n1.kv.test", 9001)};
@@ -256,7 +256,7 @@ TEST(discover, silence_about_a_target_ends_with_the_timeout) {
     EXPECT_TRUE(contains(error_of(options), "address of n1.kv.test: no answer within 500ms"));
 }
 
-TEST(discover, a_server_that_is_not_there_is_an_error) {
+TEST(discover, an_unreachable_server_is_an_error) {
     discovery_options options;
     {
         const dns_server server;
@@ -298,7 +298,7 @@ dns_reply rich_reply() {
     return reply;
 }
 
-/// Behind the number of the question, which the resolver needs to find it again.
+/// Damages the bytes after the query ID, which the resolver needs to match the answer.
 dns_bytes damaged(dns_bytes answer, std::mt19937& random) {
     const auto below = [&](std::size_t bound) { return random() % bound; };
     if (below(8) == 0) answer.resize(2 + below(answer.size() - 2));
@@ -328,7 +328,7 @@ TEST(discover, two_hundred_damaged_answers_neither_crash_nor_hang_it) {
     EXPECT_GE(server.asked(service, dns_type::srv), 200);
 }
 
-TEST(discover, random_packets_that_answer_nothing_are_ignored) {
+TEST(discover, random_packets_that_match_no_query_are_ignored) {
     dns_server server;
     std::mt19937 random(7);
     dns_reply reply;
@@ -343,7 +343,7 @@ TEST(discover, random_packets_that_answer_nothing_are_ignored) {
     for (int packet = 0; packet < 50; ++packet) EXPECT_FALSE(discover(options));
 }
 
-/// What the server would send, without the sockets.
+/// Builds the message that the server would send, without sockets.
 dns_bytes message_of(const dns_reply& reply) {
     dns_bytes answer{0, 1, 0x85, 0x80};
     partita::test::append_number(answer, 1);
@@ -358,7 +358,7 @@ dns_bytes message_of(const dns_reply& reply) {
     return answer;
 }
 
-TEST(dns_message, every_way_to_cut_it_short_is_found) {
+TEST(dns_message, every_truncation_is_detected) {
     const dns_bytes whole = message_of(rich_reply());
     const auto message = partita::detail::read_dns_message(whole);
     ASSERT_TRUE(message);
@@ -370,7 +370,7 @@ TEST(dns_message, every_way_to_cut_it_short_is_found) {
     }
 }
 
-TEST(dns_message, damage_is_read_or_refused) {
+TEST(dns_message, a_damaged_message_is_parsed_or_refused) {
     std::mt19937 random(11);
     int read = 0;
     int refused = 0;
@@ -391,7 +391,7 @@ TEST(dns_message, a_name_that_points_at_itself_is_refused) {
     EXPECT_FALSE(partita::detail::read_dns_message(bytes));
 }
 
-/// What an agent said, and a way to wait for it. The bound of a wait is for a broken agent only.
+/// Records the callbacks of an agent and waits for them. Only a broken agent reaches the timeout.
 class listener {
    public:
     partita::discovery_callbacks callbacks() {
@@ -425,13 +425,13 @@ class listener {
     std::vector<std::string> failed_;
 };
 
-void wait_until_asked(dns_server& server, int times) {
+void wait_for_queries(dns_server& server, int times) {
     while (server.asked("kv.test", dns_type::a) < times) std::this_thread::sleep_for(1ms);
 }
 
-/// With two more, everything has been said about the look-ups before.
+/// After two more polls, the callbacks of all earlier look-ups have run.
 void wait_for_polls(dns_server& server, int more) {
-    wait_until_asked(server, server.asked("kv.test", dns_type::a) + more);
+    wait_for_queries(server, server.asked("kv.test", dns_type::a) + more);
 }
 
 discovery_options polled_at(const dns_server& server) {
@@ -440,14 +440,14 @@ discovery_options polled_at(const dns_server& server) {
     return options;
 }
 
-TEST(discovery_agent, tells_each_change_once) {
+TEST(discovery_agent, reports_each_change_once) {
     dns_server server;
     server.reply("kv.test", dns_type::a, a_reply({"10.0.0.1", "10.0.0.2"}));
-    listener heard;
-    const discovery_agent agent(polled_at(server), heard.callbacks());
-    EXPECT_EQ(heard.wait_for_found(1),
+    listener events;
+    const discovery_agent agent(polled_at(server), events.callbacks());
+    EXPECT_EQ(events.wait_for_found(1),
               (std::vector<addresses>{{"10.0.0.1:9000", "10.0.0.2:9000"}}));
-    for (int turn = 0; turn < 4; ++turn) {  // the order is no change
+    for (int turn = 0; turn < 4; ++turn) {  // a different order is not a change
         server.reply("kv.test", dns_type::a,
                      turn % 2 == 0 ? a_reply({"10.0.0.2", "10.0.0.1"})
                                    : a_reply({"10.0.0.1", "10.0.0.2", "10.0.0.1"}));
@@ -455,33 +455,33 @@ TEST(discovery_agent, tells_each_change_once) {
     }
     server.reply("kv.test", dns_type::a, a_reply({"10.0.0.3"}));
     wait_for_polls(server, 5);
-    EXPECT_EQ(heard.wait_for_found(2),
+    EXPECT_EQ(events.wait_for_found(2),
               (std::vector<addresses>{{"10.0.0.1:9000", "10.0.0.2:9000"}, {"10.0.0.3:9000"}}));
-    EXPECT_TRUE(heard.wait_for_failed(0).empty());
+    EXPECT_TRUE(events.wait_for_failed(0).empty());
 }
 
-TEST(discovery_agent, a_failure_is_told_and_changes_nothing_that_was_found) {
+TEST(discovery_agent, reports_a_failure_and_keeps_the_addresses_found) {
     dns_server server;
     server.reply("kv.test", dns_type::a, a_reply({"10.0.0.1"}));
-    listener heard;
-    const discovery_agent agent(polled_at(server), heard.callbacks());
-    static_cast<void>(heard.wait_for_found(1));
+    listener events;
+    const discovery_agent agent(polled_at(server), events.callbacks());
+    static_cast<void>(events.wait_for_found(1));
     server.reply("kv.test", dns_type::a, {.code = dns_code::nxdomain});
-    EXPECT_TRUE(contains(heard.wait_for_failed(2).back(), "no such name (NXDOMAIN)"));
+    EXPECT_TRUE(contains(events.wait_for_failed(2).back(), "no such name (NXDOMAIN)"));
     server.reply("kv.test", dns_type::a, a_reply({"10.0.0.1"}));
     wait_for_polls(server, 3);
-    EXPECT_EQ(heard.wait_for_found(1).size(), 1U);
+    EXPECT_EQ(events.wait_for_found(1).size(), 1U);
 }
 
-TEST(discovery_agent, a_static_list_is_told_once) {
-    listener heard;
+TEST(discovery_agent, reports_a_static_list_once) {
+    listener events;
     {
         const discovery_agent agent(
             {.source = static_discovery{{"n2:1", "n1:1"}}, .polling_interval = 1ms},
-            heard.callbacks());
-        static_cast<void>(heard.wait_for_found(1));
+            events.callbacks());
+        static_cast<void>(events.wait_for_found(1));
     }
-    EXPECT_EQ(heard.wait_for_found(1), (std::vector<addresses>{{"n1:1", "n2:1"}}));
+    EXPECT_EQ(events.wait_for_found(1), (std::vector<addresses>{{"n1:1", "n2:1"}}));
 }
 
 TEST(discovery_agent, callbacks_may_be_left_empty) {
@@ -492,32 +492,32 @@ TEST(discovery_agent, callbacks_may_be_left_empty) {
     wait_for_polls(server, 2);
 }
 
-// That these end at all is what they test: the waits they cut short are of hours.
-TEST(discovery_agent, ends_in_the_middle_of_a_look_up) {
+// These tests pass by terminating: the waits that they interrupt last for hours.
+TEST(discovery_agent, stops_in_the_middle_of_a_look_up) {
     dns_server server;
     server.reply("kv.test", dns_type::a, {.silent = true});
     auto options = polled_at(server);
     options.lookup_timeout = 10h;
-    listener heard;
+    listener events;
     {
-        const discovery_agent agent(options, heard.callbacks());
-        wait_until_asked(server, 1);
+        const discovery_agent agent(options, events.callbacks());
+        wait_for_queries(server, 1);
     }
-    EXPECT_TRUE(heard.wait_for_failed(0).empty());
+    EXPECT_TRUE(events.wait_for_failed(0).empty());
 }
 
-TEST(discovery_agent, ends_while_it_waits) {
+TEST(discovery_agent, stops_while_it_waits) {
     dns_server server;
     server.reply("kv.test", dns_type::a, a_reply({"10.0.0.1"}));
     auto options = a_records_at(server);
     options.polling_interval = partita::duration::max();
-    listener heard;
+    listener events;
     {
-        const discovery_agent polling(options, heard.callbacks());
-        static_cast<void>(heard.wait_for_found(1));
+        const discovery_agent polling(options, events.callbacks());
+        static_cast<void>(events.wait_for_found(1));
     }
     options.initial_delay = 10h;
-    { const discovery_agent delayed(options, heard.callbacks()); }
+    { const discovery_agent delayed(options, events.callbacks()); }
     EXPECT_EQ(server.asked("kv.test", dns_type::a), 1);
 }
 

@@ -35,7 +35,7 @@ TEST(discovery_text, names_the_source) {
                   .name = "_p._tcp.kv", .record = dns_record::srv, .server = "127.0.0.1"}}));
 }
 
-TEST(discovery_text, sources_by_http_may_have_slashes) {
+TEST(discovery_text, http_sources_may_contain_slashes) {
     EXPECT_EQ(parse_discovery("kubernetes:app.kubernetes.io/name=kv,tier=db:9000")->source,
               (partita::discovery_source{partita::kubernetes_discovery{
                   .selector = "app.kubernetes.io/name=kv,tier=db", .port = 9000}}));
@@ -49,7 +49,7 @@ TEST(discovery_text, sources_by_http_may_have_slashes) {
     }
 }
 
-TEST(discovery_text, times_follow_slashes_and_the_others_keep_their_defaults) {
+TEST(discovery_text, durations_follow_slashes_and_omitted_ones_keep_their_defaults) {
     const auto options = parse_discovery("dns:a:kv:9000/interval=1500ms/delay=2s");
     ASSERT_TRUE(options) << options.error();
     EXPECT_EQ(options->initial_delay, 2s);
@@ -59,7 +59,7 @@ TEST(discovery_text, times_follow_slashes_and_the_others_keep_their_defaults) {
     EXPECT_EQ(parse_discovery("list:n1:1")->polling_interval, 60s);
 }
 
-TEST(discovery_text, what_is_wrong_is_told_with_what_was_expected) {
+TEST(discovery_text, errors_state_the_expected_syntax) {
     const std::vector<std::pair<std::string, std::string>> cases{
         {"", "expected list:HOST:PORT,HOST:PORT or dns:a:NAME:PORT"},
         {"consul:kv", "expected list:HOST:PORT"},
@@ -140,7 +140,7 @@ discovery_options any_options() {
     return options;
 }
 
-RC_GTEST_PROP(discovery_text, options_survive_their_text, ()) {
+RC_GTEST_PROP(discovery_text, options_round_trip_as_text, ()) {
     const auto options = any_options();
     const auto again = parse_discovery(to_text(options));
     RC_ASSERT(again.has_value());
@@ -152,8 +152,9 @@ RC_GTEST_PROP(discovery_text, no_text_breaks_the_parser, ()) {
     const int edits = *rc::gen::inRange(1, 6);
     for (int edit = 0; edit < edits; ++edit) {
         const auto at = *rc::gen::inRange<std::size_t>(0, text.size() + 1);
-        const auto gone = *rc::gen::inRange<std::size_t>(0, 3);
-        text.replace(at, gone, one_of({"", ":", "@", "/", ",", "[", "]", "=", "9", ".", "\xff"}));
+        const auto removed = *rc::gen::inRange<std::size_t>(0, 3);
+        text.replace(at, removed,
+                     one_of({"", ":", "@", "/", ",", "[", "]", "=", "9", ".", "\xff"}));
     }
     const auto options = parse_discovery(text);
     if (options) RC_ASSERT((parse_discovery(to_text(*options)) == options));
