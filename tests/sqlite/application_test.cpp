@@ -15,7 +15,7 @@ namespace application_test {
 using namespace partita;
 using namespace std::chrono_literals;
 
-/// Crashes at any write and sync, and any part of what was not synced survives them.
+/// Searches with crashes at any write or sync. Any part of the unsynced data may survive.
 explore_outcome searched(const std::map<std::string, std::string>& parameters,
                          std::uint64_t trials) {
     return explore(sqlite::database(), {"sqlite", parameters},
@@ -23,19 +23,19 @@ explore_outcome searched(const std::map<std::string, std::string>& parameters,
                    {.seed = 1, .trials_max = trials});
 }
 
-TEST(sqlite, keeps_what_it_committed_in_each_durable_journal_mode) {
+TEST(sqlite, keeps_committed_data_in_each_durable_journal_mode) {
     for (const char* journal : {"wal", "truncate", "persist"})
         EXPECT_FALSE(searched({{"journal", journal}}, 150).found) << journal;
     EXPECT_FALSE(searched({{"journal", "delete"}, {"synchronous", "extra"}}, 150).found);
 }
 
-TEST(sqlite, loses_transactions_where_its_manual_says_so) {
+TEST(sqlite, loses_transactions_in_the_modes_documented_as_unsafe) {
     EXPECT_TRUE(searched({{"synchronous", "off"}}, 500).found);
     EXPECT_TRUE(searched({{"synchronous", "normal"}}, 500).found);
     EXPECT_TRUE(searched({{"journal", "delete"}}, 500).found);
 }
 
-TEST(sqlite, is_crashed_after_all_that_it_did_as_well) {
+TEST(sqlite, is_also_crashed_after_its_last_operation) {
     const application of = sqlite::database();
     const schedule base = *parse_schedule("app sqlite synchronous=normal\nn1 insert a 1\n");
     const auto failing = [&](const char* last) {
@@ -48,7 +48,7 @@ TEST(sqlite, is_crashed_after_all_that_it_did_as_well) {
     EXPECT_EQ(exhaust_dynamic(trials, base, {}).failing, 1U);
 }
 
-/// SQLite has random numbers, statistics and caches of its whole process.
+/// SQLite keeps process-wide random state, statistics and caches.
 TEST(sqlite, trials_in_one_process_do_not_see_each_other) {
     const std::uint64_t digest = searched({}, 50).digest;
     (void)searched({{"journal", "persist"}}, 7);

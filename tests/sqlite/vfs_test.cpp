@@ -56,7 +56,7 @@ struct connection {
     std::string value;
 };
 
-/// Runs that on n1, in a fiber of the usual size.
+/// Runs the body on n1, in a fiber with the default stack size.
 small_world on_n1(const std::function<void(context&)>& body) {
     small_world it(1, [body](node& here) { here.spawn_fiber("main", body); });
     it.finish();
@@ -82,7 +82,7 @@ TEST(sqlite_vfs, lets_connections_share_a_database_with_a_rollback_journal) {
     });
 }
 
-TEST(sqlite_vfs, lets_readers_of_a_wal_keep_what_they_saw) {
+TEST(sqlite_vfs, gives_readers_of_a_wal_a_stable_snapshot) {
     on_n1([](context& self) {
         const sqlite_turn turn(self);
         connection one;
@@ -172,7 +172,7 @@ TEST_F(sqlite_on_a_real_node, shares_its_locks_and_wal_with_other_programs) {
     });
 }
 
-TEST_F(sqlite_on_a_real_node, keeps_two_threads_apart) {
+TEST_F(sqlite_on_a_real_node, isolates_two_threads) {
     run(1, [](context& self) {
         const sqlite_turn turn(self);
         connection().run("CREATE TABLE t(n); INSERT INTO t VALUES(0)");
@@ -218,7 +218,7 @@ TEST_F(sqlite_on_a_real_node, does_not_repeat_random_numbers) {
     });
 }
 
-TEST_F(sqlite_on_a_real_node, syncs_the_name_of_its_directory) {
+TEST_F(sqlite_on_a_real_node, syncs_the_parent_of_its_directory) {
     run(1, [&](context& self) {
         synced_files.clear();
         (void)self.files();
