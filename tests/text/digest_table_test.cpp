@@ -15,13 +15,13 @@ namespace digest_table_test {
 
 using partita::digest_table;
 
-TEST(digest_table, any_number_is_a_digest_zero_too) {
+TEST(digest_table, accepts_any_digest_including_zero) {
     digest_table<std::string> table;
     for (const std::uint64_t digest : {0ULL, 1ULL, ~0ULL}) {
         EXPECT_EQ(table.find(digest), nullptr);
-        const auto made = table.insert(digest);
-        EXPECT_TRUE(made.fresh);
-        made.value = std::to_string(digest);
+        const auto inserted = table.insert(digest);
+        EXPECT_TRUE(inserted.fresh);
+        inserted.value = std::to_string(digest);
         EXPECT_FALSE(table.insert(digest).fresh);
         EXPECT_EQ(*table.find(digest), std::to_string(digest));
     }
@@ -33,18 +33,18 @@ TEST(digest_table, any_number_is_a_digest_zero_too) {
     EXPECT_TRUE(table.insert(0).fresh);
 }
 
-TEST(digest_table, a_set_takes_eight_bytes_a_place) {
-    digest_table<std::monostate> seen;
+TEST(digest_table, works_as_a_set) {
+    digest_table<std::monostate> digests;
     std::uint64_t fresh = 0;
     for (std::uint64_t number = 0; number < 10'000; ++number) {
-        fresh += seen.insert(number % 1'000).fresh ? 1 : 0;
+        fresh += digests.insert(number % 1'000).fresh ? 1 : 0;
     }
     EXPECT_EQ(fresh, 1'000U);
-    EXPECT_EQ(seen.size(), 1'000U);
+    EXPECT_EQ(digests.size(), 1'000U);
 }
 
-RC_GTEST_PROP(digest_table, does_what_a_map_does, ()) {
-    // Few different digests, and neighbours, so that searches meet.
+RC_GTEST_PROP(digest_table, behaves_like_a_map, ()) {
+    // Few distinct, adjacent digests, so that probe sequences collide.
     const auto step = rc::gen::pair(rc::gen::inRange(0, 8), rc::gen::inRange<std::uint64_t>(0, 60));
     const auto steps = *rc::gen::container<std::vector<std::pair<int, std::uint64_t>>>(step);
     digest_table<std::size_t> table;
@@ -63,9 +63,9 @@ RC_GTEST_PROP(digest_table, does_what_a_map_does, ()) {
         RC_ASSERT(table.size() == model.size());
         for (std::uint64_t each = 0; each < 60; ++each) {
             const std::size_t* const found = table.find(each);
-            const auto known = model.find(each);
-            RC_ASSERT((found == nullptr) == (known == model.end()));
-            if (found != nullptr) RC_ASSERT(*found == known->second);
+            const auto expected = model.find(each);
+            RC_ASSERT((found == nullptr) == (expected == model.end()));
+            if (found != nullptr) RC_ASSERT(*found == expected->second);
         }
     }
 }

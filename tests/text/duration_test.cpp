@@ -46,7 +46,7 @@ TEST(duration, may_have_a_fraction) {
     EXPECT_FALSE(parse_duration("9223372036.9s"));
 }
 
-TEST(duration, says_what_it_expected) {
+TEST(duration, errors_state_the_expected_format) {
     for (const auto* text : {"", "2", "s", "1,5s", "1.s", "1.2.3s", "0.5ns", "-2s", "+2s", "2 s",
                              "2sec", "2S", " 2s", "2s "}) {
         const auto expected =
@@ -65,7 +65,7 @@ TEST(duration, past_the_range_is_an_error) {
     }
 }
 
-TEST(quantity, is_taken_off_the_front_of_a_text) {
+TEST(quantity, is_consumed_from_the_front_of_a_text) {
     std::string_view text = "1500ms..2s";
     EXPECT_EQ(partita::take_quantity(text, partita::duration_units, UINT64_MAX), 1'500'000'000U);
     EXPECT_EQ(text, "..2s");
@@ -76,7 +76,7 @@ TEST(quantity, is_taken_off_the_front_of_a_text) {
     }
 }
 
-TEST(quantity, has_the_units_it_is_told) {
+TEST(quantity, uses_the_given_units) {
     constexpr std::array<partita::quantity_unit, 2> sizes{{{"B", 1}, {"KB", 1'000}}};
     EXPECT_EQ(partita::quantity_text(1'500, sizes), "1500B");
     EXPECT_EQ(partita::quantity_text(64'000, sizes), "64KB");

@@ -28,7 +28,7 @@ std::string fault_of(std::string_view text, const json_bounds& bounds = {}) {
         text, [](const json_reader&) { return 0; }, bounds);
 }
 
-TEST(json, is_read_by_somebody_who_knows_what_stands_there) {
+TEST(json, is_read_into_a_known_structure) {
     struct thing {
         std::string name;
         std::int64_t count = 0;
@@ -41,11 +41,11 @@ TEST(json, is_read_by_somebody_who_knows_what_stands_there) {
                       from.expect_keys({"count", "name", "words"}, {"none", "more"});
                       EXPECT_TRUE(from["none"].is_null());
                       EXPECT_FALSE(from.has("more"));
-                      thing made{from["name"].text(), from["count"].count(), {}};
+                      thing result{from["name"].text(), from["count"].count(), {}};
                       for (const json_reader& each : from["words"].items()) {
-                          made.words.push_back(each.text());
+                          result.words.push_back(each.text());
                       }
-                      return made;
+                      return result;
                   });
     EXPECT_EQ(read, (thing{"x", 7, {"a", "\xc3\xa9"}}));
 }
@@ -78,7 +78,7 @@ TEST(json, values_of_another_kind_are_refused_with_their_path) {
         "a.json: $[\"odd key\"]: expected a string, found 1");
 }
 
-TEST(json, an_object_may_have_to_have_certain_keys) {
+TEST(json, required_and_unknown_keys_are_checked) {
     const auto expect_a = [](const json_reader& from) {
         from.expect_keys({"a"}, {"b"});
         return 0;
@@ -89,7 +89,7 @@ TEST(json, an_object_may_have_to_have_certain_keys) {
     EXPECT_EQ(refusal(R"({"a":1,"a":1})", expect_a), "a.json: $: the key \"a\" is given twice");
 }
 
-TEST(json, a_reader_may_refuse_in_its_own_words) {
+TEST(json, a_reader_may_refuse_with_its_own_message) {
     const auto read = read_json("[0]", "a.json", {}, [](const json_reader& from) -> int {
         from.items()[0].refuse("too new", error_code::unsupported);
     });
@@ -110,7 +110,7 @@ TEST(json, syntax_errors_name_line_and_column) {
     }
 }
 
-TEST(json, bounds_hold_while_it_is_read) {
+TEST(json, bounds_are_enforced_while_parsing) {
     const json_bounds bounds{.noun = "a toy",
                              .bytes_max = 20,
                              .depth_max = 2,

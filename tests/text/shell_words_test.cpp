@@ -1,4 +1,4 @@
-// The words of a campaign file: what a shell would make of them, and no byte that stops it.
+// The words of a campaign file: they are split as in a shell, and no input crashes the parser.
 
 #include <algorithm>
 #include <string>
@@ -26,7 +26,7 @@ std::string refusal(const std::string& text) {
     return lines ? "read" : lines.error().message;
 }
 
-TEST(shell_words, are_those_of_a_shell_that_expands_nothing) {
+TEST(shell_words, are_split_as_by_a_shell_without_expansion) {
     EXPECT_EQ(read("# nothing\n\nexplore  kv\t--trials 5 # five\r\n"),
               (all_lines{{3, {"explore", "kv", "--trials", "5"}}}));
     EXPECT_EQ(read("a 'b c'd \"e\\\"f\" '' $HOME g#h *"),
@@ -34,23 +34,23 @@ TEST(shell_words, are_those_of_a_shell_that_expands_nothing) {
     EXPECT_EQ(read("a \\\n  b\\ c\nd"), (all_lines{{1, {"a", "b c"}}, {3, {"d"}}}));
 }
 
-TEST(shell_words, that_do_not_end_are_named_by_their_line) {
+TEST(shell_words, that_are_unterminated_are_reported_with_their_line) {
     EXPECT_EQ(refusal("a\nb 'c\nd'"), "c:2: expected a closing ' on this line");
     EXPECT_EQ(refusal("a \"b"), "c:1: expected a closing \" on this line");
     EXPECT_EQ(refusal("a\n\\"), "c:2: expected a character after the backslash");
     EXPECT_EQ(refusal(std::string("a\0b", 3)), "c:1: expected text, found a null byte");
 }
 
-TEST(shell_words, read_back_what_shell_line_wrote) {
+TEST(shell_words, round_trip_through_shell_line) {
     test::expect_always([] {
-        const std::string letters = "ab #'\"\\$*\t-=";
+        const std::string alphabet = "ab #'\"\\$*\t-=";
         std::string text;
         all_lines expected;
         for (std::size_t line = 1 + any_below(4); line > 0; --line) {
             std::vector<std::string> words(1 + any_below(5));
             for (std::string& word : words) {
                 for (std::size_t size = any_below(6); size > 0; --size)
-                    word += letters[any_below(letters.size())];
+                    word += alphabet[any_below(alphabet.size())];
             }
             text += shell_line(words) + "\n";
             expected.push_back({expected.size() + 1, words});
@@ -64,10 +64,10 @@ TEST(shell_words, read_back_what_shell_line_wrote) {
 
 TEST(shell_words, of_any_bytes_are_words_or_one_line_of_error) {
     test::expect_always([] {
-        const std::string letters("a'\"\\# \n\r\t\0\x80", 11);
+        const std::string alphabet("a'\"\\# \n\r\t\0\x80", 11);
         std::string text;
         for (std::size_t size = any_below(30); size > 0; --size)
-            text += letters[any_below(letters.size())];
+            text += alphabet[any_below(alphabet.size())];
         const auto found = shell_words(text, "c");
         if (!found) {
             RC_ASSERT(found.error().message.starts_with("c:"));

@@ -21,7 +21,7 @@ using namespace std::string_literals;
 
 // ---- utf8 ----
 
-TEST(utf8, knows_the_letter_a_text_begins_with) {
+TEST(utf8, decodes_the_first_code_point) {
     const auto check = [](std::string_view text, char32_t code, std::size_t size) {
         EXPECT_EQ(first_letter(text).code, code) << text;
         EXPECT_EQ(first_letter(text).size, size) << text;
@@ -34,7 +34,7 @@ TEST(utf8, knows_the_letter_a_text_begins_with) {
     check("\xf4\x8f\xbf\xbf", 0x10ffff, 4);
 }
 
-TEST(utf8, refuses_what_is_malformed) {
+TEST(utf8, refuses_malformed_sequences) {
     const std::vector<std::string> table{"",
                                          "\x80",
                                          "\xc3",
@@ -55,7 +55,7 @@ TEST(utf8, refuses_what_is_malformed) {
     }
 }
 
-RC_GTEST_PROP(utf8, letters_round_trip, ()) {
+RC_GTEST_PROP(utf8, code_points_round_trip, ()) {
     const auto code = static_cast<char32_t>(*rc::gen::inRange<std::uint32_t>(0, 0x110000));
     std::string text;
     append_utf8(text, code);
@@ -66,14 +66,14 @@ RC_GTEST_PROP(utf8, letters_round_trip, ()) {
     RC_ASSERT(first_letter(text).size == text.size());
 }
 
-TEST(utf8, a_mark_before_a_text_is_left_out_once) {
+TEST(utf8, one_leading_byte_order_mark_is_removed) {
     EXPECT_EQ(without_mark("\xef\xbb\xbf\xef\xbb\xbf"s + "a"), "\xef\xbb\xbf"s + "a");
     EXPECT_EQ(without_mark("a"), "a");
 }
 
 // ---- quote ----
 
-TEST(quote, puts_escapes_where_a_letter_may_not_stand) {
+TEST(quote, escapes_special_and_unprintable_characters) {
     EXPECT_EQ(in_quotes("a \"b\" \\ \n\t\r\x7f\xff \xc3\xa9"), R"("a \"b\" \\ \n\t\x0d\x7f\xff )"
                                                                "\xc3\xa9\"");
     EXPECT_EQ(escaped("a \"b\" \\ \n\x1b"), R"(a "b" \\ \n\x1b)");
@@ -83,14 +83,14 @@ TEST(quote, puts_escapes_where_a_letter_may_not_stand) {
     EXPECT_EQ(hex_escape('\x1b'), "\\x1b");
 }
 
-TEST(quote, shows_the_beginning_of_a_long_word_and_cuts_no_letter) {
+TEST(quote, truncates_a_long_word_at_a_character_boundary) {
     EXPECT_EQ(shown(std::string(40, 'a')), '"' + std::string(40, 'a') + '"');
     EXPECT_EQ(shown(std::string(41, 'a')), '"' + std::string(40, 'a') + "...\"");
     const std::string text = std::string(39, 'a') + "\xe2\x82\xac" + "bc";
     EXPECT_EQ(shown(text), '"' + std::string(39, 'a') + "...\"");
 }
 
-TEST(quote, what_is_no_escape_is_told_by_its_place) {
+TEST(quote, an_invalid_escape_is_reported_with_its_position) {
     EXPECT_EQ(unescaped("a\\tb\\\\\\n\\x41\\\""), "a\tb\\\nA\"");
     for (const char* text : {"ab\\", "ab\\q", "ab\\x", "ab\\x1", "ab\\xg0", "ab\\x-1"}) {
         const auto read = unescaped(text);
@@ -99,7 +99,7 @@ TEST(quote, what_is_no_escape_is_told_by_its_place) {
     }
 }
 
-RC_GTEST_PROP(quote, any_bytes_survive_their_escapes, (const std::string& bytes)) {
+RC_GTEST_PROP(quote, any_bytes_round_trip_through_escaping, (const std::string& bytes)) {
     const std::string line = escaped(bytes);
     RC_ASSERT(unescaped(line) == bytes);
     RC_ASSERT(is_utf8(line));
@@ -108,11 +108,11 @@ RC_GTEST_PROP(quote, any_bytes_survive_their_escapes, (const std::string& bytes)
     RC_ASSERT(unescaped(quoted.substr(1, quoted.size() - 2)) == bytes);
 }
 
-TEST(quote, a_line_for_a_log_has_no_controls_and_a_bound) {
+TEST(quote, a_log_line_has_no_control_characters_and_a_bounded_length) {
     EXPECT_EQ(without_controls("a\n\x1b[2J\x7f", 6), "a??[2J");
 }
 
-TEST(quote, a_shell_reads_its_words_back) {
+TEST(quote, quotes_words_for_a_shell) {
     EXPECT_EQ(shell_line({"a", "--b=1,2", "", "it's", "$x y"}), R"(a --b=1,2 '' 'it'\''s' '$x y')");
 }
 
@@ -128,7 +128,7 @@ TEST(number, is_read_strictly) {
     }
 }
 
-TEST(number, lies_in_its_range) {
+TEST(number, is_checked_against_its_range) {
     EXPECT_EQ(parse_number<int>("3", 3, 5), 3);
     EXPECT_EQ(parse_number<int>("5", 3, 5), 5);
     EXPECT_EQ(parse_number<int>("2", 3, 5), std::nullopt);
@@ -136,7 +136,7 @@ TEST(number, lies_in_its_range) {
     EXPECT_EQ(parse_number<std::uint16_t>("65536"), std::nullopt);
 }
 
-TEST(number, is_counted_with_its_noun) {
+TEST(number, is_printed_with_separators_and_a_plural_noun) {
     EXPECT_EQ(grouped(0), "0");
     EXPECT_EQ(grouped(999), "999");
     EXPECT_EQ(grouped(4'096), "4,096");
@@ -145,7 +145,7 @@ TEST(number, is_counted_with_its_noun) {
     EXPECT_EQ(counted(4'096, "trial"), "4,096 trials");
 }
 
-TEST(number, of_hexadecimal_digits) {
+TEST(number, is_printed_and_parsed_as_hexadecimal) {
     EXPECT_EQ(to_hex(0xfedcba), "0000000000fedcba");
     EXPECT_TRUE(is_hex("0af", 3));
     EXPECT_FALSE(is_hex("0aF", 3));
@@ -186,7 +186,7 @@ TEST(list, is_joined) {
 
 // ---- hash ----
 
-TEST(hash, is_the_published_one) {
+TEST(hash, matches_the_published_test_vectors) {
     // Test vectors of the FNV reference code and of splitmix64 from the seed 0.
     static_assert(name_hash("") == 0xcbf29ce484222325ULL);
     static_assert(name_hash("foobar") == 0x85944171f73967e8ULL);
