@@ -69,7 +69,7 @@ void add_words(fault_word shape, const window_form& form, std::vector<std::strin
     }
 }
 
-/// Any fault there is, beginning or ending.
+/// Draws the beginning or the end of any fault.
 fault_step drawn_fault() {
     const window_form& form = **rc::gen::elementOf(windows());
     const bool custom = &form == custom_row.windows.data();
@@ -108,20 +108,20 @@ deviation drawn_deviation() {
 
 result<read_fault> read(const fault_step& words) { return parse_fault(words, {"byzantine"}); }
 
-RC_GTEST_PROP(fault_table, every_fault_is_read_in_a_schedule_and_ended, ()) {
+RC_GTEST_PROP(fault_table, every_fault_and_its_end_can_be_parsed, ()) {
     const fault_step words = drawn_fault();
-    const auto known = read(words);
-    RC_ASSERT(known.has_value());
+    const auto parsed = read(words);
+    RC_ASSERT(parsed.has_value());
     const auto line = parse_schedule("app x\n" + to_text(step{words}) + "\n");
     RC_ASSERT(line.has_value());
     RC_ASSERT(std::get<fault_step>(line->steps.at(0)) == words);
-    if (known->ends || known->form->ended_by == known->form->name) return;
+    if (parsed->ends || parsed->form->ended_by == parsed->form->name) return;
     const auto over = read(end(words));
     RC_ASSERT(over.has_value());
-    RC_ASSERT(over->ends && over->form == known->form);
+    RC_ASSERT(over->ends && over->form == parsed->form);
 }
 
-RC_GTEST_PROP(fault_table, every_action_reads_back, ()) {
+RC_GTEST_PROP(fault_table, every_action_round_trips, ()) {
     const deviation words = drawn_deviation();
     const auto action = parse_action(words);
     RC_ASSERT(action.has_value());
@@ -140,13 +140,13 @@ RC_GTEST_PROP(fault_table, random_words_are_read_or_refused_in_one_line, ()) {
     };
     fault_step words{some(), {}};
     for (int left = *rc::gen::inRange(0, 7); left > 0; --left) words.arguments.push_back(some());
-    const auto known = read(words);
-    if (known) return;
-    RC_ASSERT(!known.error().message.empty());
-    RC_ASSERT(known.error().message.find('\n') == std::string::npos);
+    const auto parsed = read(words);
+    if (parsed) return;
+    RC_ASSERT(!parsed.error().message.empty());
+    RC_ASSERT(parsed.error().message.find('\n') == std::string::npos);
 }
 
-TEST(fault_table, words_that_make_no_fault_are_refused) {
+TEST(fault_table, invalid_faults_are_refused) {
     const auto refused = [](const std::string& line) {
         const auto read = parse_schedule("app x\nfault " + line + "\n");
         return read && !parse_fault(std::get<fault_step>(read->steps.at(0))).has_value();
@@ -177,7 +177,7 @@ TEST(fault_table, words_that_make_no_fault_are_refused) {
     EXPECT_FALSE(refused("crash n1"));
 }
 
-TEST(fault_table, deviations_that_make_no_sense_are_refused) {
+TEST(fault_table, invalid_deviations_are_refused) {
     const auto refused = [](const std::string& line) {
         const auto read = parse_schedule("app x\n" + line + "\n");
         return read && !parse_action(read->deviations.at(0)).has_value();
@@ -201,7 +201,7 @@ TEST(fault_table, deviations_that_make_no_sense_are_refused) {
     }
 }
 
-TEST(fault_table, shorthands_say_what_they_mean) {
+TEST(fault_table, shorthands_print_as_the_matching_fault_lines) {
     const auto line = [](const fault_step& words) { return to_text(step{words}); };
     EXPECT_EQ(line(partition({"n1"}, {"n2", "n3"})), "fault partition { n1 } { n2 n3 }");
     EXPECT_EQ(line(end(one_way_partition({"n1"}, {"n2"}))), "fault end one_way { n1 } { n2 }");
@@ -256,7 +256,7 @@ std::vector<std::string> offered(const fault_plan& plan, std::size_t nodes,
     return lines;
 }
 
-TEST(fault_table, a_search_is_offered_crashes_that_end_and_cuts_of_all_shapes) {
+TEST(fault_table, a_search_is_offered_temporary_crashes_and_all_partition_shapes) {
     EXPECT_EQ(offered(fault_plan::of(fault_kind::crash), 3),
               (std::vector<std::string>{"", "until quiet", ""}));
     EXPECT_EQ(offered(fault_plan::of(fault_kind::partition), 3),
@@ -268,7 +268,7 @@ TEST(fault_table, a_search_is_offered_crashes_that_end_and_cuts_of_all_shapes) {
               (std::vector<std::string>{"with byzantine bitflip"}));
 }
 
-TEST(fault_table, a_plan_says_all_that_bounds_it) {
+TEST(fault_table, a_plan_prints_all_its_bounds) {
     fault_plan plan = fault_plan::of(fault_kind::delay, 2).allow(fault_kind::crash, 1);
     EXPECT_EQ(
         in_words(plan),
@@ -278,7 +278,7 @@ TEST(fault_table, a_plan_says_all_that_bounds_it) {
     EXPECT_EQ(in_words(plan), "omissions 0, delays <= 2 (10ms, 1s), crashes 0");
 }
 
-/// In Markdown, as docs/schedules.md has it.
+/// Returns the table in Markdown, as it appears in docs/schedules.md.
 std::string documented() {
     std::string text = "| line | kind | what happens |\n|---|---|---|\n";
     for (fault_line each : fault_lines()) {
@@ -289,7 +289,7 @@ std::string documented() {
     return text;
 }
 
-TEST(fault_table, is_the_one_in_the_documentation) {
+TEST(fault_table, matches_the_documentation) {
     std::ifstream file(std::string(test::source_dir) + "/docs/schedules.md");
     const std::string text{std::istreambuf_iterator<char>(file), {}};
     EXPECT_NE(text.find(documented()), std::string::npos)
@@ -300,14 +300,15 @@ TEST(fault_table, is_the_one_in_the_documentation) {
 // ---- weakening ----
 
 schedule drawn_schedule() {
-    schedule made{{"x", {{"nodes", "4"}}}, {command{"n1", "go", {}}}, {}};
-    for (int left = *rc::gen::inRange(0, 4); left > 0; --left) made.steps.push_back(drawn_fault());
+    schedule result{{"x", {{"nodes", "4"}}}, {command{"n1", "go", {}}}, {}};
     for (int left = *rc::gen::inRange(0, 4); left > 0; --left)
-        made.deviations.push_back(drawn_deviation());
-    return canonical(made);
+        result.steps.push_back(drawn_fault());
+    for (int left = *rc::gen::inRange(0, 4); left > 0; --left)
+        result.deviations.push_back(drawn_deviation());
+    return canonical(result);
 }
 
-RC_GTEST_PROP(weaker, every_result_makes_sense_and_is_no_longer, ()) {
+RC_GTEST_PROP(weaker, every_result_is_valid_and_not_longer, ()) {
     const schedule from = drawn_schedule();
     for (const schedule& each : weaker(from, {"n1 -> n2 commit #1", "n3 -> n1 ack #2"})) {
         RC_ASSERT(each != from);
@@ -322,7 +323,7 @@ RC_GTEST_PROP(weaker, every_result_makes_sense_and_is_no_longer, ()) {
     }
 }
 
-RC_GTEST_PROP(weaker, comes_to_an_end, ()) {
+RC_GTEST_PROP(weaker, terminates, ()) {
     schedule now = drawn_schedule();
     for (int steps = 0;; ++steps) {
         RC_ASSERT(steps < 100);
@@ -332,7 +333,7 @@ RC_GTEST_PROP(weaker, comes_to_an_end, ()) {
     }
 }
 
-TEST(weaker, goes_from_crash_by_isolation_and_omission_to_delay) {
+TEST(weaker, turns_a_crash_into_isolation_then_omission_then_delay) {
     std::string chain;
     schedule now{{"x", {}}, {}, {{"crash", site_label("n2 at receive n1 -> n2 commit #1"), {}}}};
     for (;;) {
