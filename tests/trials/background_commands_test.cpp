@@ -16,8 +16,7 @@ using namespace std::chrono_literals;
 
 using numbers = std::vector<int>;
 
-/// `n1 nap MILLISECONDS` responds after that time; the model keeps the times of those that have
-/// responded, in that order.
+/// `n1 nap MILLISECONDS` responds after that time. The model lists the durations in response order.
 application napping() {
     command_definition nap;
     nap.usage = "nap MILLISECONDS";
@@ -36,8 +35,8 @@ application napping() {
         .command(nap)
         .model(numbers{})
         .workload({"n1 nap 1"})
-        .always("no-long-naps", "none of 100 or more", [](const evidence& seen) {
-            for (const operation& each : seen.history) {
+        .always("no-long-naps", "none of 100 or more", [](const evidence& observed) {
+            for (const operation& each : observed.history) {
                 if (each.response.value.size() > 2) {
                     return std::optional(finding{"long nap", each.response.value});
                 }
@@ -50,7 +49,7 @@ outcome outcome_of(const std::string& steps) {
     return run(napping(), parse_schedule("app napping\n" + steps).value());
 }
 
-std::string told(const outcome& of) {
+std::string history_text(const outcome& of) {
     std::string text;
     for (const operation& each : of.history) {
         text += std::to_string(each.step) + ":" + std::to_string(each.invoked_position) + "-" +
@@ -59,28 +58,29 @@ std::string told(const outcome& of) {
     return text;
 }
 
-TEST(background_commands, overlap_what_follows_them_and_the_model_takes_responses_in_order) {
-    const outcome seen = outcome_of("n1 nap 50 &\nn1 nap 20 &\nn2 nap 5\nawait\nn2 nap 1\n");
-    EXPECT_EQ(seen.verdict, verdict::holds);
-    EXPECT_EQ(told(seen), "0:1-6 50 after 2; 1:2-5 20 after 1; 2:3-4 5 after 0; 4:7-8 1 after 3; ");
-    EXPECT_EQ(seen.history[0].responded.time_since_epoch(), 50ms);
-    EXPECT_EQ(seen.history[3].invoked.time_since_epoch(), 50ms);
+TEST(background_commands, overlap_later_steps_and_update_the_model_in_response_order) {
+    const outcome observed = outcome_of("n1 nap 50 &\nn1 nap 20 &\nn2 nap 5\nawait\nn2 nap 1\n");
+    EXPECT_EQ(observed.verdict, verdict::holds);
+    EXPECT_EQ(history_text(observed),
+              "0:1-6 50 after 2; 1:2-5 20 after 1; 2:3-4 5 after 0; 4:7-8 1 after 3; ");
+    EXPECT_EQ(observed.history[0].responded.time_since_epoch(), 50ms);
+    EXPECT_EQ(observed.history[3].invoked.time_since_epoch(), 50ms);
 }
 
-TEST(background_commands, that_nobody_waits_for_are_waited_for_in_the_end) {
-    const outcome seen = outcome_of("n1 nap 50 &\nn2 nap 5\n");
-    EXPECT_EQ(told(seen), "0:1-4 50 after 1; 1:2-3 5 after 0; ");
+TEST(background_commands, without_an_await_are_awaited_at_the_end) {
+    const outcome observed = outcome_of("n1 nap 50 &\nn2 nap 5\n");
+    EXPECT_EQ(history_text(observed), "0:1-4 50 after 1; 1:2-3 5 after 0; ");
 }
 
-TEST(background_commands, whose_node_crashes_are_of_unknown_outcome) {
-    const outcome seen = outcome_of("n1 nap 50 &\nfault crash n1\nfault restart n1\nawait\n");
-    ASSERT_EQ(seen.history.size(), 1U);
-    EXPECT_EQ(seen.history[0].response, response::unknown("node down"));
+TEST(background_commands, whose_node_crashes_have_an_unknown_outcome) {
+    const outcome observed = outcome_of("n1 nap 50 &\nfault crash n1\nfault restart n1\nawait\n");
+    ASSERT_EQ(observed.history.size(), 1U);
+    EXPECT_EQ(observed.history[0].response, response::unknown("node down"));
 }
 
-TEST(background_commands, whose_response_came_before_count_before_the_next_command) {
-    const outcome seen = outcome_of("n1 nap 20 &\nwait 1s\nn1 nap 30\n");
-    EXPECT_EQ(told(seen), "0:1-2 20 after 0; 2:3-4 30 after 1; ");
+TEST(background_commands, that_already_responded_are_applied_before_the_next_command) {
+    const outcome observed = outcome_of("n1 nap 20 &\nwait 1s\nn1 nap 30\n");
+    EXPECT_EQ(history_text(observed), "0:1-2 20 after 0; 2:3-4 30 after 1; ");
 }
 
 TEST(background_commands, are_the_same_in_every_trial) {
@@ -88,17 +88,17 @@ TEST(background_commands, are_the_same_in_every_trial) {
     EXPECT_EQ(outcome_of(steps).trace_hash, outcome_of(steps).trace_hash);
 }
 
-TEST(check_steps, decide_a_trial_on_the_way) {
-    const outcome seen =
+TEST(check_steps, end_a_trial_at_the_first_violation) {
+    const outcome observed =
         outcome_of("n1 nap 5\ncheck no-long-naps\nn1 nap 100\ncheck no-long-naps\nn1 nap 6\n");
-    ASSERT_TRUE(seen.violation);
-    EXPECT_EQ(seen.violation->kind, "long nap");
-    EXPECT_EQ(seen.failed_check, 3U);
-    EXPECT_EQ(seen.steps_taken, 4U);
-    EXPECT_EQ(seen.history.size(), 2U);
+    ASSERT_TRUE(observed.violation);
+    EXPECT_EQ(observed.violation->kind, "long nap");
+    EXPECT_EQ(observed.failed_check, 3U);
+    EXPECT_EQ(observed.steps_taken, 4U);
+    EXPECT_EQ(observed.history.size(), 2U);
 }
 
-TEST(check_steps, of_a_property_that_nobody_declared_are_refused) {
+TEST(check_steps, of_an_undeclared_property_are_refused) {
     const auto wrong =
         check_schedule(napping(), parse_schedule("app napping\ncheck no-naps\n").value());
     ASSERT_FALSE(wrong);
@@ -107,7 +107,7 @@ TEST(check_steps, of_a_property_that_nobody_declared_are_refused) {
               "no-long-naps");
 }
 
-TEST(background_commands, of_random_workloads_are_as_many_at_once_as_the_application_says) {
+TEST(background_commands, of_random_workloads_reach_the_client_limit_of_the_application) {
     const application of = kv::store();
     ASSERT_EQ(of.clients_most, 3U);
     std::size_t most = 0;

@@ -11,7 +11,7 @@
 #include <partita/trials/explore.hpp>
 #include <partita/trials/run.hpp>
 
-/// Bugs that need a fault between two events, and their fixed twins.
+/// Bugs that need a fault between two events, and their fixed versions.
 namespace between_events_test {
 
 using namespace partita;
@@ -52,7 +52,7 @@ TEST_P(between_events, fixed_version_holds_in_a_random_search) {
     }
 }
 
-// What searches find.
+// Searches must find the bugs.
 
 TEST_P(between_events, buggy_version_is_found_by_an_exhaustive_search) {
     const application& target = GetParam().target;

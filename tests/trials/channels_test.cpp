@@ -16,7 +16,7 @@ struct image {
 };
 PARTITA_MESSAGE(image, value, pixels)
 
-/// Notes what it gets.
+/// Records the value of each image it receives.
 struct gallery {
     using accepts = messages<image>;
     void on_message(context& self, const image& got) { self.note(number{got.value}); }
@@ -50,9 +50,10 @@ application_builder gallery_application() {
 
 outcome run_lines(const std::string& parameters, const std::string& lines) {
     const application of = gallery_application();
-    outcome seen = run(of, schedule_of("app gallery " + parameters + "\n" + lines));
-    EXPECT_EQ(seen.verdict, verdict::holds) << (seen.violation ? seen.violation->explanation : "");
-    return seen;
+    outcome trial = run(of, schedule_of("app gallery " + parameters + "\n" + lines));
+    EXPECT_EQ(trial.verdict, verdict::holds)
+        << (trial.violation ? trial.violation->explanation : "");
+    return trial;
 }
 
 std::vector<std::string> drops(const outcome& of) {
@@ -69,7 +70,7 @@ std::uint64_t key_in_lane(std::uint32_t lane) {
     return key;
 }
 
-TEST(channels, a_large_message_holds_up_what_follows_it_in_its_lane) {
+TEST(channels, a_large_message_delays_later_messages_in_its_lane) {
     const std::string large = "n1 show 1 8000000 bulk " + std::to_string(key_in_lane(0)) + "\n";
     const auto after_large = [&](const std::string& small) {
         return stored_at(run_lines("bandwidth=100MB/s", large + "n1 show 2 150" + small));
@@ -89,21 +90,21 @@ TEST(channels, a_window_is_a_parameter_too) {
 
 TEST(channels, a_queue_makes_a_client_wait_and_loses_nothing) {
     const std::string lines = "n1 show 1 10000\nn1 show 2 10000\nn1 show 3 10000";
-    const outcome seen = run_lines("bandwidth=1MB/s queue=10KB", lines);
-    EXPECT_EQ(stored_at(seen), (stored_list{{1, 11}, {2, 21}, {3, 31}}));
-    EXPECT_EQ(seen.history.at(0).responded, time_point(10ms)) << "when the first had left";
-    EXPECT_TRUE(drops(seen).empty());
+    const outcome trial = run_lines("bandwidth=1MB/s queue=10KB", lines);
+    EXPECT_EQ(stored_at(trial), (stored_list{{1, 11}, {2, 21}, {3, 31}}));
+    EXPECT_EQ(trial.history.at(0).responded, time_point(10ms)) << "when the first had left";
+    EXPECT_TRUE(drops(trial).empty());
     EXPECT_EQ(run_lines("bandwidth=1MB/s", lines).history.at(2).responded, time_point{});
 }
 
 TEST(channels, a_declared_monotonic_channel_sheds) {
     const std::string lines = "n1 show 1 10000 state\nn1 show 2 10000 state\nn1 show 3 10000 state";
-    const outcome seen = run_lines("bandwidth=1MB/s", lines);
-    EXPECT_EQ(stored_at(seen), (stored_list{{1, 11}, {3, 21}})) << "the newest always arrives";
-    EXPECT_EQ(drops(seen), (std::vector<std::string>{std::string(queue_gate::obsolete)}));
+    const outcome trial = run_lines("bandwidth=1MB/s", lines);
+    EXPECT_EQ(stored_at(trial), (stored_list{{1, 11}, {3, 21}})) << "the newest always arrives";
+    EXPECT_EQ(drops(trial), (std::vector<std::string>{std::string(queue_gate::obsolete)}));
 }
 
-TEST(channels, faults_find_messages_on_limited_links) {
+TEST(channels, faults_apply_to_messages_on_limited_links) {
     const std::string lines = "n1 show 1 10000\nn1 show 2 10000\n";
     const std::string limits = "bandwidth=1MB/s window=64KB queue=1MB";
     EXPECT_EQ(stored_at(run_lines(limits, lines)), (stored_list{{1, 11}, {2, 21}}));
@@ -118,7 +119,7 @@ TEST(channels, faults_find_messages_on_limited_links) {
     EXPECT_EQ(stored_at(run_lines(limits, lines + "fault crash n1")), (stored_list{}));
 }
 
-TEST(channels, limits_written_out_change_no_hash) {
+TEST(channels, equivalent_limits_give_the_same_hash) {
     const auto hash = [](const std::string& parameters) {
         return run(relay_application(), schedule_of("app relay " + parameters + "\nn1 put 7\n"))
             .trace_hash;
@@ -151,7 +152,7 @@ TEST(channels, bad_limits_are_refused) {
     }
 }
 
-TEST(channels, the_parameters_of_every_application_are_known) {
+TEST(channels, the_common_parameters_are_documented_and_have_valid_defaults) {
     std::vector<std::string> names;
     for (const parameter& each : common_parameters(gallery_application())) {
         names.push_back(each.name);

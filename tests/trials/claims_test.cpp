@@ -1,5 +1,5 @@
-// What a trial and a search say must be true of every schedule: small programs that once showed
-// otherwise.
+// The results of a trial or a search must be true for every schedule. These small programs are
+// regression tests for that.
 
 #include <gtest/gtest.h>
 
@@ -26,7 +26,7 @@ struct suspicion {
 };
 PARTITA_MESSAGE(suspicion, node)
 
-/// Uses all that the runtime sends for itself: monitors, links, acknowledgements, connections.
+/// Uses all internal messages of the runtime: monitors, links, acknowledgements, connections.
 struct greeter {
     using accepts = messages<hello, down, exited, node_up, node_down>;
     void on_start(context& self) {
@@ -52,16 +52,16 @@ application greeting() {
         .nodes({.least = 2, .most = 3, .usual = 3})
         .on_start([](node& here, const settings&) { here.spawn<greeter>("greeter"); })
         .workload({"wait 30s"})
-        .always("nobody is wrongly suspected", "", [](const evidence& seen) {
-            for (const auto& each : seen.trace.notes<suspicion>()) {
-                if (std::ranges::find(seen.crashed, each.value.node) == seen.crashed.end())
+        .always("nobody is wrongly suspected", "", [](const evidence& observed) {
+            for (const auto& each : observed.trace.notes<suspicion>()) {
+                if (std::ranges::find(observed.crashed, each.value.node) == observed.crashed.end())
                     return std::optional(finding{"false suspicion", each.value.node.name()});
             }
             return std::optional<finding>{};
         });
 }
 
-/// No code of a node runs after its crash, wherever that comes: this once ended in a signal.
+/// No code of a node runs after its crash, at any crash site. A violation can raise a signal.
 TEST(claims, a_node_may_crash_at_any_event_of_any_message_of_the_runtime) {
     const application of = greeting();
     for (const char* overlay : {"none", "full-mesh", "client-server"}) {
@@ -72,10 +72,10 @@ TEST(claims, a_node_may_crash_at_any_event_of_any_message_of_the_runtime) {
             for (const char* back : {"", "1ms"}) {
                 base.deviations = {{"crash", site_label(label), {}}};
                 if (*back != 0) base.deviations[0].arguments = {"for", back};
-                const outcome seen = run(of, base);
-                EXPECT_NE(seen.verdict, verdict::inconclusive) << label;
-                if (seen.violation) {
-                    EXPECT_EQ(seen.violation->property, "nobody is wrongly suspected") << label;
+                const outcome observed = run(of, base);
+                EXPECT_NE(observed.verdict, verdict::inconclusive) << label;
+                if (observed.violation) {
+                    EXPECT_EQ(observed.violation->property, "nobody is wrongly suspected") << label;
                 }
                 ++crashes;
             }
@@ -84,11 +84,12 @@ TEST(claims, a_node_may_crash_at_any_event_of_any_message_of_the_runtime) {
     }
 }
 
-TEST(claims, who_is_cut_off_or_stalls_for_long_is_taken_for_down) {
+TEST(claims, a_node_partitioned_or_paused_for_long_is_reported_down) {
     const application of = greeting();
     const auto after = [&](const std::string& lines) {
-        const outcome seen = run(of, schedule_of("app greeting\n" + lines));
-        return seen.violation ? seen.violation->kind : std::string(to_text(seen.verdict));
+        const outcome observed = run(of, schedule_of("app greeting\n" + lines));
+        return observed.violation ? observed.violation->kind
+                                  : std::string(to_text(observed.verdict));
     };
     EXPECT_EQ(after("wait 30s"), "holds");
     EXPECT_EQ(after("wait 1s\nfault partition { n1 } { n2 n3 }\nwait 9s\nfault heal"), "holds");
@@ -100,27 +101,27 @@ TEST(claims, who_is_cut_off_or_stalls_for_long_is_taken_for_down) {
 
 TEST(claims, a_random_search_finds_a_false_suspicion) {
     for (const fault_kind kind : {fault_kind::partition, fault_kind::pause}) {
-        const explore_outcome seen =
+        const explore_outcome observed =
             explore(greeting(), {"greeting", {}}, fault_plan::of(kind), {.seed = 1});
-        ASSERT_TRUE(seen.found) << to_text(kind);
-        EXPECT_EQ(seen.report->violation->kind, "false suspicion");
+        ASSERT_TRUE(observed.found) << to_text(kind);
+        EXPECT_EQ(observed.report->violation->kind, "false suspicion");
     }
 }
 
 TEST(claims, both_deviations_at_one_message_happen) {
-    const outcome seen = run(relay_application(), schedule_of("app relay\nn1 tell 1\n"
-                                                              "delay n1 -> n2 put #1 by 20ms\n"
-                                                              "duplicate n1 -> n2 put #1"));
-    EXPECT_EQ(seen.met, (std::vector{true, true}));
-    EXPECT_EQ(stored_at(seen), (stored_list{{1, 21}, {1, 21}}));
+    const outcome observed = run(relay_application(), schedule_of("app relay\nn1 tell 1\n"
+                                                                  "delay n1 -> n2 put #1 by 20ms\n"
+                                                                  "duplicate n1 -> n2 put #1"));
+    EXPECT_EQ(observed.met, (std::vector{true, true}));
+    EXPECT_EQ(stored_at(observed), (stored_list{{1, 21}, {1, 21}}));
 }
 
-TEST(claims, a_fault_between_two_nodes_strikes_what_another_one_relays) {
+TEST(claims, a_fault_between_two_nodes_affects_relayed_messages) {
     const application of = relay_application();
     const auto answer = [&](const std::string& fault) {
-        const outcome seen =
+        const outcome observed =
             run(of, schedule_of("app relay nodes=3 overlay=client-server\n" + fault + "n3 put 7"));
-        return shown(seen.history.at(0).response);
+        return shown(observed.history.at(0).response);
     };
     EXPECT_EQ(answer(""), "7");
     EXPECT_EQ(answer("fault send_omission n3 n2\n"), "TIMEOUT");
@@ -162,9 +163,9 @@ TEST(claims, an_exhaustive_search_tries_the_faults_of_the_application) {
     local_runner trials(of, fault_plan::of(fault_kind::custom, 1));
     const schedule base = undisturbed(of);
     std::vector<std::string> tried;
-    const certificate seen = exhaust_dynamic(trials, base, {});
-    // Two messages, each with two ends, and two ways to be deaf.
-    EXPECT_EQ(seen.schedules, 9U);
+    const certificate observed = exhaust_dynamic(trials, base, {});
+    // Two messages, each with two ends, and two variants of the fault.
+    EXPECT_EQ(observed.schedules, 9U);
     const outcome deaf = run(
         of,
         schedule_of(

@@ -14,21 +14,21 @@ partita::application pair() {
 }
 
 std::string error_of(const std::string& nodes) {
-    const auto made = deployed_settings_of(pair(), {{"nodes", nodes}});
-    return made ? "none" : made.error().message;
+    const auto parsed = deployed_settings_of(pair(), {{"nodes", nodes}});
+    return parsed ? "none" : parsed.error().message;
 }
 
-TEST(deployment, nodes_may_bear_any_names) {
-    const auto made =
+TEST(deployment, nodes_may_have_any_names) {
+    const auto parsed =
         deployed_settings_of(pair(), {{"nodes", "kv-0.kv.shop,kv-1"}, {"colour", "blue"}});
-    ASSERT_TRUE(made) << made.error().message;
-    EXPECT_EQ(nodes_of(*made), (std::vector{node_id("kv-0.kv.shop"), node_id("kv-1")}));
-    EXPECT_EQ(made->number("nodes"), 2U);
-    EXPECT_EQ(made->value("colour"), "blue");
-    EXPECT_EQ(made->number("seed"), 0U);
+    ASSERT_TRUE(parsed) << parsed.error().message;
+    EXPECT_EQ(nodes_of(*parsed), (std::vector{node_id("kv-0.kv.shop"), node_id("kv-1")}));
+    EXPECT_EQ(parsed->number("nodes"), 2U);
+    EXPECT_EQ(parsed->value("colour"), "blue");
+    EXPECT_EQ(parsed->number("seed"), 0U);
 }
 
-TEST(deployment, who_may_follow_the_overlay_does_unless_nodes_are_named) {
+TEST(deployment, members_default_to_the_overlay_unless_nodes_are_named) {
     const partita::application loose =
         partita::define_application("loose").option({"members", "all", "", {"all", "overlay"}});
     EXPECT_EQ(deployed_settings_of(loose, {})->value("members"), "overlay");
@@ -37,21 +37,21 @@ TEST(deployment, who_may_follow_the_overlay_does_unless_nodes_are_named) {
     EXPECT_EQ(settings_of(loose, {"loose", {}})->value("members"), "all");
 }
 
-TEST(deployment, a_number_means_what_it_means_in_schedules) {
-    const auto made = deployed_settings_of(pair(), {{"nodes", "3"}});
-    ASSERT_TRUE(made) << made.error().message;
-    EXPECT_EQ(nodes_of(*made), (std::vector{node_id("n1"), node_id("n2"), node_id("n3")}));
+TEST(deployment, a_node_count_has_the_same_meaning_as_in_schedules) {
+    const auto parsed = deployed_settings_of(pair(), {{"nodes", "3"}});
+    ASSERT_TRUE(parsed) << parsed.error().message;
+    EXPECT_EQ(nodes_of(*parsed), (std::vector{node_id("n1"), node_id("n2"), node_id("n3")}));
     EXPECT_EQ(deployed_settings_of(pair(), {})->number("nodes"), 2U);
 }
 
-TEST(deployment, refuses_what_only_simulated_nodes_have) {
-    const auto made = deployed_settings_of(pair(), {{"overlay", "hyparview"}});
-    ASSERT_FALSE(made);
-    EXPECT_NE(made.error().message.find("--overlay hyparview"), std::string::npos);
+TEST(deployment, refuses_simulation_only_parameters) {
+    const auto parsed = deployed_settings_of(pair(), {{"overlay", "hyparview"}});
+    ASSERT_FALSE(parsed);
+    EXPECT_NE(parsed.error().message.find("--overlay hyparview"), std::string::npos);
     EXPECT_FALSE(deployed_settings_of(pair(), {{"latency", "1ms"}}));
 }
 
-TEST(deployment, what_is_no_list_of_nodes_is_told) {
+TEST(deployment, reports_an_invalid_list_of_nodes) {
     for (const char* wrong : {"", "a,", ",a", "a,a", "a b,c", "a,b/c"})
         EXPECT_NE(error_of(wrong).find("expected a number, or distinct names"), std::string::npos)
             << wrong;

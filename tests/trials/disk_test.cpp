@@ -22,13 +22,14 @@ std::string read(disk_file& file, std::uint64_t offset, std::size_t bytes) {
     return text;
 }
 
-/// A node that keeps a note of one letter in 1,024 bytes of the file `db`, behind a mark that there
-/// is one. `hasty` writes both and syncs once; `careful` syncs in between; `lazy` not at all.
+/// A node stores a note, one character repeated 1,024 times, in the file `db`, after a marker that
+/// the note exists. `hasty` writes both and syncs once, `careful` also syncs in between, and `lazy`
+/// never syncs.
 application notebook() {
     const auto noting = [](const std::string& usage, int syncs) {
-        command_definition made{.usage = usage + " LETTER"};
-        made.arguments = one_of({"x"});
-        made.run = [syncs](fiber_context& self, const command& it) {
+        command_definition definition{.usage = usage + " LETTER"};
+        definition.arguments = one_of({"x"});
+        definition.run = [syncs](fiber_context& self, const command& it) {
             const auto opened = self.files().open("db", true);
             if (!opened || !self.files().sync_names()) return response::fail("no name");
             const auto& file = *opened;
@@ -38,7 +39,7 @@ application notebook() {
             if (syncs != 0) done = done && file->sync();
             return done ? response::ok() : response::fail("disk");
         };
-        return made;
+        return definition;
     };
     command_definition reads{.usage = "read"};
     reads.arguments = no_arguments();
@@ -49,7 +50,7 @@ application notebook() {
         const bool whole = text == std::string(1024, text.empty() ? '?' : text[0]);
         return response::ok(whole && text[0] != '\0' ? text.substr(0, 1) : "torn");
     };
-    // Three batches at once, and one key as one always could.
+    // Three concurrent batches, and one key through the synchronous interface.
     command_definition batches{.usage = "batches"};
     batches.run = [](fiber_context& self, const command&) {
         for (const char* key : {"1", "2", "3"}) (void)self.write({{key, "x"}});
@@ -81,37 +82,40 @@ application notebook() {
         .workload({"n1 hasty x", "fault restart n1", "n1 read"})
         .always(
             "whole", "what is marked is there",
-            [](const evidence& seen) {
-                for (const operation& each : seen.history) {
+            [](const evidence& observed) {
+                for (const operation& each : observed.history) {
                     if (each.response.value == "torn")
                         return std::optional<finding>({"torn note", "one is marked and not there"});
                 }
                 return std::optional<finding>();
             })
-        .always("durable", "what was acknowledged is there", [](const evidence& seen) {
-            const bool hoped = !seen.history.empty() && seen.history.front().command.name == "hope";
-            const bool lost = hoped && seen.history.front().response.kind == response_kind::ok &&
-                              seen.history.back().response == response::ok("");
+        .always("durable", "what was acknowledged is there", [](const evidence& observed) {
+            const bool hoped =
+                !observed.history.empty() && observed.history.front().command.name == "hope";
+            const bool lost = hoped &&
+                              observed.history.front().response.kind == response_kind::ok &&
+                              observed.history.back().response == response::ok("");
             return lost ? std::optional<finding>({"lost", "it was acknowledged"}) : std::nullopt;
         });
 }
 
-/// What the last command answers.
+/// Returns the response of the last command.
 std::string answer_to(const std::string& lines) {
     const application of = notebook();
-    const outcome seen = run(of, schedule_of("app notebook\n" + lines + "\n"));
-    for (std::size_t at = 0; at < seen.met.size(); ++at) {
-        if (!seen.met[at]) return "not met";
+    const outcome observed = run(of, schedule_of("app notebook\n" + lines + "\n"));
+    for (std::size_t at = 0; at < observed.met.size(); ++at) {
+        if (!observed.met[at]) return "not met";
     }
-    return seen.history.empty() ? seen.violation->explanation : seen.history.back().response.value;
+    return observed.history.empty() ? observed.violation->explanation
+                                    : observed.history.back().response.value;
 }
 
-/// What `read` finds after that, when the node is back.
+/// Returns the result of `read` after these lines and a restart.
 std::string left_by(const std::string& lines) {
     return answer_to(lines + "\nfault restart n1\nn1 read");
 }
 
-TEST(disk, keeps_what_was_synced_and_nothing_else) {
+TEST(disk, keeps_only_synced_data_after_a_crash) {
     EXPECT_EQ(left_by("n1 careful a\nfault crash n1"), "a");
     EXPECT_EQ(left_by("n1 lazy a"), "a") << "there was no crash";
     EXPECT_EQ(left_by("n1 lazy a\nfault crash n1"), "none");
@@ -127,15 +131,16 @@ TEST(disk, a_node_without_a_network_crashes_at_each_of_its_writes_and_syncs) {
     EXPECT_EQ(left_by("n1 careful a\ncrash n1 at sync db #3"), "not met");
 }
 
-TEST(disk, tells_what_is_done_to_it_in_the_words_of_schedules) {
-    const outcome seen = run(notebook(), schedule_of("app notebook\nn1 hasty a\n"
-                                                     "fail n1 at write db #2"));
-    std::string told;
-    for (const traced_event& each : seen.trace.events()) {
-        if (each.kind == event_kind::disk) told += std::string(seen.trace.text(each)) + "; ";
-        if (each.kind == event_kind::disk_fault) told += "! " + std::string(seen.trace.text(each));
+TEST(disk, traces_its_operations_with_schedule_labels) {
+    const outcome observed = run(notebook(), schedule_of("app notebook\nn1 hasty a\n"
+                                                         "fail n1 at write db #2"));
+    std::string text;
+    for (const traced_event& each : observed.trace.events()) {
+        if (each.kind == event_kind::disk) text += std::string(observed.trace.text(each)) + "; ";
+        if (each.kind == event_kind::disk_fault)
+            text += "! " + std::string(observed.trace.text(each));
     }
-    EXPECT_EQ(told, "create db #1; sync . #1; write db #1; write db #2; ! failed");
+    EXPECT_EQ(text, "create db #1; sync . #1; write db #1; write db #2; ! failed");
 }
 
 TEST(disk, has_a_label_of_its_own_for_each_file) {
@@ -145,19 +150,19 @@ TEST(disk, has_a_label_of_its_own_for_each_file) {
     EXPECT_TRUE(labels.contains("write batch #1")) << "a batch has no file";
 }
 
-TEST(disk, an_exhaustive_search_crashes_a_node_after_all_as_well) {
+TEST(disk, an_exhaustive_search_also_crashes_a_node_at_the_end) {
     const application of = notebook();
     const schedule base = schedule_of("app notebook\nn1 lazy a\ncrash n1 at end #1 for 1ms");
-    const outcome seen = run(of, base);
-    EXPECT_EQ(seen.met, std::vector<bool>{true});
-    const auto& events = seen.trace.events();
+    const outcome observed = run(of, base);
+    EXPECT_EQ(observed.met, std::vector<bool>{true});
+    const auto& events = observed.trace.events();
     EXPECT_EQ(events.back().kind, event_kind::restart);
     local_runner trials(of, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
     EXPECT_EQ(exhaust_dynamic(trials, schedule_of("app notebook\nn1 keys"), {}).executions, 3U)
         << "it does nothing to its disk, and crashes before the command or in the end";
 }
 
-TEST(disk, any_of_the_unsynced_changes_survive_a_crash) {
+TEST(disk, any_subset_of_unsynced_changes_may_survive_a_crash) {
     const std::string crash = "n1 hasty a\ncrash n1 at sync db #1\n";
     EXPECT_EQ(left_by(crash), "none");
     EXPECT_EQ(left_by(crash + "keep n1 at write db #1"), "none");
@@ -172,7 +177,7 @@ TEST(disk, any_of_the_unsynced_changes_survive_a_crash) {
         << "it was synced";
 }
 
-TEST(disk, fails_is_full_or_slow_where_a_schedule_says_so) {
+TEST(disk, fails_fills_or_corrupts_data_as_scheduled) {
     EXPECT_EQ(answer_to("n1 hasty a\nfail n1 at write db #2"), "disk");
     const std::string lost = "n1 hasty a\nfail n1 at sync db #1\nn1 careful b\n";
     EXPECT_EQ(answer_to(lost + "n1 read"), "b");
@@ -185,7 +190,7 @@ TEST(disk, fails_is_full_or_slow_where_a_schedule_says_so) {
     EXPECT_EQ(answer_to("n1 hasty a\nmisdirect n1 at write db #1 to 5000\nn1 read"), "torn");
 }
 
-TEST(disk, that_is_slow_keeps_one_fiber_waiting_and_not_its_node) {
+TEST(disk, that_is_slow_blocks_one_fiber_and_not_its_node) {
     const application of = notebook();
     const auto ends = [&](const std::string& lines) {
         std::string all;
@@ -202,7 +207,7 @@ TEST(disk, that_is_slow_keeps_one_fiber_waiting_and_not_its_node) {
               "a");
 }
 
-TEST(disk, batches_are_lost_from_some_on_whoever_syncs_meanwhile) {
+TEST(disk, a_crash_loses_a_suffix_of_the_batches_despite_other_syncs) {
     EXPECT_EQ(answer_to("n1 batches"), "ok ok ok 1");
     EXPECT_EQ(answer_to("n1 batches\nslow n1 at write batch #2 by 2s"), "ok ok ok 2001");
     EXPECT_EQ(answer_to("n1 batches\nfail n1 at write batch #1\nfill n1 at write batch #3"),
@@ -217,14 +222,14 @@ TEST(disk, an_exhaustive_search_crashes_a_node_before_its_batch_is_durable) {
     EXPECT_EQ(answer_to("n1 hope\nwait 1s\nn1 keys\ncrash n1 at sync batch #1 for 1ms"), "");
     const application of = notebook();
     local_runner trials(of, fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms));
-    const certificate seen =
+    const certificate observed =
         exhaust_dynamic(trials, schedule_of("app notebook\nn1 hope\nwait 1s\nn1 keys"), {});
-    EXPECT_TRUE(seen.complete);
-    EXPECT_EQ(seen.failing, 1U);
+    EXPECT_TRUE(observed.complete);
+    EXPECT_EQ(observed.failing, 1U);
 }
 
-/// By the clock, not at sites, so that a site that is missing shows.
-TEST(disk, whatever_a_crash_at_some_time_loses_an_exhaustive_search_finds) {
+/// Crashes are placed by time, not at sites, so that a missing site is detected.
+TEST(disk, an_exhaustive_search_finds_every_loss_that_a_timed_crash_causes) {
     const application of = notebook();
     const fault_plan plan = fault_plan::of(fault_kind::crash, 1).sized(fault_kind::crash, 1ms);
     for (const std::string first : {"hope", "careful a", "batches"}) {
@@ -236,24 +241,24 @@ TEST(disk, whatever_a_crash_at_some_time_loses_an_exhaustive_search_finds) {
                                      .violation;
         }
         local_runner trials(of, plan);
-        const certificate seen =
+        const certificate observed =
             exhaust_dynamic(trials, schedule_of("app notebook\nn1 " + first + "\nn1 keys"), {});
-        EXPECT_EQ(seen.failing != 0, is_lost) << first;
+        EXPECT_EQ(observed.failing != 0, is_lost) << first;
         EXPECT_EQ(is_lost, first == "hope") << first;
     }
 }
 
-TEST(disk, an_exhaustive_search_finds_the_torn_note_and_none_where_there_is_none) {
+TEST(disk, an_exhaustive_search_finds_a_torn_note_only_in_the_unsafe_writer) {
     const application of = notebook();
     const fault_plan plan = fault_plan::of(fault_kind::crash, 1)
                                 .sized(fault_kind::crash, 1ms)
                                 .allow(fault_kind::writeback);
     const auto failing = [&](const std::string& lines) {
         local_runner trials(of, plan);
-        const certificate seen = exhaust_dynamic(
+        const certificate observed = exhaust_dynamic(
             trials, schedule_of("app notebook\n" + lines + "\nwait 1s\nn1 read"), {});
-        EXPECT_TRUE(seen.complete);
-        return seen.failing;
+        EXPECT_TRUE(observed.complete);
+        return observed.failing;
     };
     EXPECT_GT(failing("n1 hasty a"), 0U);
     EXPECT_EQ(failing("n1 careful a"), 0U);
@@ -262,10 +267,11 @@ TEST(disk, an_exhaustive_search_finds_the_torn_note_and_none_where_there_is_none
 TEST(disk, a_random_search_finds_the_torn_note_and_shrinks_it) {
     const application of = notebook();
     const fault_plan plan = fault_plan::of(fault_kind::crash).allow(fault_kind::writeback);
-    const explore_outcome seen = explore(of, {"notebook", {}}, plan, {.seed = 2});
-    ASSERT_TRUE(seen.found);
+    const explore_outcome observed = explore(of, {"notebook", {}}, plan, {.seed = 2});
+    ASSERT_TRUE(observed.found);
     local_runner trials(of);
-    const auto least = shrink(steadied(*seen.found, trials), trials, {.weaken = weakenings(of)});
+    const auto least =
+        shrink(steadied(*observed.found, trials), trials, {.weaken = weakenings(of)});
     EXPECT_EQ(to_text(least.smallest),
               "partita schedule 1\napp notebook\nn1 lazy x\nn1 read\nrestart n1 at command #2\n"
               "keep n1 at write db #2\n");

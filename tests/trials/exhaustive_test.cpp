@@ -26,8 +26,8 @@ certificate search(const application& of, const schedule& base, const fault_plan
     return exhaust_dynamic(trials, base, options);
 }
 
-/// All executions by brute force: every set of deviations over all labels that any trial shows, run
-/// through the text form and kept when all of it was met and the plan allows it.
+/// Finds all executions by brute force. Runs every set of deviations over all labels of any trial
+/// through the text form, and keeps it if all its sites were met and the plan allows it.
 std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
                                     const fault_plan& plan) {
     const std::vector<node_id> nodes = nodes_of(settings_of(of, base.application).value());
@@ -38,28 +38,29 @@ std::set<std::uint64_t> brute_force(const application& of, const schedule& base,
         const schedule next = canonical(open.back());
         open.pop_back();
         if (!tried.insert(to_text(next)).second) continue;
-        const outcome seen = run(of, next, {.detail = trace_detail::notes});
-        if (!std::all_of(seen.met.begin(), seen.met.end(), [](bool met) { return met; })) continue;
-        hashes.insert(seen.trace_hash);
-        for (const std::string_view label : seen.sites) {
+        const outcome observed = run(of, next, {.detail = trace_detail::notes});
+        if (!std::all_of(observed.met.begin(), observed.met.end(), [](bool met) { return met; }))
+            continue;
+        hashes.insert(observed.trace_hash);
+        for (const std::string_view label : observed.sites) {
             for (const site_action& action : actions_of({plan, of.rewrites, nodes, {}})) {
                 if (!is_offered_at(*action.form, std::string(label))) continue;
                 schedule more = next;
                 more.deviations.push_back(
                     {std::string(action.form->verb), site_label(label), words_of(action)});
                 std::map<fault_kind, std::uint32_t> used;
-                std::set<std::string> struck;
+                std::set<std::string> affected;
                 std::set<std::string> cut;  // permanently, so never cut twice
                 bool allowed = may_join(more.deviations.back(), next.deviations);
                 for (const deviation& each : more.deviations) {
                     const site_action what = parse_action(each).value();
                     allowed = allowed && ++used[what.kind] <= plan.most_of(what.kind);
                     const std::string node = each.site.text().substr(0, 2);
-                    if (what.form->at_node()) struck.insert(node);
+                    if (what.form->at_node()) affected.insert(node);
                     if (what.kind == fault_kind::partition)
                         allowed = allowed && cut.insert(node).second;
                 }
-                if (allowed && struck.size() <= plan.tolerance) open.push_back(std::move(more));
+                if (allowed && affected.size() <= plan.tolerance) open.push_back(std::move(more));
             }
         }
     }
@@ -70,28 +71,30 @@ void expect_each_execution_once(const fault_plan& plan, const std::string& lines
                                 const std::string& nodes = "2") {
     const application of = relay_application();
     const schedule base = schedule_of("app relay nodes=" + nodes + "\n" + lines);
-    const certificate seen = search(of, base, plan);
-    EXPECT_TRUE(seen.complete);
-    EXPECT_EQ(seen.executions, seen.trials) << "each distinct execution once";
-    EXPECT_EQ(seen.executions, brute_force(of, base, plan).size());
-    EXPECT_GT(seen.executions, 1U);
+    const certificate observed = search(of, base, plan);
+    EXPECT_TRUE(observed.complete);
+    EXPECT_EQ(observed.executions, observed.trials) << "each distinct execution once";
+    EXPECT_EQ(observed.executions, brute_force(of, base, plan).size());
+    EXPECT_GT(observed.executions, 1U);
 }
 
-TEST(exhaustive, omission_is_what_brute_force_finds) {
+TEST(exhaustive, omission_matches_brute_force) {
     expect_each_execution_once(plan_of({fault_kind::omission}), "n1 put 7\nn1 put 8");
 }
-TEST(exhaustive, delay_is_too) {
+TEST(exhaustive, delay_matches_brute_force) {
     expect_each_execution_once(plan_of({fault_kind::delay}).sized(fault_kind::delay, 3s),
                                "n1 put 7\nn1 put 8");
 }
-TEST(exhaustive, duplication_is_too) {
+TEST(exhaustive, duplication_matches_brute_force) {
     expect_each_execution_once(plan_of({fault_kind::duplication}));
 }
-TEST(exhaustive, crash_is_too) {
+TEST(exhaustive, crash_matches_brute_force) {
     expect_each_execution_once(plan_of({fault_kind::crash}, 2), "n1 put 7\nn1 put 8");
 }
-TEST(exhaustive, pause_is_too) { expect_each_execution_once(plan_of({fault_kind::pause}, 2)); }
-TEST(exhaustive, several_kinds_at_once_are_too) {
+TEST(exhaustive, pause_matches_brute_force) {
+    expect_each_execution_once(plan_of({fault_kind::pause}, 2));
+}
+TEST(exhaustive, several_kinds_at_once_match_brute_force) {
     expect_each_execution_once(plan_of({fault_kind::omission, fault_kind::delay,
                                         fault_kind::duplication, fault_kind::crash},
                                        1)
@@ -104,22 +107,22 @@ TEST(exhaustive, several_kinds_at_once_are_too) {
     expect_each_execution_once(plan, "n1 put 7", "3");
 }
 
-TEST(exhaustive, crash_with_restart_is_too) {
+TEST(exhaustive, crash_with_restart_matches_brute_force) {
     fault_plan plan = plan_of({fault_kind::crash, fault_kind::omission}, 2);
     plan.sized(fault_kind::crash, 300ms);
     expect_each_execution_once(plan, "n1 put 7\nn1 put 8");
 }
 
-TEST(exhaustive, a_second_cut_may_last_beyond_the_first) {
+TEST(exhaustive, a_second_partition_may_outlast_the_first) {
     const application of = replication::primary_backup();
     const schedule base = undisturbed(of, {{"nodes", "3"}});
     fault_plan plan = plan_of({fault_kind::partition}).sized(fault_kind::partition, 5s);
     plan.tolerance = fault_plan::unbounded;
     const std::vector<node_id> nodes{node_id("n1"), node_id("n2"), node_id("n3")};
     const executions all = by_brute_force(of, base, actions_of({plan, {}, nodes, {}}), 2);
-    const executions told = by_search(of, base, plan, 2);
-    for (const auto& [hash, deviations] : all) EXPECT_TRUE(told.contains(hash)) << deviations;
-    EXPECT_EQ(all.size(), told.size());
+    const executions searched = by_search(of, base, plan, 2);
+    for (const auto& [hash, deviations] : all) EXPECT_TRUE(searched.contains(hash)) << deviations;
+    EXPECT_EQ(all.size(), searched.size());
 }
 
 TEST(exhaustive, deviations_of_the_base_cost_no_execution) {
@@ -127,8 +130,8 @@ TEST(exhaustive, deviations_of_the_base_cost_no_execution) {
     const schedule base =
         schedule_of("app relay\nn1 put 7\nn1 put 8\ndelay n1 -> n2 put #2 by 10ms");
     const fault_plan plan = plan_of({fault_kind::omission});
-    const certificate seen = search(of, base, plan);
-    // Four messages, one of which is decided: the loss of its answer depends on nothing else.
+    const certificate observed = search(of, base, plan);
+    // Four messages, one fixed by the base: the loss of its answer depends on nothing else.
     std::uint64_t wanted = 0;
     for (const auto& plain = base; const bool first : {false, true}) {
         for (const bool answer : {false, true}) {
@@ -149,8 +152,8 @@ TEST(exhaustive, deviations_of_the_base_cost_no_execution) {
             }
         }
     }
-    EXPECT_EQ(seen.executions, wanted);
-    EXPECT_EQ(seen.trials, wanted);
+    EXPECT_EQ(observed.executions, wanted);
+    EXPECT_EQ(observed.trials, wanted);
     EXPECT_EQ(wanted, 6U);
 }
 
@@ -164,30 +167,30 @@ TEST(exhaustive, bounds_of_the_plan_hold) {
         plan.tolerance = tolerance;
         local_runner trials(of, plan);
         std::vector<decision_set> open{{}};
-        std::size_t most_struck = 0;
+        std::size_t most_affected = 0;
         while (!open.empty()) {
             const decision_set next = open.back();
             open.pop_back();
-            const trial_request asked{&base, next, wanted::offers};
-            const trial_report report = trials.run_one(asked);
+            const trial_request request{&base, next, wanted::offers};
+            const trial_report report = trials.run_one(request);
             EXPECT_EQ(report.met, std::vector<bool>(next.size(), true));
-            std::set<std::string> struck;
+            std::set<std::string> affected;
             std::size_t omissions = 0;
-            for (const deviation& each : trials.describe(asked).deviations) {
+            for (const deviation& each : trials.describe(request).deviations) {
                 omissions += each.action == "omit" ? 1 : 0;
                 if (each.action != "crash") continue;
-                struck.insert(each.site.text().substr(0, 2));
+                affected.insert(each.site.text().substr(0, 2));
                 EXPECT_NE(each.site.text().substr(0, 2), "n1");
             }
             EXPECT_LE(omissions, 1U);
-            EXPECT_LE(struck.size(), tolerance);
-            most_struck = std::max(most_struck, struck.size());
+            EXPECT_LE(affected.size(), tolerance);
+            most_affected = std::max(most_affected, affected.size());
             for (const decision& offer : report.offers) {
                 open.push_back(next);
                 open.back().push_back(offer);
             }
         }
-        EXPECT_EQ(most_struck, tolerance);
+        EXPECT_EQ(most_affected, tolerance);
     }
 }
 
@@ -203,8 +206,8 @@ TEST(exhaustive, sees_the_same_executions_as_run) {
     local_runner trials(of, plan_of({fault_kind::omission, fault_kind::duplication}, 1));
     const trial_report first = trials.run_one({&base, {}, wanted::offers});
     for (const decision& offer : first.offers) {
-        const trial_request asked{&base, {&offer, 1}};
-        EXPECT_EQ(trials.run_one(asked).trace_hash, run(of, trials.describe(asked)).trace_hash);
+        const trial_request request{&base, {&offer, 1}};
+        EXPECT_EQ(trials.run_one(request).trace_hash, run(of, trials.describe(request)).trace_hash);
     }
     EXPECT_EQ(first.trace_hash, run(of, base).trace_hash);
     EXPECT_EQ(first.offers.size(), 4U);

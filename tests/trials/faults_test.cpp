@@ -14,11 +14,11 @@ using stored_list = std::vector<std::pair<std::int64_t, std::int64_t>>;
 /// Runs these lines over the relay; every deviation must meet its site.
 outcome run_lines(const std::string& lines, const std::string& parameters = "") {
     const application of = relay_application();
-    outcome seen = run(of, schedule_of("app relay " + parameters + "\n" + lines));
-    EXPECT_NE(seen.verdict, verdict::inconclusive)
-        << (seen.violation ? seen.violation->explanation : "");
-    for (const bool met : seen.met) EXPECT_TRUE(met) << lines;
-    return seen;
+    outcome observed = run(of, schedule_of("app relay " + parameters + "\n" + lines));
+    EXPECT_NE(observed.verdict, verdict::inconclusive)
+        << (observed.violation ? observed.violation->explanation : "");
+    for (const bool met : observed.met) EXPECT_TRUE(met) << lines;
+    return observed;
 }
 std::string answers(const outcome& of) {
     std::string all;
@@ -28,11 +28,11 @@ std::string answers(const outcome& of) {
 }
 
 TEST(faults, nothing_happens_in_the_undisturbed_run) {
-    const outcome seen = run_lines("n1 put 7");
-    EXPECT_EQ(answers(seen), "ok 7");
-    EXPECT_EQ(stored_at(seen), (stored_list{{7, 1}}));
+    const outcome observed = run_lines("n1 put 7");
+    EXPECT_EQ(answers(observed), "ok 7");
+    EXPECT_EQ(stored_at(observed), (stored_list{{7, 1}}));
     EXPECT_EQ(
-        seen.sites,
+        observed.sites,
         (label_list{"n1 at command #1", "n2 at command #1", "n1 at send n1 -> n2 put #1",
                     "n1 -> n2 put #1", "n1 after n1 at command #1", "n2 after n1 at command #1",
                     "n2 at receive n1 -> n2 put #1", "n2 at send n2 -> n1 stored #1",
@@ -41,7 +41,7 @@ TEST(faults, nothing_happens_in_the_undisturbed_run) {
                     "n2 after n2 -> n1 stored #1", "n1 at end #1", "n2 at end #1"}));
 }
 
-TEST(faults, windows_of_omission_lose_what_they_say) {
+TEST(faults, windows_of_omission_drop_the_matching_messages) {
     EXPECT_EQ(stored_at(run_lines(
                   "fault send_omission n1\nn1 tell 1\nfault end send_omission n1\nn1 tell 2")),
               (stored_list{{2, 1}}));
@@ -87,7 +87,7 @@ TEST(faults, windows_of_reordering_duplication_and_corruption) {
     EXPECT_NE(stored_at(run_lines("fault corruption n1\nn1 tell 1")), (stored_list{{1, 1}}));
 }
 
-TEST(faults, partitions_cut_groups_apart_until_healed) {
+TEST(faults, partitions_separate_groups_until_healed) {
     EXPECT_EQ(
         stored_at(run_lines("fault partition { n1 } { n2 }\nn1 tell 1\nfault heal\nn1 tell 2")),
         (stored_list{{2, 1}}));
@@ -114,7 +114,7 @@ TEST(faults, a_deviation_does_not_carry_a_message_through_a_partition) {
     }
 }
 
-TEST(faults, nodes_crash_restart_pause_and_go_on) {
+TEST(faults, nodes_crash_restart_pause_and_resume) {
     EXPECT_EQ(answers(run_lines("fault crash n2\nn1 put 1\nfault restart n2\nn1 put 2")),
               "unknown timeout; ok 2");
     EXPECT_EQ(answers(run_lines("fault crash n1\nn1 put 1\nfault resolve_all\nn1 put 2")),
@@ -125,12 +125,12 @@ TEST(faults, nodes_crash_restart_pause_and_go_on) {
               "unknown node paused; ok 2");
 }
 
-TEST(faults, evidence_says_who_crashed_and_who_is_down) {
+TEST(faults, evidence_lists_crashed_and_down_nodes) {
     std::vector<node_id> crashed;
     std::vector<node_id> down;
-    const application of = relay_application().always("looks", "", [&](const evidence& seen) {
-        crashed = seen.crashed;
-        down = seen.down;
+    const application of = relay_application().always("looks", "", [&](const evidence& observed) {
+        crashed = observed.crashed;
+        down = observed.down;
         return std::optional<finding>{};
     });
     (void)run(of, schedule_of("app relay nodes=4\nfault crash n2\nfault restart n2\nfault crash "
@@ -139,7 +139,7 @@ TEST(faults, evidence_says_who_crashed_and_who_is_down) {
     EXPECT_EQ(down, (std::vector{node_id("n3"), node_id("n4")}));
 }
 
-TEST(faults, resolve_all_heals_or_crashes_who_was_cut_off) {
+TEST(faults, resolve_all_heals_or_crashes_the_isolated_nodes) {
     EXPECT_EQ(answers(run_lines("fault omission n2\nfault resolve_all_with_crash\nn1 put 1")),
               "unknown timeout");
     EXPECT_EQ(
@@ -152,12 +152,12 @@ TEST(faults, resolve_all_heals_or_crashes_who_was_cut_off) {
               "ok 1");
 }
 
-TEST(faults, the_settle_phase_lifts_them) {
-    const outcome seen = run_lines("fault pause n2\nn1 tell 1\nwait 5s");
-    EXPECT_EQ(stored_at(seen), (stored_list{{1, 5000}}));
+TEST(faults, the_settle_phase_ends_all_faults) {
+    const outcome observed = run_lines("fault pause n2\nn1 tell 1\nwait 5s");
+    EXPECT_EQ(stored_at(observed), (stored_list{{1, 5000}}));
 }
 
-TEST(faults, single_messages_suffer_what_a_deviation_says) {
+TEST(faults, deviations_apply_to_single_messages) {
     const auto with = [](const std::string& action) {
         return run_lines("n1 put 7\nn1 tell 8\n" + action);
     };
@@ -173,7 +173,7 @@ TEST(faults, single_messages_suffer_what_a_deviation_says) {
               (stored_list{{-7, 1}, {8, 3}}));
 }
 
-TEST(faults, a_node_crashes_before_the_event_named) {
+TEST(faults, a_node_crashes_before_the_named_event) {
     const auto with = [](const std::string& action) {
         return run_lines("n1 put 7\nn1 put 8\n" + action);
     };
@@ -187,12 +187,12 @@ TEST(faults, a_node_crashes_before_the_event_named) {
               "unknown node down; unknown node down");
 }
 
-TEST(faults, a_client_that_crashed_at_its_send_told_nobody) {
+TEST(faults, a_client_that_crashes_at_its_send_has_an_unknown_outcome) {
     EXPECT_EQ(answers(run_lines("n1 tell 7\ncrash n1 at send n1 -> n2 put #1")),
               "unknown node down");
 }
 
-TEST(faults, a_node_pauses_before_the_event_named) {
+TEST(faults, a_node_pauses_before_the_named_event) {
     EXPECT_EQ(
         stored_at(run_lines("n1 tell 7\nn1 tell 8\npause n2 at receive n1 -> n2 put #1 for 300ms")),
         (stored_list{{7, 301}, {8, 301}}));
@@ -202,7 +202,7 @@ TEST(faults, a_node_pauses_before_the_event_named) {
               "ok 7");
 }
 
-TEST(faults, a_node_is_cut_off_from_the_event_named_on) {
+TEST(faults, a_node_is_isolated_starting_at_the_named_event) {
     EXPECT_EQ(
         answers(run_lines("n1 put 7\nn1 put 8\nisolate n2 at receive n1 -> n2 put #1 for 500ms")),
         "unknown timeout; ok 8");
@@ -210,11 +210,11 @@ TEST(faults, a_node_is_cut_off_from_the_event_named_on) {
               "unknown timeout; unknown timeout");
 }
 
-TEST(faults, the_application_adds_its_own) {
-    std::string struck;
+TEST(faults, the_application_can_define_custom_faults) {
+    std::string injected;
     const auto strike = [&](node& here, const std::vector<std::string>& words,
                             bool ends) -> result<void> {
-        struck += here.id().name() + (ends ? "-" : "+");
+        injected += here.id().name() + (ends ? "-" : "+");
         if (words == std::vector<std::string>{"bad"})
             return fail(error_code::bad_input, "no such trick");
         return {};
@@ -223,9 +223,10 @@ TEST(faults, the_application_adds_its_own) {
                                .custom_fault({.usage = "nasty NODE [HOW]", .strike = strike})
                                .custom_fault({.usage = "flood", .strike = strike});
     const auto after = [&](const std::string& lines) {
-        struck.clear();
-        const outcome seen = run(of, schedule_of("app relay nodes=3\n" + lines));
-        return struck + (seen.verdict == verdict::holds ? "" : " " + seen.violation->kind);
+        injected.clear();
+        const outcome observed = run(of, schedule_of("app relay nodes=3\n" + lines));
+        return injected +
+               (observed.verdict == verdict::holds ? "" : " " + observed.violation->kind);
     };
     EXPECT_EQ(after("fault nasty n2\nfault end nasty n2"), "n2+n2-");
     EXPECT_EQ(after("fault flood"), "n1+n2+n3+n1-n2-n3-") << "ends with the steps";
@@ -237,24 +238,24 @@ TEST(faults, the_application_adds_its_own) {
     }
 }
 
-TEST(faults, of_the_application_are_drawn_with_their_words) {
+TEST(faults, of_the_application_are_drawn_with_their_arguments) {
     const application of =
         relay_application()
             .custom_fault({.usage = "nasty NODE HOW",
                            .strike = [](node&, const auto&, bool) -> result<void> { return {}; },
                            .words = one_of({"a", "b"})})
-            .always("is kind", "nobody is nasty", [](const evidence& seen) {
-                const auto& events = seen.trace.events();
+            .always("is kind", "nobody is nasty", [](const evidence& observed) {
+                const auto& events = observed.trace.events();
                 const bool nasty = std::any_of(events.begin(), events.end(), [](const auto& each) {
                     return each.kind == event_kind::fault;
                 });
                 return nasty ? std::optional<finding>({"nasty", ""}) : std::nullopt;
             });
-    const explore_outcome seen =
+    const explore_outcome observed =
         explore(of, {"relay", {}}, fault_plan::of(fault_kind::custom, 1), {.seed = 1});
-    ASSERT_TRUE(seen.found);
+    ASSERT_TRUE(observed.found);
     local_runner trials(of);
-    const schedule smallest = shrink(*seen.found, trials).smallest;
+    const schedule smallest = shrink(*observed.found, trials).smallest;
     ASSERT_EQ(smallest.steps.size(), 1U) << to_text(smallest);
     const std::string text = to_text(smallest);
     const bool has_words = text.find("fault nasty n") != std::string::npos ||
@@ -262,7 +263,7 @@ TEST(faults, of_the_application_are_drawn_with_their_words) {
     EXPECT_TRUE(has_words) << text;
 }
 
-TEST(faults, late_copies_come_behind_what_was_sent_meanwhile) {
+TEST(faults, late_copies_arrive_after_messages_sent_in_the_meantime) {
     EXPECT_EQ(stored_at(run_lines("n1 tell 1\nwait 5ms\nn1 tell 2\n"
                                   "duplicate n1 -> n2 put #1 by 20ms")),
               (stored_list{{1, 1}, {2, 6}, {1, 21}}));
@@ -270,7 +271,7 @@ TEST(faults, late_copies_come_behind_what_was_sent_meanwhile) {
               (stored_list{{1, 1}, {2, 1}, {1, 11}, {2, 11}}));
 }
 
-TEST(faults, times_without_end_do_not_wrap) {
+TEST(faults, maximal_durations_do_not_overflow) {
     EXPECT_EQ(stored_at(run_lines("fault egress_delay n1 9223372036854775807ns\nn1 tell 1\nwait "
                                   "9223372036854775807ns\nwait 1s"))
                   .size(),

@@ -1,4 +1,4 @@
-// The first nodes of a cluster, found by themselves.
+// The initial nodes of a cluster discover each other.
 
 #include <gtest/gtest.h>
 
@@ -20,26 +20,26 @@ struct founded {
 };
 PARTITA_MESSAGE(founded, names)
 
-std::optional<finding> one_set_at_most(const evidence& seen) {
+std::optional<finding> one_set_at_most(const evidence& observed) {
     std::set<std::vector<std::string>> all;
-    for (const auto& each : seen.trace.notes<founded>()) all.insert(each.value.names);
+    for (const auto& each : observed.trace.notes<founded>()) all.insert(each.value.names);
     if (all.size() < 2) return std::nullopt;
     return finding{"two sets of first nodes", ""};
 }
 
-std::optional<finding> all_know(const evidence& seen) {
-    std::set<node_id> told;
-    for (const traced_event& each : seen.trace.events()) {
-        if (each.kind == event_kind::crash) told.erase(each.node);
-        if (each.kind == event_kind::note) told.insert(each.node);
+std::optional<finding> all_know(const evidence& observed) {
+    std::set<node_id> informed;
+    for (const traced_event& each : observed.trace.events()) {
+        if (each.kind == event_kind::crash) informed.erase(each.node);
+        if (each.kind == event_kind::note) informed.insert(each.node);
     }
-    // One that stays down may have to choose yet.
-    if (!seen.down.empty() || told.size() == seen.nodes.size()) return std::nullopt;
+    // A node that stays down may not have chosen yet.
+    if (!observed.down.empty() || informed.size() == observed.nodes.size()) return std::nullopt;
     return finding{"somebody still waits", ""};
 }
 
-/// Nodes of which the first three are to be found; each looks so early that some see others than
-/// the rest do.
+/// Nodes that must agree on three initial nodes. Each looks so early that some see different peers
+/// than the rest.
 application founding(std::size_t nodes) {
     const auto start = [](node& here, const settings&) {
         founding_options options{
@@ -49,7 +49,7 @@ application founding(std::size_t nodes) {
         options.pause = std::chrono::microseconds(500);
         here.spawn<founder>("founder", options);
         if (here.id() != node_id("n4")) return;
-        here.leave(here.id());  // and comes a little late
+        here.leave(here.id());  // and joins again a little later
         here.spawn_fiber("", [](fiber_context& self) {
             self.sleep(std::chrono::milliseconds(3));
             self.join(contact_named("n1"));
@@ -64,8 +64,9 @@ application founding(std::size_t nodes) {
         .on_start(start)
         .command({.usage = "idle", .run = idle, .arguments = no_arguments()})
         .workload({"n1 idle"})
-        .sometimes("settled", "somebody knows the first nodes",
-                   [](const evidence& seen) { return !seen.trace.notes<founded>().empty(); })
+        .sometimes(
+            "settled", "somebody knows the first nodes",
+            [](const evidence& observed) { return !observed.trace.notes<founded>().empty(); })
         .always("one", "two sets are never the first", one_set_at_most)
         .always({{"known", "in the end all know", all_know,
                   [](const settings& with) { return with.number("nodes") == 3; }}});
@@ -82,11 +83,11 @@ std::uint64_t settled_in(std::uint64_t trials, std::size_t nodes) {
     return done.occurred.at(0);
 }
 
-TEST(founding, three_nodes_settle_on_themselves_under_all_faults) {
+TEST(founding, three_nodes_agree_on_the_initial_set_under_all_faults) {
     EXPECT_GT(settled_in(300, 3), 280U);
 }
 
-TEST(founding, of_four_nodes_no_two_sets_are_the_first) {
+TEST(founding, four_nodes_never_choose_two_initial_sets) {
     const std::uint64_t settled = settled_in(200, 4);
     EXPECT_GT(settled, 0U);
     EXPECT_LT(settled, 200U) << "nobody ever chose differently";

@@ -61,12 +61,12 @@ TEST(orders, of_two_phase_commit_with_any_loss_are_all_tried_once) {
     EXPECT_EQ(executions_of_2pc(3, {}), 1'444U);
 }
 /// 9^n: votes and acknowledgements commute.
-TEST(orders, that_make_no_difference_to_an_actor_are_left_out) {
+TEST(orders, that_do_not_affect_an_actor_are_skipped) {
     EXPECT_EQ(executions_of_2pc(2, {.commuting = true}), 81U);
     EXPECT_EQ(executions_of_2pc(3, {.commuting = true}), 729U);
 }
 /// C(n+8, 8).
-TEST(orders, are_searched_once_for_alike_nodes) {
+TEST(orders, are_searched_once_for_symmetric_nodes) {
     const layers both{.commuting = true, .symmetry = true};
     EXPECT_EQ(executions_of_2pc(2, both), 45U);
     EXPECT_EQ(executions_of_2pc(3, both), 165U);
@@ -74,7 +74,7 @@ TEST(orders, are_searched_once_for_alike_nodes) {
     EXPECT_EQ(executions_of_2pc(5, both), 1'287U);
 }
 
-TEST(orders, of_a_static_search_pass_no_timer) {
+TEST(orders, of_a_static_search_do_not_overtake_timers) {
     const application target = commit::lampson_2pc();
     local_runner trials(target, fault_plan::of(fault_kind::order));
     for (const bool reduce : {false, true}) {
@@ -85,7 +85,7 @@ TEST(orders, of_a_static_search_pass_no_timer) {
     }
 }
 
-// ---- what the reductions must not lose ---------------------------------------------------------
+// ---- reductions must not lose outcomes ----------------------------------------------------------
 
 struct vote {
     std::int32_t value = 0;
@@ -99,7 +99,7 @@ struct counted {
 };
 PARTITA_MESSAGE(counted, sum, last)
 
-/// Adds votes up, and knows the last one.
+/// Sums the votes and stores the last one.
 template <bool Honest>
 class counter {
    public:
@@ -123,7 +123,7 @@ class counter {
     std::int32_t last_ = 0;
 };
 
-/// Also notes both when it is asked.
+/// Also records both values on request.
 template <bool Honest>
 class reporting_counter : public counter<Honest> {
    public:
@@ -132,7 +132,7 @@ class reporting_counter : public counter<Honest> {
     void on_message(context& self, const counted&) { self.note(counted{this->sum_, this->last_}); }
 };
 
-/// Each of the other nodes votes; then n1 notes what it has.
+/// Each of the other nodes votes; then n1 records its state.
 template <bool Honest>
 application counting() {
     return define_application("counting")
@@ -152,8 +152,8 @@ application counting() {
                       },
                   .arguments = no_arguments()})
         .workload({"n1 count"})
-        .always("not-two-last", "the vote of n2 is not the last", [](const evidence& seen) {
-            for (const auto& each : seen.trace.notes<counted>()) {
+        .always("not-two-last", "the vote of n2 is not the last", [](const evidence& observed) {
+            for (const auto& each : observed.trace.notes<counted>()) {
                 if (each.value.last == 2)
                     return std::optional(finding{"two last", "the vote of n2 came last"});
             }
@@ -249,14 +249,14 @@ TEST(reductions, keep_orders_that_an_actor_declares_to_matter) {
     EXPECT_EQ(all.size(), 3U) << "each of the three votes may be the last";
     EXPECT_EQ(outcomes_of(counting<true>(), 4, plan, {.commuting = true}), all);
 }
-/// So that the comparison above is worth something.
+/// Shows that the comparison above can fail.
 TEST(reductions, are_caught_when_an_actor_does_not_declare_all_of_its_state) {
     const fault_plan plan = fault_plan::of(fault_kind::order);
     EXPECT_NE(outcomes_of(counting<false>(), 4, plan, {.commuting = true}),
               outcomes_of(counting<false>(), 4, plan, {}));
 }
 /// Its property is about n2 alone.
-TEST(reductions, refuse_nodes_that_are_not_alike) {
+TEST(reductions, refuse_nodes_that_are_not_symmetric) {
     const certificate found =
         search(counting<true>(), 4, fault_plan::of(fault_kind::omission), {.symmetry = true});
     EXPECT_TRUE(found.asymmetry.starts_with("the nodes are not alike: see 'omit n"))

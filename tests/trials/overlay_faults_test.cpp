@@ -17,8 +17,8 @@ using namespace partita::test;
 using numbers = std::vector<std::int64_t>;
 using words = std::vector<std::string>;
 
-/// n1 and n2 serve, n3 and n4 are clients of both; n3 sends a number to n4 each second from 5 s on,
-/// while a nemesis sits on every node.
+/// n1 and n2 are servers; n3 and n4 are clients of both. From 5 s on, n3 sends n4 one number per
+/// second. A nemesis is attached to every node.
 class served_world {
    public:
     explicit served_world(int count, const std::vector<std::string>& deviations = {}) {
@@ -67,7 +67,7 @@ class served_world {
     }
     [[nodiscard]] const scripted_chooser& choices() const { return *choices_; }
     [[nodiscard]] const nemesis& faults() const { return *nemesis_; }
-    /// The labels of sites of what the application sent.
+    /// Returns the site labels of the application's messages.
     [[nodiscard]] words labels() const {
         words all = choices_->labels().strings();
         std::erase_if(all, [](const std::string& each) {
@@ -118,7 +118,7 @@ TEST(relayed_message, is_omitted_and_duplicated_by_its_own_label) {
     EXPECT_EQ(it.arrived(), (numbers{2, 2, 3}));
 }
 
-TEST(relayed_message, crashes_its_receiver_at_the_end_and_not_the_server_on_its_way) {
+TEST(relayed_message, crashes_its_final_receiver_and_not_the_relaying_server) {
     served_world it(2, {"crash n4 at receive n3 -> n4 number #1"});
     it.finish();
     EXPECT_EQ(it.faults().faulty(), std::vector{node_id("n4")});

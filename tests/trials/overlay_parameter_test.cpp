@@ -18,14 +18,14 @@ schedule over(const std::string& overlay, const std::string& rest = {}) {
 TEST(overlay_parameter, changes_the_overlay_and_nothing_of_the_application) {
     const application two_phase = commit::lampson_2pc();
     for (const std::string overlay : {"none", "full-mesh", "client-server"}) {
-        const outcome made = run(two_phase, over(overlay));
-        EXPECT_EQ(made.verdict, verdict::holds) << overlay;
-        EXPECT_EQ(made.history.front().response, response::ok()) << overlay;
-        EXPECT_EQ(run(two_phase, over(overlay)).trace_hash, made.trace_hash) << overlay;
+        const outcome trial = run(two_phase, over(overlay));
+        EXPECT_EQ(trial.verdict, verdict::holds) << overlay;
+        EXPECT_EQ(trial.history.front().response, response::ok()) << overlay;
+        EXPECT_EQ(run(two_phase, over(overlay)).trace_hash, trial.trace_hash) << overlay;
     }
 }
 
-TEST(overlay_parameter, leaves_labels_as_they_are_when_a_server_relays) {
+TEST(overlay_parameter, keeps_labels_unchanged_when_a_server_relays) {
     const application two_phase = commit::lampson_2pc();
     for (const std::string overlay : {"none", "full-mesh", "client-server"}) {
         const outcome lost = run(two_phase, over(overlay, "omit n1 -> n3 commit #1\n"));
@@ -34,9 +34,9 @@ TEST(overlay_parameter, leaves_labels_as_they_are_when_a_server_relays) {
     }
 }
 
-TEST(overlay_parameter, static_links_are_between_all) {
-    const outcome made = run(commit::lampson_2pc(), over("static", "n3 broadcast 43\n"));
-    EXPECT_EQ(made.verdict, verdict::holds);
+TEST(overlay_parameter, static_links_connect_all_nodes) {
+    const outcome trial = run(commit::lampson_2pc(), over("static", "n3 broadcast 43\n"));
+    EXPECT_EQ(trial.verdict, verdict::holds);
 }
 
 }  // namespace overlay_parameter_test

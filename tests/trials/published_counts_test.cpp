@@ -12,7 +12,7 @@
 #include <partita/schedules/search.hpp>
 #include <published_programs.hpp>
 
-/// Numbers of executions that others publish, and the same programs here. See
+/// Published numbers of executions, reproduced with the same programs. See
 /// docs/published-counts.md.
 namespace published_counts_test {
 
@@ -91,8 +91,8 @@ TEST(published_counts, messages_of_one_lane_keep_their_order) {
 
 // ---- states -------------------------------------------------------------------------------------
 
-/// The states between the events of all executions: of each node one that it noted, where no
-/// message is received before it is sent.
+/// Collects the global states of all executions: each combines one recorded state per node such
+/// that no message is received before it is sent.
 class state_collector {
    public:
     explicit state_collector(std::size_t resources) : resources_(resources) {}

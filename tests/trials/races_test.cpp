@@ -31,7 +31,7 @@ struct history_digest {
 };
 PARTITA_MESSAGE(history_digest, value)
 
-/// A node that remembers all that it received, in order, and draws from that what it sends.
+/// A node that remembers its received messages in order, and derives its sends from them.
 struct relay_state {
     std::uint64_t nodes = 0;
     std::uint64_t index = 0;

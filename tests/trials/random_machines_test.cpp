@@ -75,7 +75,7 @@ comparison compare_late_messages(std::uint64_t seed) {
                    outcomes_by_search(target, base, plan, outcome_of));
 }
 
-/// The same outcomes, and a search that is given the very delays that lead to them.
+/// The same outcomes, and a search that is given the exact delays that lead to them.
 comparison compare_given_delays(std::uint64_t seed) {
     const application target = random_machine(seed);
     const schedule base = schedule_of_machine(seed);

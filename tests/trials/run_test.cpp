@@ -26,14 +26,15 @@ application_builder going(std::function<response(fiber_context&)> body) {
         .workload({"n1 go"});
 }
 std::string verdict_of(const application& of) {
-    const outcome seen = run(of, undisturbed(of));
-    std::string text(to_text(seen.verdict));
-    if (seen.violation) text += ": " + seen.violation->property + ": " + seen.violation->kind;
+    const outcome observed = run(of, undisturbed(of));
+    std::string text(to_text(observed.verdict));
+    if (observed.violation)
+        text += ": " + observed.violation->property + ": " + observed.violation->kind;
     return text;
 }
 response fine(fiber_context&) { return response::ok(); }
 
-TEST(verdict, of_commands_that_end_well_or_not) {
+TEST(verdict, of_commands_that_return_throw_deadlock_or_time_out) {
     EXPECT_EQ(verdict_of(going(fine)), "holds");
     EXPECT_EQ(
         verdict_of(going([](fiber_context&) -> response { throw std::runtime_error("oops"); })),
@@ -104,7 +105,7 @@ TEST(verdict, an_exception_anywhere_in_user_code_is_a_violation) {
     EXPECT_EQ(verdict_of(hooked), wanted);
 }
 
-TEST(verdict, postconditions_and_properties_speak_for_themselves) {
+TEST(verdict, names_the_violated_postcondition_or_property) {
     application of = going(fine).model(41);
     of.commands[0].postcondition =
         must<int>([](const int& state, const command&, const response&) -> std::optional<finding> {
@@ -116,16 +117,16 @@ TEST(verdict, postconditions_and_properties_speak_for_themselves) {
     EXPECT_EQ(verdict_of(of), "holds");
     of.workload.push_back(of.workload[0]);
     EXPECT_EQ(verdict_of(of), "violated: postcondition of go: not 41");
-    EXPECT_EQ(verdict_of(going(fine).always("never", "",
-                                            [](const evidence& seen) -> std::optional<finding> {
-                                                return seen.quiescent ? std::optional<finding>(
-                                                                            finding{"it ended", ""})
-                                                                      : std::nullopt;
-                                            })),
+    EXPECT_EQ(verdict_of(going(fine).always(
+                  "never", "",
+                  [](const evidence& observed) -> std::optional<finding> {
+                      return observed.quiescent ? std::optional<finding>(finding{"it ended", ""})
+                                                : std::nullopt;
+                  })),
               "violated: never: it ended");
 }
 
-TEST(run, is_the_same_in_used_memory_and_with_any_detail) {
+TEST(run, is_the_same_in_a_reused_workspace_and_with_any_detail) {
     const application of = commit::skeen_3pc();
     const schedule one =
         schedule_of("app skeen-3pc nodes=3\nn1 broadcast 1\nomit n1 -> n2 precommit #1");
@@ -140,12 +141,13 @@ TEST(run, is_the_same_in_used_memory_and_with_any_detail) {
     }
 }
 
-TEST(run, commands_draw_from_streams_of_their_own_and_take_no_name) {
+TEST(run, commands_have_their_own_random_streams_and_register_no_name) {
     std::vector<std::uint64_t> drawn;
-    bool kept = false;
+    bool name_still_works = false;
     application of = going([&](fiber_context& self) {
                          drawn.push_back(self.random().next());
-                         kept = self.call<number>(self.local("client"), tick{}, 1s).has_value();
+                         name_still_works =
+                             self.call<number>(self.local("client"), tick{}, 1s).has_value();
                          return response::ok();
                      }).on_start([](node& here, const settings&) {
         here.spawn_fiber("client", [](fiber_context& self) {
@@ -157,12 +159,12 @@ TEST(run, commands_draw_from_streams_of_their_own_and_take_no_name) {
     });
     of.workload.push_back(of.workload[0]);
     ASSERT_EQ(run(of, undisturbed(of)).verdict, verdict::holds);
-    EXPECT_TRUE(kept);
+    EXPECT_TRUE(name_still_works);
     ASSERT_EQ(drawn.size(), 2U);
     EXPECT_NE(drawn[0], drawn[1]);
 }
 
-TEST(run, refuses_a_schedule_that_makes_no_sense) {
+TEST(run, refuses_an_invalid_schedule) {
     const application of = relay_application();
     for (const char* lines :
          {"app other\n", "app relay nodes=1\n", "app relay nodes=x\n", "app relay latency=fast\n",
@@ -175,10 +177,10 @@ TEST(run, refuses_a_schedule_that_makes_no_sense) {
         const auto checked = check_schedule(of, bad);
         ASSERT_FALSE(checked.has_value()) << lines;
         EXPECT_EQ(checked.error().message.find('\n'), std::string::npos);
-        const outcome seen = run(of, bad);
-        EXPECT_EQ(seen.verdict, verdict::inconclusive);
-        EXPECT_EQ(seen.violation->kind, "bad schedule");
-        EXPECT_EQ(seen.violation->explanation, checked.error().message);
+        const outcome observed = run(of, bad);
+        EXPECT_EQ(observed.verdict, verdict::inconclusive);
+        EXPECT_EQ(observed.violation->kind, "bad schedule");
+        EXPECT_EQ(observed.violation->explanation, checked.error().message);
     }
 }
 
@@ -189,9 +191,9 @@ TEST(run, hashes_are_the_same_in_every_build) {
                                : name == "skeen-3pc"     ? commit::skeen_3pc()
                                : name == "bernstein-ctp" ? commit::bernstein_ctp()
                                                          : application(relay_application());
-        const outcome seen = run(of, schedule_of(std::string(text)));
-        EXPECT_NE(seen.verdict, verdict::inconclusive) << text;
-        EXPECT_EQ(seen.trace_hash, hash) << std::hex << seen.trace_hash << " of\n" << text;
+        const outcome observed = run(of, schedule_of(std::string(text)));
+        EXPECT_NE(observed.verdict, verdict::inconclusive) << text;
+        EXPECT_EQ(observed.trace_hash, hash) << std::hex << observed.trace_hash << " of\n" << text;
     }
 }
 
@@ -200,7 +202,7 @@ struct stamp {
 };
 PARTITA_MESSAGE(stamp, value)
 
-TEST(determinism, of_honest_applications_holds) {
+TEST(determinism, holds_for_deterministic_applications) {
     for (const application& of : {commit::lampson_2pc(), commit::bernstein_ctp(),
                                   commit::skeen_3pc(), application(relay_application())}) {
         EXPECT_FALSE(check_determinism(of, undisturbed(of))) << of.name;
@@ -238,32 +240,33 @@ TEST(determinism, finds_iteration_in_the_order_of_addresses) {
     EXPECT_TRUE(check_determinism(hashed, undisturbed(hashed)));
 }
 
-/// What reliable_broadcast says of a caller told this, on 3 nodes of which these delivered.
-std::string said(const response& told, std::initializer_list<const char*> delivering,
-                 const std::vector<node_id>& crashed = {}) {
-    trace seen;
+/// Returns the finding of reliable_broadcast for this response, on 3 nodes of which these
+/// delivered.
+std::string finding_for(const response& answer, std::initializer_list<const char*> delivering,
+                        const std::vector<node_id>& crashed = {}) {
+    trace events;
     envelope_pool pool;
     for (const char* id : delivering) {
         const auto note = pool.make();
         note->type = &message_type_of<delivered>;
         encode(note->payload, delivered{"5"});
-        seen.append({event_kind::note, {}, node_id(id), {}, note.get(), {}, {}});
+        events.append({event_kind::note, {}, node_id(id), {}, note.get(), {}, {}});
     }
     const settings none;
-    const history calls{{{"n1", "broadcast", {"5"}}, {}, {}, told}};
+    const history calls{{{"n1", "broadcast", {"5"}}, {}, {}, answer}};
     const std::vector<node_id> nodes{node_id("n1"), node_id("n2"), node_id("n3")};
-    const auto found = reliable_broadcast({none, calls, seen, nodes, crashed, crashed});
+    const auto found = reliable_broadcast({none, calls, events, nodes, crashed, crashed});
     return found ? found->kind : "";
 }
 
-TEST(reliable_broadcast, holds_when_all_or_none_delivered_as_told) {
-    EXPECT_EQ(said(response::ok(), {"n1", "n2", "n3"}), "");
-    EXPECT_EQ(said(response::ok(), {"n1", "n3"}), "ok but not delivered by all");
-    EXPECT_EQ(said(response::ok(), {"n1", "n3"}, {node_id("n2")}), "");
-    EXPECT_EQ(said(response::fail("error"), {}), "");
-    EXPECT_EQ(said(response::fail("error"), {"n2"}), "failed but delivered");
-    EXPECT_EQ(said(response::unknown("timeout"), {}), "no answer in time");
-    EXPECT_EQ(said(response::unknown("node down"), {"n2"}), "");
+TEST(reliable_broadcast, holds_when_the_deliveries_match_the_response) {
+    EXPECT_EQ(finding_for(response::ok(), {"n1", "n2", "n3"}), "");
+    EXPECT_EQ(finding_for(response::ok(), {"n1", "n3"}), "ok but not delivered by all");
+    EXPECT_EQ(finding_for(response::ok(), {"n1", "n3"}, {node_id("n2")}), "");
+    EXPECT_EQ(finding_for(response::fail("error"), {}), "");
+    EXPECT_EQ(finding_for(response::fail("error"), {"n2"}), "failed but delivered");
+    EXPECT_EQ(finding_for(response::unknown("timeout"), {}), "no answer in time");
+    EXPECT_EQ(finding_for(response::unknown("node down"), {"n2"}), "");
 }
 
 }  // namespace run_test

@@ -32,36 +32,36 @@ because the caller was told ok, but n3 never delivered 42
 )";
 
 scenario read(std::string_view text) {
-    auto made = parse_scenario(text, "s");
-    if (!made) throw std::runtime_error(made.error().message);
-    return *made;
+    auto result = parse_scenario(text, "s");
+    if (!result) throw std::runtime_error(result.error().message);
+    return *result;
 }
-outcome played(const scenario& it) { return run(commit::lampson_2pc(), it.schedule); }
+outcome run_scenario(const scenario& it) { return run(commit::lampson_2pc(), it.schedule); }
 std::string error_of(std::string_view text) {
-    const auto made = parse_scenario(text, "s");
-    return made ? "no error" : made.error().message;
+    const auto result = parse_scenario(text, "s");
+    return result ? "no error" : result.error().message;
 }
 std::string mismatch_of(std::string_view text) {
     const scenario it = read(text);
-    const auto wrong = mismatch(it, played(it));
+    const auto wrong = mismatch(it, run_scenario(it));
     return wrong ? std::to_string(wrong->line) + ": " + wrong->message : "none";
 }
 std::string replaced(std::string_view text, std::string_view what, std::string_view by) {
-    std::string made(text);
-    return made.replace(made.find(what), what.size(), by);
+    std::string result(text);
+    return result.replace(result.find(what), what.size(), by);
 }
 
-TEST(scenario, is_a_schedule_in_blocks_with_what_each_shows) {
+TEST(scenario, is_a_schedule_in_blocks_with_expected_output) {
     const scenario it = read(lost_commit);
     EXPECT_TRUE(it.has_expectations());
     ASSERT_EQ(it.blocks.size(), 3U);
     EXPECT_EQ(it.blocks[1].expected.size(), 3U);
     EXPECT_EQ(it.schedule.steps.size(), 2U);
     EXPECT_EQ(mismatch_of(lost_commit), "none");
-    EXPECT_EQ(rewritten(it, played(it)), lost_commit);
+    EXPECT_EQ(rewritten(it, run_scenario(it)), lost_commit);
 }
 
-TEST(scenario, tells_the_first_line_that_is_not_as_expected) {
+TEST(scenario, reports_the_first_line_that_differs) {
     EXPECT_EQ(mismatch_of(replaced(lost_commit, "broadcast 42 : OK", "broadcast 42 : FAIL, error")),
               "14: - n1 broadcast 42 : FAIL, error\n+ n1 broadcast 42 : OK");
     EXPECT_EQ(mismatch_of(replaced(lost_commit, "\nomit n1 -> n3 abort #1 : NOT MET", "")),
@@ -70,19 +70,19 @@ TEST(scenario, tells_the_first_line_that_is_not_as_expected) {
               "8: - and more\n+ (nothing more)");
 }
 
-TEST(scenario, that_says_no_verdict_must_hold) {
+TEST(scenario, without_a_verdict_must_hold) {
     const std::string silent(lost_commit.substr(0, lost_commit.find("verdict")));
     EXPECT_EQ(mismatch_of(silent).substr(0, 59),
               "17: - holds (the default without `verdict`)\n+ violated: rel");
     const scenario it = read(silent);
-    EXPECT_EQ(rewritten(it, played(it)), lost_commit);
+    EXPECT_EQ(rewritten(it, run_scenario(it)), lost_commit);
 }
 
 TEST(scenario, without_expectations_gets_them_by_a_rewrite) {
     const scenario it = read("app lampson-2pc\nn1 broadcast 7 # seven\n");
     EXPECT_FALSE(it.has_expectations());
-    EXPECT_EQ(mismatch(it, played(it)), std::nullopt);
-    EXPECT_EQ(rewritten(it, played(it)),
+    EXPECT_EQ(mismatch(it, run_scenario(it)), std::nullopt);
+    EXPECT_EQ(rewritten(it, run_scenario(it)),
               "app lampson-2pc\nn1 broadcast 7 # seven\n----\nn1 broadcast 7 : OK\n");
 }
 

@@ -1,4 +1,4 @@
-// Workloads that are code, and what ought to happen sometimes.
+// Workloads written as code, and conditions that should occur in some trials.
 
 #include <gtest/gtest.h>
 
@@ -16,31 +16,31 @@ namespace script_test {
 using namespace partita;
 
 application scripted(std::function<void(live_trial&)> body) {
-    application made = commit::lampson_2pc();
-    made.script = std::move(body);
-    made.workload.clear();
-    return made;
+    application result = commit::lampson_2pc();
+    result.script = std::move(body);
+    result.workload.clear();
+    return result;
 }
 
 schedule parsed(const std::string& text) { return *parse_schedule(text, "test"); }
 const schedule no_steps = parsed("app lampson-2pc nodes=4\n");
 
-TEST(script, goes_on_as_it_sees_the_responses) {
-    std::vector<std::string> seen;
+TEST(script, can_branch_on_responses) {
+    std::vector<std::string> responses;
     const application of = scripted([&](live_trial& trial) {
         const response first = trial.take("n1 broadcast 1");
-        seen.push_back(to_text(first));
-        if (first == response::ok()) seen.push_back(to_text(trial.take("n2 broadcast 2")));
+        responses.push_back(to_text(first));
+        if (first == response::ok()) responses.push_back(to_text(trial.take("n2 broadcast 2")));
     });
     const outcome done = run(of, no_steps);
     EXPECT_EQ(done.verdict, verdict::holds);
-    EXPECT_EQ(seen, (std::vector<std::string>{"ok", "ok"}));
+    EXPECT_EQ(responses, (std::vector<std::string>{"ok", "ok"}));
     ASSERT_EQ(done.history.size(), 2U);
     EXPECT_EQ(done.history[1].command.node, "n2");
     EXPECT_EQ(run(of, no_steps).trace_hash, done.trace_hash);
 }
 
-TEST(script, comes_after_the_steps_and_knows_of_faults) {
+TEST(script, runs_after_the_steps_and_detects_faults) {
     std::vector<bool> disturbed;
     const application of = scripted([&](live_trial& trial) {
         disturbed.push_back(trial.is_disturbed());
@@ -66,8 +66,8 @@ TEST(script, takes_faults_waits_and_commands_in_the_background) {
     EXPECT_EQ(run(of, no_steps).verdict, verdict::holds);
 }
 
-TEST(script, that_says_nonsense_is_a_violation_with_the_line) {
-    for (const auto& [line, said] : std::vector<std::pair<std::string, std::string>>{
+TEST(script, with_an_invalid_step_is_a_violation_that_explains_the_error) {
+    for (const auto& [line, expected] : std::vector<std::pair<std::string, std::string>>{
              {"n1 brodcast 1", "no command 'brodcast'"},
              {"n1 broadcast \"", "'n1 broadcast \"': column"},
              {"n9 broadcast 1", "unknown node 'n9'"},
@@ -75,10 +75,11 @@ TEST(script, that_says_nonsense_is_a_violation_with_the_line) {
              {"wait 1s\nwait 2s", "expected one step"},
              {"omit n1 -> n2 commit #1", "expected one step"}}) {
         const outcome done =
-            run(scripted([asked = line](live_trial& trial) { (void)trial.take(asked); }), no_steps);
+            run(scripted([step_text = line](live_trial& trial) { (void)trial.take(step_text); }),
+                no_steps);
         ASSERT_TRUE(done.violation) << line;
         EXPECT_EQ(done.violation->kind, "exception");
-        EXPECT_NE(done.violation->explanation.find(said), std::string::npos)
+        EXPECT_NE(done.violation->explanation.find(expected), std::string::npos)
             << done.violation->explanation;
     }
 }
@@ -157,11 +158,11 @@ application_builder marking() {
         .reachable("poked", "the first poke");
 }
 
-TEST(sometimes, says_what_happened_in_a_trial) {
+TEST(sometimes, records_which_conditions_occurred_in_a_trial) {
     const application of = marking()
                                .reachable("poked twice", "a second poke")
-                               .sometimes("empty", "nobody pokes", [](const evidence& seen) {
-                                   return seen.history.empty();
+                               .sometimes("empty", "nobody pokes", [](const evidence& observed) {
+                                   return observed.history.empty();
                                });
     EXPECT_EQ(run(of, undisturbed(of)).occurred, 0b001U);
     EXPECT_EQ(run(of, parsed("app marking\nn2 poke\nn2 poke\n")).occurred, 0b011U);
@@ -189,7 +190,7 @@ TEST(sometimes, refuses_a_mark_that_is_not_declared) {
     EXPECT_NE(done.violation->explanation.find("'poked twice'"), std::string::npos);
 }
 
-TEST(sometimes, has_room_for_64) {
+TEST(sometimes, allows_at_most_64_conditions) {
     application_builder full = marking();
     for (int at = 1; at < 64; ++at) full.reachable(std::to_string(at), "");
     EXPECT_THROW(full.reachable("64", ""), std::invalid_argument);

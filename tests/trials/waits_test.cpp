@@ -9,7 +9,7 @@
 #include <partita/trials/run.hpp>
 #include <published_programs.hpp>
 
-/// What a message can wait for, and which orders searches reach that way.
+/// The events that a message can wait for, and the orders that searches reach that way.
 namespace waits_test {
 
 using namespace partita;
@@ -20,9 +20,9 @@ struct symbol {
 };
 PARTITA_MESSAGE(symbol, text)
 
-/// Notes each symbol, `+` and `-` when n3 comes and goes, and `^` when it restarts. After `l` it
-/// sends `L` to itself, and ten minutes after `t`, `T`.
-struct scribe {
+/// Records each symbol, `+` and `-` when n3 connects and disconnects, and `^` when it restarts.
+/// After `l` it sends `L` to itself. Ten minutes after `t` it sends itself `T`.
+struct symbol_recorder {
     using accepts = messages<symbol, node_up, node_down>;
     bool restarted = false;
     [[nodiscard]] bool state() const { return restarted; }  // a getter, which declares nothing
@@ -56,7 +56,7 @@ struct batcher {
 };
 
 /// Notes each symbol once time has passed.
-struct latecomer {
+struct late_recorder {
     using accepts = messages<symbol>;
     [[nodiscard]] auto state() const { return std::tie(); }
     void on_message(context& self, const symbol& message) {
@@ -64,7 +64,7 @@ struct latecomer {
     }
 };
 
-application scribes() {
+application recorder_application() {
     const auto send = [](fiber_context& self, const command& order) {
         self.send(actor_id::named(node_id("n1"), "scribe"), symbol{order.arguments[0]});
         return response::ok();
@@ -72,7 +72,7 @@ application scribes() {
     return define_application("scribes")
         .on_start([](node& here, const settings&) {
             if (here.id() == node_id("n1"))
-                here.spawn<scribe>("scribe", scribe{here.incarnation() > 1});
+                here.spawn<symbol_recorder>("scribe", symbol_recorder{here.incarnation() > 1});
         })
         .command({.usage = "send SYMBOL", .run = send});
 }
@@ -83,14 +83,15 @@ schedule schedule_of(const std::string& lines) {
 
 std::string symbols_of(const schedule& trial) {
     std::string text;
-    for (const auto& each : run(scribes(), trial).trace.notes<symbol>()) text += each.value.text;
+    for (const auto& each : run(recorder_application(), trial).trace.notes<symbol>())
+        text += each.value.text;
     return text;
 }
 
 using orders = std::set<std::string>;
 
 orders search(const std::string& lines, const fault_plan& plan) {
-    const application target = scribes();
+    const application target = recorder_application();
     local_runner trials(target, plan);
     orders all;
     function_runner collecting([&](const trial_request& request) {
@@ -114,7 +115,7 @@ TEST(waits, separate_a_copy_from_its_original) {
     EXPECT_EQ(search("n2 send a\nn3 send b", any_order().allow(fault_kind::duplication, 1)),
               (orders{"ab", "ba", "aab", "aba", "baa", "abb", "bab", "bba"}));
 }
-TEST(waits, let_the_news_of_a_crash_pass) {
+TEST(waits, let_a_crash_notification_pass) {
     const std::string steps = "n1 send monitor\nwait 1s\nn2 send a\nwait 1s\nfault crash n3\n";
     EXPECT_EQ(search(steps, any_order()), (orders{"+a-", "+-a"}));
     EXPECT_EQ(symbols_of(schedule_of(steps + "hold n2 -> n1 symbol #1 until n1 at peer n3 #2")),
@@ -139,7 +140,7 @@ TEST(waits, last_until_other_nodes_are_done) {
 
 template <typename Actor>
 std::uint64_t orders_that_do_not_commute() {
-    application target = scribes();
+    application target = recorder_application();
     target.start = [](node& here, const settings&) { here.spawn<Actor>("scribe"); };
     fault_plan plan = any_order();
     plan.skips_commuting = true;
@@ -150,7 +151,7 @@ TEST(receives, do_not_commute_if_their_effects_differ_in_order) {
     EXPECT_EQ(orders_that_do_not_commute<batcher>(), 2U);
 }
 TEST(receives, do_not_commute_if_a_handler_reads_the_time) {
-    EXPECT_EQ(orders_that_do_not_commute<latecomer>(), 2U);
+    EXPECT_EQ(orders_that_do_not_commute<late_recorder>(), 2U);
 }
 
 TEST(sites, follow_a_restart) {
