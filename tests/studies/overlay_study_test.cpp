@@ -13,7 +13,7 @@ overlay_study study_of(std::size_t nodes, overlay_kind kind) {
          }});
 }
 
-/// Steps to the root, by way of those who handed the message on.
+/// Returns the number of hops to the root, through the nodes that forwarded the message.
 std::size_t depth_of(const std::vector<view_graph::place>& parents, view_graph::place node) {
     std::size_t steps = 0;
     while (parents[node] != node && steps <= parents.size()) {
@@ -23,7 +23,7 @@ std::size_t depth_of(const std::vector<view_graph::place>& parents, view_graph::
     return steps;
 }
 
-TEST(overlay_study, sees_the_tree_that_broadcasts_grow) {
+TEST(overlay_study, measures_the_tree_that_broadcasts_build) {
     constexpr std::size_t nodes = 200;
     overlay_study study = study_of(nodes, overlay_kind::hyparview);
     study.join_all();
@@ -52,7 +52,7 @@ TEST(overlay_study, sees_the_tree_that_broadcasts_grow) {
     EXPECT_EQ(first.parents, second.parents);
 }
 
-TEST(overlay_study, sees_who_has_a_broadcast_before_anybody_asks_for_it) {
+TEST(overlay_study, measures_delivery_before_and_after_tree_repair) {
     overlay_study study = study_of(200, overlay_kind::hyparview);
     study.join_all();
     study.run(10);
@@ -65,14 +65,14 @@ TEST(overlay_study, sees_who_has_a_broadcast_before_anybody_asks_for_it) {
     EXPECT_EQ(study.broadcast(from).delivered, 140U);
 }
 
-TEST(overlay_study, sees_a_message_to_each_where_all_know_all) {
+TEST(overlay_study, measures_one_message_per_node_in_a_full_mesh) {
     overlay_study study = study_of(10, overlay_kind::full_mesh);
     study.join_all();
     study.run(3);
-    const auto seen = study.broadcast(4);
-    EXPECT_EQ(seen.messages, 9U);
-    EXPECT_EQ(seen.hops, 1U);
-    EXPECT_EQ(seen.parents, std::vector<view_graph::place>(10, 4));
+    const auto result = study.broadcast(4);
+    EXPECT_EQ(result.messages, 9U);
+    EXPECT_EQ(result.hops, 1U);
+    EXPECT_EQ(result.parents, std::vector<view_graph::place>(10, 4));
 }
 
 }  // namespace overlay_study_test

@@ -1,5 +1,5 @@
-// The tables of papers at a small part of their size: not enough for the papers' bands, but what
-// each is about shows there, too.
+// The tables of papers at a small fraction of their size. This is too small for the papers' ranges,
+// but the effect that each table shows is still visible.
 
 #include <partita/studies/tables.hpp>
 
@@ -13,7 +13,7 @@ namespace tables_test {
 
 using namespace partita;
 
-/// What came out, by what it is; of two with one name the first.
+/// Returns the measured values by row name. Of two rows with the same name, keeps the first.
 std::map<std::string, double> table(std::string_view name, double scale = 0.03) {
     std::map<std::string, double> rows;
     const auto& all = published_tables();
@@ -42,13 +42,13 @@ TEST(published_tables, plumtree_sends_each_node_one_message_once_the_tree_has_gr
     expect_within(0, 0.02, rows, "  redundant messages a delivery");
 }
 
-TEST(published_tables, plumtree_churn_reaches_all_that_are_left) {
+TEST(published_tables, plumtree_churn_reaches_all_remaining_nodes) {
     const auto rows = table("plumtree-churn");
     expect_within(99.9, 100, rows, "delivered, %");
     expect_within(99, 100, rows, "delivered, %, the worst of them");
 }
 
-TEST(published_tables, xbot_finds_nearer_neighbours_and_as_many) {
+TEST(published_tables, xbot_finds_nearer_neighbours_and_keeps_their_number) {
     const auto rows = table("xbot");
     expect_within(20, 60, rows, "length of a link, % of one at random");
     expect_within(4.9, 5, rows, "neighbours, mean");
@@ -63,7 +63,7 @@ TEST(published_tables, gossip_over_cyclon_misses_few_until_half_crash) {
     expect_within(50, 90, rows, "half crash, to 4 each: mean, %");
 }
 
-TEST(published_tables, gossip_over_scamp_reaches_all_when_it_goes_to_all_of_a_view) {
+TEST(published_tables, gossip_over_scamp_reaches_all_nodes_when_sent_to_the_whole_view) {
     const auto rows = table("scamp-gossip");
     expect_within(0.6, 1.2, rows, "view, mean, c = 4: share of 5 ln n");
     expect_within(92, 99.5, rows, "to 4 each: delivered, %");
@@ -71,14 +71,14 @@ TEST(published_tables, gossip_over_scamp_reaches_all_when_it_goes_to_all_of_a_vi
 }
 
 /// A random graph of degree five stays connected until three quarters of its nodes are removed.
-TEST(published_tables, hyparview_holds_together_until_most_are_gone) {
+TEST(published_tables, hyparview_stays_connected_until_most_nodes_are_removed) {
     const auto rows = table("hyparview");
     expect_within(95, 100, rows, "40 % gone, not noticed: reached, %");
     expect_within(65, 95, rows, "60 % gone, not noticed: reached, %");
     expect_within(0, 20, rows, "80 % gone, not noticed: reached, %");
 }
 
-TEST(published_tables, hyparview_heals_within_cycles) {
+TEST(published_tables, hyparview_heals_within_a_few_cycles) {
     const auto rows = table("hyparview-crashes");
     expect_within(99, 100, rows, "50 % crash: delivered, %");
     expect_within(0, 2, rows, "50 % crash: cycles until all get it");
