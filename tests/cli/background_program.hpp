@@ -15,7 +15,7 @@
 
 namespace partita::test {
 
-/// Asks again and again until it holds; false after a time that no healthy machine needs.
+/// Polls until `holds` returns true. Returns false after a timeout that no healthy machine reaches.
 inline bool comes_true(const std::function<bool()>& holds) {
     for (int waited = 0; waited < 2'000; ++waited) {
         if (holds()) return true;
@@ -24,14 +24,14 @@ inline bool comes_true(const std::function<bool()>& holds) {
     return false;
 }
 
-/// The processes of a command that is over are over, too.
+/// Expects that all of these processes end.
 inline void expect_nobody_left(const std::vector<pid_t>& processes) {
     for (const pid_t each : processes) {
         EXPECT_TRUE(comes_true([each] { return ::kill(each, 0) != 0; })) << each;
     }
 }
 
-/// The program, running in a process of its own while the test goes on. Killed with the test.
+/// Runs the program in its own process during a test. The destructor kills it.
 class background_program {
    public:
     background_program(const workplace& here, const std::string& name,
@@ -43,7 +43,7 @@ class background_program {
               ::execv(program, arguments.data());
               return 127;
           }) {}
-    /// The same for a program that is a function of this one.
+    /// Runs the function `main` instead of the program.
     background_program(const workplace& here, const std::string& name,
                        const std::function<int()>& main)
         : out_(here / (name + ".out")), err_(here / (name + ".err")) {
@@ -75,7 +75,7 @@ class background_program {
     }
     void signal(int number) const { ::kill(process_, number); }
 
-    /// Waits for its end; the code of a program that ended by a signal is -1.
+    /// Waits for the program to exit. The code is -1 if a signal ended it.
     [[nodiscard]] program_run end() {
         int status = 0;
         const bool ended =

@@ -1,5 +1,5 @@
-// Bad input of every kind: exit 2, one line on standard error that says what was expected, nothing
-// on standard output.
+// Bad input of every kind. The program exits with 2, prints what it expected in one line on
+// standard error, and prints nothing on standard output.
 
 #include "program_runs.hpp"
 
@@ -8,20 +8,20 @@
 namespace partita::test::bad_input_test {
 
 void expect_refused(const workplace& here, const std::vector<std::string>& call,
-                    const std::vector<std::string>& said) {
+                    const std::vector<std::string>& message_parts) {
     const auto run = here.call(call);
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_EQ(run.out, "") << run;
     EXPECT_EQ(std::count(run.err.begin(), run.err.end(), '\n'), 1) << run;
-    for (const std::string& part : said)
+    for (const std::string& part : message_parts)
         EXPECT_TRUE(contains(run.err, part)) << part << "\n" << run;
 }
 
-void expect_refused(const std::string& line, const std::vector<std::string>& said) {
-    expect_refused(workplace{}, words(line), said);
+void expect_refused(const std::string& line, const std::vector<std::string>& message_parts) {
+    expect_refused(workplace{}, words(line), message_parts);
 }
 
-TEST(bad_input, names_what_applications_there_are) {
+TEST(bad_input, lists_the_available_applications) {
     for (const char* line : {"run raftt", "exhaust raftt", "explore raftt", "list raftt"}) {
         expect_refused(line, {"raftt"});
     }
@@ -87,9 +87,9 @@ TEST(bad_input, a_wrong_command_line_points_to_the_help) {
 }
 
 struct bad_schedule {
-    const char* what;
+    const char* name;
     std::string text;
-    std::vector<std::string> said;
+    std::vector<std::string> message_parts;
 };
 
 const std::vector<bad_schedule>& bad_schedules() {
@@ -135,19 +135,19 @@ const std::vector<bad_schedule>& bad_schedules() {
     return all;
 }
 
-TEST(bad_input, a_schedule_names_file_line_and_what_was_expected) {
+TEST(bad_input, a_schedule_error_names_file_line_and_expected_input) {
     const workplace here;
     for (const bad_schedule& each : bad_schedules()) {
-        SCOPED_TRACE(each.what);
+        SCOPED_TRACE(each.name);
         here.write("bad.schedule", each.text);
-        expect_refused(here, {"run", "bad.schedule"}, each.said);
-        expect_refused(here, {"replay", "bad.schedule"}, each.said);
-        expect_refused(here, {"corpus", "add", "bad.schedule"}, each.said);
+        expect_refused(here, {"run", "bad.schedule"}, each.message_parts);
+        expect_refused(here, {"replay", "bad.schedule"}, each.message_parts);
+        expect_refused(here, {"corpus", "add", "bad.schedule"}, each.message_parts);
     }
     EXPECT_FALSE(std::filesystem::exists(here / "partita.db"));
 }
 
-TEST(bad_input, a_message_type_that_only_faults_bring_about_is_known) {
+TEST(bad_input, accepts_a_message_type_that_occurs_only_after_faults) {
     const workplace here;
     here.write("rare.schedule", "app lampson-2pc\nomit n1 -> n2 abort #1\n");
     const auto run = here.call(words("run rare.schedule"));
@@ -158,7 +158,7 @@ TEST(bad_input, a_message_type_that_only_faults_bring_about_is_known) {
         << run;
 }
 
-TEST(bad_input, files_that_are_none) {
+TEST(bad_input, rejects_missing_and_unsuitable_files) {
     const workplace here;
     std::filesystem::create_directory(here / "folder");
     expect_refused(here, {"run", "lampson-2pc", "--schedule", "absent"},
@@ -173,14 +173,14 @@ TEST(bad_input, files_that_are_none) {
     expect_refused(here, {"corpus", "import", "plain.schedule"}, {"plain.schedule:1:1", "# id:"});
 }
 
-TEST(bad_input, a_line_on_the_command_line) {
+TEST(bad_input, rejects_a_bad_schedule_line_on_the_command_line) {
     const workplace here;
     expect_refused(here, {"run", "lampson-2pc", "--with", "omit n1 -> n2 commit"}, {"omit"});
     expect_refused(here, {"run", "lampson-2pc", "--with", "n1 broadcast \"4"}, {"--with"});
     expect_refused(here, {"run", "lampson-2pc", "--with", "omit n1 -> n9 commit #1"}, {"n9"});
 }
 
-TEST(bad_input, output_that_cannot_be_written) {
+TEST(bad_input, reports_output_that_cannot_be_written) {
     const workplace here;
     const auto run = here.call({"list"}, 64);
     EXPECT_EQ(run.code, 2) << run;

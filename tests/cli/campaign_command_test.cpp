@@ -1,5 +1,4 @@
-// `partita campaign`: shards that come to what one run would have come to, and what is made of
-// them.
+// `partita campaign`: shards give the same results as a single run; merging and gating them.
 
 #include <signal.h>
 
@@ -24,7 +23,7 @@ class campaign_command : public testing::Test {
         (void)call("corpus export --all --out known --corpus known.db");
     }
     [[nodiscard]] program_run call(const std::string& line) const { return here.call(words(line)); }
-    /// Makes the shards, and says how they ended.
+    /// Runs all `count` shards and asserts that each succeeds.
     void make_shards(int count) const {
         for (int number = 1; number <= count; ++number) {
             const auto run = call("campaign shard small.campaign --shard " +
@@ -36,7 +35,7 @@ class campaign_command : public testing::Test {
     workplace here;
 };
 
-TEST_F(campaign_command, shards_merged_in_any_order_and_twice_are_one_run_byte_for_byte) {
+TEST_F(campaign_command, shards_merged_in_any_order_or_twice_equal_one_run_byte_for_byte) {
     ASSERT_EQ(call("campaign shard small.campaign --shard 1/1 --out whole.db").code, 0);
     const std::string whole = text_of(here / "whole.db");
     ASSERT_FALSE(whole.empty());
@@ -55,7 +54,7 @@ TEST_F(campaign_command, shards_merged_in_any_order_and_twice_are_one_run_byte_f
     EXPECT_FALSE(std::filesystem::exists(here / "small.db.shards"));
 }
 
-TEST_F(campaign_command, sums_are_those_of_the_searches) {
+TEST_F(campaign_command, totals_match_the_individual_searches) {
     const auto run = call("campaign run small.campaign --json");
     ASSERT_EQ(run.code, 1) << run;
     const json searches = run.json()["searches"];
@@ -68,7 +67,7 @@ TEST_F(campaign_command, sums_are_those_of_the_searches) {
     EXPECT_EQ(searches[2]["failing"], 2);
 }
 
-TEST_F(campaign_command, what_is_found_replays_and_each_unit_is_a_command) {
+TEST_F(campaign_command, findings_replay_and_a_unit_runs_as_a_command) {
     const auto run = call("campaign run small.campaign");
     ASSERT_EQ(run.code, 1) << run;
     const std::string last = last_line(run.out);
@@ -79,13 +78,13 @@ TEST_F(campaign_command, what_is_found_replays_and_each_unit_is_a_command) {
     EXPECT_LT(part["trials"], 81);
 }
 
-TEST_F(campaign_command, a_shard_that_is_done_is_not_done_again) {
+TEST_F(campaign_command, a_finished_shard_does_not_run_again) {
     make_shards(2);
     const std::string before = text_of(here / "small-1-of-2.db");
     const auto again = call("campaign shard small.campaign --shard 1/2");
     EXPECT_EQ(again.code, 0) << again;
     EXPECT_TRUE(contains(again.out, "is up to date")) << again;
-    // Another campaign of the same name is.
+    // A different campaign with the same name runs again.
     here.write("small.campaign", "exhaust lampson-2pc --nodes 3 --parts 3\n");
     EXPECT_FALSE(contains(call("campaign shard small.campaign --shard 1/2").out, "already"));
     EXPECT_FALSE(text_of(here / "small-1-of-2.db") == before);
@@ -98,7 +97,7 @@ TEST_F(campaign_command, a_shard_does_not_replace_another) {
     EXPECT_TRUE(contains(other.err, "has shard 1/2; expected a file for shard 2/2")) << other;
 }
 
-TEST_F(campaign_command, a_shard_that_ends_early_leaves_nothing) {
+TEST_F(campaign_command, an_interrupted_shard_leaves_no_files_or_workers) {
     here.write("long.campaign",
                "explore skeen-3pc --kinds delay --seeds 1..1000 --trials 1000000\n");
     for (const int signal : {SIGKILL, SIGTERM}) {
@@ -114,7 +113,7 @@ TEST_F(campaign_command, a_shard_that_ends_early_leaves_nothing) {
     }
 }
 
-TEST_F(campaign_command, what_does_not_fit_together_is_named_and_nothing_is_written) {
+TEST_F(campaign_command, merge_reports_mismatched_shards_and_writes_nothing) {
     make_shards(3);
     here.write("other.campaign", "explore lampson-2pc --trials 5\n");
     (void)call("campaign shard other.campaign --shard 1/3");
@@ -138,7 +137,7 @@ TEST_F(campaign_command, what_does_not_fit_together_is_named_and_nothing_is_writ
     EXPECT_TRUE(contains(partial.out, "1 of 3 shards, missing 2/3, 3/3")) << partial;
 }
 
-TEST_F(campaign_command, results_replace_results_and_nothing_else) {
+TEST_F(campaign_command, results_do_not_overwrite_a_plain_corpus) {
     make_shards(1);
     const std::string before = text_of(here / "known.db");
     EXPECT_EQ(call("campaign merge small.db --out known.db").code, 2);
@@ -146,7 +145,7 @@ TEST_F(campaign_command, results_replace_results_and_nothing_else) {
     EXPECT_TRUE(text_of(here / "known.db") == before);
 }
 
-TEST_F(campaign_command, gate_fails_for_what_is_new) {
+TEST_F(campaign_command, gate_fails_for_new_counterexamples) {
     make_shards(1);
     const auto all_new = call("campaign gate small.db");
     EXPECT_EQ(all_new.code, 1) << all_new;
@@ -159,7 +158,7 @@ TEST_F(campaign_command, gate_fails_for_what_is_new) {
     const auto known = call("campaign gate small.db --baseline known.db");
     EXPECT_EQ(known.code, 0) << known;
     EXPECT_TRUE(contains(known.out, "nothing new found")) << known;
-    // What was fixed and fails again is.
+    // A fixed counterexample that fails again counts as new.
     (void)call("corpus export --all --out baseline --corpus known.db");
     for (const auto& each : std::filesystem::directory_iterator(here / "baseline")) {
         std::string entry = text_of(each.path());
@@ -170,7 +169,7 @@ TEST_F(campaign_command, gate_fails_for_what_is_new) {
     EXPECT_EQ(call("campaign gate small.db --baseline baseline").code, 1);
 }
 
-TEST_F(campaign_command, what_is_no_function_of_its_schedule_is_told_and_fails_the_gate) {
+TEST_F(campaign_command, nondeterminism_is_reported_and_fails_the_gate) {
     here.write("leak.campaign", "explore address --trials 10\n");
     const auto run = here.call_program(leaky_program, words("campaign run leak.campaign"));
     EXPECT_EQ(run.code, 3) << run;
@@ -180,7 +179,7 @@ TEST_F(campaign_command, what_is_no_function_of_its_schedule_is_told_and_fails_t
     EXPECT_EQ(here.call_program(leaky_program, words("campaign gate leak.db")).code, 3);
 }
 
-TEST_F(campaign_command, an_engine_says_which_shard_it_is) {
+TEST_F(campaign_command, takes_the_shard_number_from_the_engine) {
     ::setenv("JOB_COMPLETION_INDEX", "2", 1);
     ::setenv("PARTITA_SHARDS", "4", 1);
     const auto run = call("campaign shard small.campaign");
@@ -189,9 +188,9 @@ TEST_F(campaign_command, an_engine_says_which_shard_it_is) {
     EXPECT_EQ(run.code, 0) << run;
     EXPECT_TRUE(run.out.starts_with("small-3-of-4.db: shard 3/4 (Kubernetes Indexed Job), "))
         << run;
-    const auto nobody = call("campaign shard small.campaign");
-    EXPECT_EQ(nobody.code, 2);
-    EXPECT_TRUE(contains(nobody.err, "expected --shard 3/8")) << nobody;
+    const auto without_engine = call("campaign shard small.campaign");
+    EXPECT_EQ(without_engine.code, 2);
+    EXPECT_TRUE(contains(without_engine.err, "expected --shard 3/8")) << without_engine;
 }
 
 }  // namespace partita::test::campaign_command_test

@@ -1,4 +1,4 @@
-// `partita check`: what it reads, what it says of a history, and how it ends.
+// `partita check`: input formats, reports and exit codes.
 
 #include <algorithm>
 #include <cstdint>
@@ -13,20 +13,20 @@ std::string event(int process, const std::string& type, const std::string& funct
            function + "\"" + (entries.empty() ? "" : "," + entries) + "}\n";
 }
 
-/// An operation that is done before the next: its invocation and its response, two lines.
-/// `entries`: such as `"value":1`; `gave`: the result, where it is not nothing.
+/// A completed operation as two lines: its invocation and its response. `entries` is, for example,
+/// `"value":1`; `returned` is the result.
 std::string done(int process, const std::string& function, const std::string& entries,
-                 const std::string& gave = "null") {
+                 const std::string& returned = "null") {
     return event(process, "invoke", function, entries) +
            event(process, "ok", function,
-                 (entries.empty() ? "" : entries + ",") + R"("result":)" + gave);
+                 (entries.empty() ? "" : entries + ",") + R"("result":)" + returned);
 }
 std::string of_key(const std::string& key, const std::string& value = "null") {
     return R"("key":")" + key + R"(","value":)" + value;
 }
-std::string value(const std::string& of) { return R"("value":)" + of; }
+std::string value(const std::string& json_text) { return R"("value":)" + json_text; }
 
-/// A read of what was overwritten: the second line from its end says so.
+/// A history whose second to last operation reads an overwritten value.
 const std::string stale_read = done(0, "write", value("1")) + done(0, "write", value("2")) + "\n" +
                                done(1, "read", "", "1") + done(1, "read", "", "2");
 
@@ -36,7 +36,7 @@ program_run check(const workplace& here, const std::string& options, const std::
     return here.call(all);
 }
 
-/// Bad input: the line of error, without the name of the program.
+/// Expects a bad-input failure. Returns the error line without the program name.
 std::string refusal(const program_run& run) {
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_EQ(run.out, "");
@@ -45,7 +45,7 @@ std::string refusal(const program_run& run) {
     return run.err.substr(9, run.err.size() - 10);
 }
 
-TEST(check_command, a_history_that_cannot_be_is_told_with_its_lines) {
+TEST(check_command, reports_an_illegal_history_with_its_lines) {
     const workplace here;
     const auto run = check(here, "--model register", stale_read);
     EXPECT_EQ(run.code, 1) << run;
@@ -64,7 +64,7 @@ TEST(check_command, a_history_that_cannot_be_is_told_with_its_lines) {
         << run;
 }
 
-TEST(check_command, json_says_the_same) {
+TEST(check_command, json_reports_the_same_violation) {
     const workplace here;
     const auto found = check(here, "--model register --json", stale_read).json();
     EXPECT_EQ(found["model"], "register");
@@ -82,7 +82,7 @@ TEST(check_command, json_says_the_same) {
     EXPECT_GT(found["steps"], 0);
 }
 
-TEST(check_command, a_history_that_can_be_holds_and_json_has_an_order_that_shows_it) {
+TEST(check_command, a_legal_history_holds_and_json_has_a_witness) {
     const workplace here;
     const auto run = check(here, "--model register --consistency sequential", stale_read);
     EXPECT_EQ(run.code, 0) << run;
@@ -96,7 +96,7 @@ TEST(check_command, a_history_that_can_be_holds_and_json_has_an_order_that_shows
     EXPECT_EQ(found["prefix_line"], 0);
 }
 
-TEST(check_command, a_check_that_gives_up_is_inconclusive) {
+TEST(check_command, a_check_that_reaches_the_step_bound_is_inconclusive) {
     const workplace here;
     const auto run = check(here, "--model register --steps-max 1", stale_read);
     EXPECT_EQ(run.code, 4) << run;
@@ -108,7 +108,7 @@ TEST(check_command, a_check_that_gives_up_is_inconclusive) {
                          "--steps-max 0: expected a number from 1 to "));
 }
 
-TEST(check_command, a_history_of_jepsen_is_known_by_its_looks) {
+TEST(check_command, detects_the_jepsen_format) {
     const workplace here;
     const std::string history =
         "; by Jepsen\n"
@@ -126,7 +126,7 @@ TEST(check_command, a_history_of_jepsen_is_known_by_its_looks) {
               "h:1: expected EDN, found JSON");
 }
 
-TEST(check_command, keyed_values_are_of_many_objects) {
+TEST(check_command, keyed_values_refer_to_separate_objects) {
     const workplace here;
     const std::string history =
         "{:process 0 :type :invoke :f :write :value [:x 1]}\n"
@@ -158,7 +158,7 @@ TEST(check_command, the_list_names_every_model_and_level) {
     EXPECT_EQ(unwrapped(list.out), expected);
 }
 
-TEST(check_command, unknown_names_are_told_with_those_that_are_known) {
+TEST(check_command, reports_unknown_names_with_the_valid_ones) {
     const workplace here;
     const auto refused = [&](const std::string& options) {
         return refusal(check(here, options, stale_read));
@@ -173,7 +173,7 @@ TEST(check_command, unknown_names_are_told_with_those_that_are_known) {
     EXPECT_EQ(refusal(here.call({"check", "--model", "queue"})), "FILE: expected a history");
 }
 
-TEST(check_command, an_operation_that_is_not_of_the_model_is_told_with_its_line) {
+TEST(check_command, reports_an_operation_outside_the_model_with_its_line) {
     const workplace here;
     EXPECT_TRUE(refusal(check(here, "--model counter", stale_read))
                     .starts_with("h: line 1: unknown function write; expected "));
@@ -188,7 +188,7 @@ TEST(check_command, an_operation_that_is_not_of_the_model_is_told_with_its_line)
                     .starts_with("h: line 1: "));
 }
 
-TEST(check_command, a_file_without_operations_is_no_history_that_holds) {
+TEST(check_command, rejects_a_file_without_operations) {
     const workplace here;
     const std::string message = "h: no operation: expected events with process, type, f and value";
     EXPECT_EQ(refusal(check(here, "--model register", "")), message);
@@ -197,18 +197,19 @@ TEST(check_command, a_file_without_operations_is_no_history_that_holds) {
               message);
 }
 
-TEST(check_command, what_is_no_history_is_refused) {
+TEST(check_command, rejects_input_that_is_not_a_history) {
     const workplace here;
     EXPECT_EQ(refusal(here.call({"check", "--model", "register", "none"})),
               "none: cannot be read: No such file or directory");
     EXPECT_EQ(refusal(here.call({"check", "--model", "register", "."})),
               ".: a directory, expected a file");
-    std::string rubbish;
+    std::string random_bytes;
     std::uint32_t state = 1;
-    while (rubbish.size() < 100'000)
-        rubbish += static_cast<char>((state = state * 69069 + 1) >> 24);
+    while (random_bytes.size() < 100'000)
+        random_bytes += static_cast<char>((state = state * 69069 + 1) >> 24);
     for (const std::string form : {"", " --format edn", " --format json"}) {
-        EXPECT_TRUE(refusal(check(here, "--model register" + form, rubbish)).starts_with("h:1: "));
+        EXPECT_TRUE(
+            refusal(check(here, "--model register" + form, random_bytes)).starts_with("h:1: "));
     }
     const std::string cut = stale_read.substr(0, stale_read.size() - 10);
     EXPECT_TRUE(
@@ -242,8 +243,9 @@ struct example {
     std::string illegal;
 };
 
-std::string txn(int process, const std::string& asked, const std::string& got) {
-    return event(process, "invoke", "txn", value(asked)) + event(process, "ok", "txn", value(got));
+std::string txn(int process, const std::string& request, const std::string& reply) {
+    return event(process, "invoke", "txn", value(request)) +
+           event(process, "ok", "txn", value(reply));
 }
 
 std::vector<example> examples() {
@@ -335,7 +337,7 @@ TEST(check_command, reads_standard_input) {
     EXPECT_TRUE(contains(run.out, "does not fit: line")) << run;
 }
 
-TEST(check_command, every_model_allows_what_is_right_and_finds_what_is_wrong) {
+TEST(check_command, every_model_accepts_a_legal_history_and_rejects_an_illegal_one) {
     const workplace here;
     for (const example& each : examples()) {
         const std::string options = "--model " + std::string(each.options);

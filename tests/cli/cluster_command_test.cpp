@@ -1,4 +1,4 @@
-// Real nodes, a process each, under a schedule: `partita cluster`.
+// `partita cluster`: runs a schedule on real nodes, one process per node.
 
 #include "background_program.hpp"
 
@@ -22,7 +22,7 @@ constexpr const char* commit_lost =
     "n1 broadcast 42\n"
     "omit n1 -> n3 commit #1\n";
 
-/// What the application noted, node by node in order.
+/// The application's notes, per node and in order.
 std::map<std::string, std::vector<std::string>> notes_in(const json& run) {
     std::map<std::string, std::vector<std::string>> notes;
     for (const json& each : run["trace"]) {
@@ -51,7 +51,7 @@ TEST(cluster_command, an_undisturbed_trial_holds_on_real_nodes_too) {
     }
 }
 
-TEST(cluster_command, loses_the_same_commit_over_tcp_and_comes_to_the_same_verdict) {
+TEST(cluster_command, loses_the_same_commit_over_tcp_and_reaches_the_same_verdict) {
     const workplace here;
     here.write("lost.schedule", commit_lost);
     const auto real = here.call(words("cluster lost.schedule --json --trace"));
@@ -88,7 +88,7 @@ TEST(cluster_command, takes_parameters_and_lines_of_a_schedule) {
     EXPECT_EQ(run.json()["history"][0]["command"], "n2 broadcast 7");
 }
 
-TEST(cluster_command, a_crash_kills_the_process_and_a_restart_makes_another) {
+TEST(cluster_command, a_crash_kills_the_process_and_a_restart_starts_a_new_one) {
     const workplace here;
     here.write("crash.schedule",
                "app lampson-2pc nodes=3\n"
@@ -139,7 +139,7 @@ TEST(cluster_command, a_partition_begins_and_ends_on_all_nodes) {
     EXPECT_EQ(notes_in(real.json()), notes_in(simulated.json()));
 }
 
-TEST(cluster_command, a_node_that_comes_back_finds_the_faults_that_still_last) {
+TEST(cluster_command, active_faults_still_apply_to_a_restarted_node) {
     const workplace here;
     here.write("lasts.schedule",
                "app lampson-2pc nodes=3\n"
@@ -154,7 +154,7 @@ TEST(cluster_command, a_node_that_comes_back_finds_the_faults_that_still_last) {
     EXPECT_GE(count_of(real.json(), "drop"), 1u) << real;
 }
 
-TEST(cluster_command, a_paused_node_goes_on_where_it_was) {
+TEST(cluster_command, a_paused_node_resumes_with_its_state) {
     const workplace here;
     here.write("pause.schedule",
                "app lampson-2pc nodes=3\n"
@@ -203,7 +203,7 @@ class poked {
     std::function<void()> then_;
 };
 
-/// n1 pokes n2, which then does that.
+/// Runs a cluster in which n1 pokes n2, which calls `then`.
 program_run run_poked(const std::function<void()>& then, const std::string& watchdog = "10s") {
     command_definition go;
     go.usage = "go";
@@ -212,7 +212,7 @@ program_run run_poked(const std::function<void()>& then, const std::string& watc
         self.sleep(std::chrono::seconds(5));
         return response::ok();
     };
-    const application of =
+    const application app =
         define_application("pokes")
             .nodes({.least = 2, .most = 2, .usual = 2})
             .on_start([then](node& here, const settings&) { here.spawn<poked>("poked", then); })
@@ -220,11 +220,11 @@ program_run run_poked(const std::function<void()>& then, const std::string& watc
             .workload({"n1 go"});
     const workplace here;
     return here.call_function(
-        [&](int count, char** line) { return run_program(count, line, {of}); },
+        [&](int count, char** line) { return run_program(count, line, {app}); },
         {"mine", "cluster", "pokes", "--watchdog", watchdog});
 }
 
-TEST(cluster_command, a_node_that_aborts_is_a_finding_with_its_last_words) {
+TEST(cluster_command, a_node_that_aborts_is_a_finding_with_its_last_output) {
     const auto run = run_poked([] {
         std::fprintf(stderr, "the end is near\n");
         std::abort();
@@ -241,10 +241,10 @@ TEST(cluster_command, an_exception_in_an_actor_is_a_finding_as_in_simulation) {
     EXPECT_TRUE(contains(run.out, "because: n2: exception: no more\n")) << run;
 }
 
-TEST(cluster_command, a_node_that_does_not_come_back_is_a_finding) {
+TEST(cluster_command, a_node_that_hangs_is_a_finding) {
     const auto run = run_poked(
         [] {
-            for (volatile bool for_ever = true; for_ever;) {
+            for (volatile bool spinning = true; spinning;) {
             }
         },
         "500ms");
@@ -253,8 +253,8 @@ TEST(cluster_command, a_node_that_does_not_come_back_is_a_finding) {
     EXPECT_TRUE(contains(run.out, "n2: it did not answer within 500ms")) << run;
 }
 
-/// Counts the lives of its node in its storage.
-class lives {
+/// Counts the incarnations of its node in storage.
+class incarnation_counter {
    public:
     using accepts = messages<poke>;
     void on_start(context& self) {
@@ -269,7 +269,7 @@ class lives {
     int count_ = 0;
 };
 
-TEST(cluster_command, storage_and_declared_channels_are_there_in_the_next_life) {
+TEST(cluster_command, storage_and_declared_channels_survive_a_restart) {
     command_definition go;
     go.usage = "go";
     go.run = [](fiber_context& self, const command&) {
@@ -280,22 +280,22 @@ TEST(cluster_command, storage_and_declared_channels_are_there_in_the_next_life) 
     pokes.name = "pokes";
     pokes.parallelism = 2;
     pokes.reliable = true;
-    const application of =
+    const application app =
         define_application("counting")
             .nodes({.least = 2, .most = 2, .usual = 2})
             .channel(pokes)
-            .on_start([](node& here, const settings&) { here.spawn<lives>("lives"); })
+            .on_start([](node& here, const settings&) { here.spawn<incarnation_counter>("lives"); })
             .command(go)
             .workload({"fault crash n2", "fault restart n2", "n1 go"});
     const workplace here;
     const auto run =
-        here.call_function([&](int count, char** line) { return run_program(count, line, {of}); },
+        here.call_function([&](int count, char** line) { return run_program(count, line, {app}); },
                            {"mine", "cluster", "counting", "--json", "--trace"});
     ASSERT_EQ(run.code, 0) << run;
     EXPECT_EQ(notes_in(run.json())["n2"], std::vector<std::string>{"begun{count: 2}"}) << run;
 }
 
-TEST(cluster_command, takes_its_nodes_along_when_it_is_interrupted_or_killed) {
+TEST(cluster_command, stops_its_nodes_when_interrupted_or_killed) {
     for (const int number : {SIGINT, SIGTERM, SIGKILL}) {
         const workplace here;
         here.write("long.schedule", "app lampson-2pc nodes=2\nwait 60s\nn1 broadcast 42\n");
@@ -311,7 +311,7 @@ TEST(cluster_command, takes_its_nodes_along_when_it_is_interrupted_or_killed) {
     }
 }
 
-TEST(cluster_command, bad_schedules_are_one_line) {
+TEST(cluster_command, reports_bad_schedules_in_one_line) {
     const workplace here;
     here.write("rubbish.schedule", "\x01\x02 rubbish\n");
     here.write("unknown.schedule", "app lampson-2pc nodes=3\nn9 broadcast 42\n");

@@ -24,10 +24,10 @@ PARTITA_MESSAGE(slept, ns)
 
 command_definition command_of(std::string usage,
                               std::function<response(fiber_context&, const command&)> run) {
-    command_definition made;
-    made.usage = std::move(usage);
-    made.run = std::move(run);
-    return made;
+    command_definition definition;
+    definition.usage = std::move(usage);
+    definition.run = std::move(run);
+    return definition;
 }
 
 /// `sleep` sleeps for one second and responds with the seconds that passed by its clock; `work`
@@ -127,7 +127,7 @@ TEST(cluster_sites, a_node_crashes_just_before_a_sync_of_its_storage) {
     EXPECT_EQ(run.json()["not_met"], json::array()) << run;
     EXPECT_EQ(run.json()["history"][0]["response"], "unknown node down") << run;
     EXPECT_EQ(run.json()["history"][1]["response"], "ok balance;") << run;
-    // Syncs are numbered over all incarnations: the second one does not come again.
+    // Syncs are numbered across incarnations, so sync #2 does not occur again.
     EXPECT_EQ(run.json()["history"][3]["response"], "ok balance;receipt;") << run;
 }
 

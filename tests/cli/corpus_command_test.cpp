@@ -23,7 +23,7 @@ class corpus_command : public testing::Test {
     std::string id;
 };
 
-TEST_F(corpus_command, lists_and_shows_what_was_added) {
+TEST_F(corpus_command, lists_and_shows_an_added_counterexample) {
     const json all = call("corpus list --json").json();
     ASSERT_EQ(all.size(), 1u);
     EXPECT_EQ(all[0]["id"], id);
@@ -32,7 +32,7 @@ TEST_F(corpus_command, lists_and_shows_what_was_added) {
     EXPECT_TRUE(contains(call("corpus show " + id).out, "\nomit n1 -> n2 commit #1\n"));
 }
 
-TEST_F(corpus_command, lists_and_removes_what_a_filter_lets_through) {
+TEST_F(corpus_command, lists_and_removes_entries_that_match_a_filter) {
     const json other = call("exhaust bernstein-ctp --nodes 3 --save-most 1 --json").json();
     ASSERT_EQ(other["counterexamples"].size(), 1u) << other;
     const auto listed = [this](const std::string& filter) {
@@ -52,7 +52,7 @@ TEST_F(corpus_command, lists_and_removes_what_a_filter_lets_through) {
     EXPECT_EQ(listed(""), 1u);
 }
 
-TEST_F(corpus_command, adding_a_schedule_that_holds_keeps_nothing) {
+TEST_F(corpus_command, adding_a_schedule_that_holds_stores_nothing) {
     here.write("fine.schedule", "app lampson-2pc nodes=4\nn1 broadcast 42\n");
     const auto run = call("corpus add fine.schedule");
     EXPECT_EQ(run.code, 0);
@@ -60,7 +60,7 @@ TEST_F(corpus_command, adding_a_schedule_that_holds_keeps_nothing) {
     EXPECT_EQ(call("corpus list --json").json().size(), 1u);
 }
 
-TEST_F(corpus_command, adding_ends_with_the_replay) {
+TEST_F(corpus_command, add_prints_the_replay_command_last) {
     const auto run = call("corpus add lost.schedule --corpus other.db");
     EXPECT_EQ(last_line(run.out),
               "replay: partita replay " + id.substr(0, 4) + " --trace --corpus other.db");
@@ -80,7 +80,7 @@ TEST_F(corpus_command, export_and_import_are_inverse) {
     EXPECT_EQ(call("run " + file).code, 1) << "an export is a schedule, too";
 }
 
-TEST_F(corpus_command, an_import_of_files_of_which_one_is_wrong_adds_none) {
+TEST_F(corpus_command, an_import_with_one_bad_file_adds_nothing) {
     (void)call("corpus export --all --out texts");
     const auto run = call("corpus import texts/lampson-2pc-" + id.substr(0, 12) +
                           ".schedule lost.schedule --corpus copy.db");
@@ -96,15 +96,15 @@ TEST_F(corpus_command, merge_and_remove) {
     EXPECT_EQ(call("corpus remove " + id).code, 2);
 }
 
-TEST_F(corpus_command, replay_is_exact_and_tells_the_trace) {
+TEST_F(corpus_command, replay_is_exact_and_prints_the_trace) {
     const auto run = call("replay " + id.substr(0, 4) + " --json");
     EXPECT_EQ(run.code, 1);
-    const json said = run.json();
-    EXPECT_EQ(said["replay"], "exact");
-    EXPECT_EQ(said["verdict"], "violated");
-    EXPECT_EQ(said["same_trace"], true);
-    EXPECT_EQ(said["trace_hash"].get<std::string>().size(), 16u);
-    EXPECT_EQ(said["trace_hash"], call("run lost.schedule --json").json()["trace_hash"]);
+    const json report = run.json();
+    EXPECT_EQ(report["replay"], "exact");
+    EXPECT_EQ(report["verdict"], "violated");
+    EXPECT_EQ(report["same_trace"], true);
+    EXPECT_EQ(report["trace_hash"].get<std::string>().size(), 16u);
+    EXPECT_EQ(report["trace_hash"], call("run lost.schedule --json").json()["trace_hash"]);
 
     EXPECT_FALSE(contains(call("replay " + id.substr(0, 4)).out, "OMITTED"));
     const auto table = call("replay " + id.substr(0, 4) + " --trace");
@@ -115,7 +115,7 @@ TEST_F(corpus_command, replay_is_exact_and_tells_the_trace) {
     EXPECT_EQ(last_line(table.out), "replay: partita replay " + id.substr(0, 4) + " --trace");
 }
 
-TEST_F(corpus_command, a_deviation_whose_site_is_gone_is_repaired) {
+TEST_F(corpus_command, a_deviation_with_a_missing_site_is_repaired) {
     here.write("extra.schedule", std::string(lost_commit) + "omit n1 -> n3 abort #1\n");
     const json added = call("corpus add extra.schedule --json").json();
     const auto run = call("replay " + added["id"].get<std::string>() + " --json");
@@ -124,7 +124,7 @@ TEST_F(corpus_command, a_deviation_whose_site_is_gone_is_repaired) {
     EXPECT_EQ(run.json()["edits"].size(), 1u);
 }
 
-TEST_F(corpus_command, a_schedule_whose_sites_never_come_is_stale) {
+TEST_F(corpus_command, a_schedule_whose_sites_are_never_reached_is_stale) {
     here.write("never.schedule",
                "app lampson-2pc nodes=4\nn1 broadcast 42\nomit n1 -> n3 abort #1\n");
     const auto run = call("replay never.schedule");
@@ -141,17 +141,17 @@ TEST_F(corpus_command, replay_of_an_unknown_id_is_bad_input) {
     }
 }
 
-TEST_F(corpus_command, shrink_leaves_what_matters) {
+TEST_F(corpus_command, shrink_keeps_only_the_necessary_faults) {
     here.write("big.schedule",
                std::string(lost_commit) +
                    "omit n4 -> n1 commit_ack #1\ndelay n1 -> n3 prepare #1 by 3ms\n");
     const auto run = call("shrink big.schedule --json");
     EXPECT_EQ(run.code, 1) << run;
-    const json said = run.json();
-    EXPECT_EQ(said["faults_before"], 3);
-    EXPECT_EQ(said["faults_after"], 1);
-    EXPECT_EQ(said["minimal"], true);
-    EXPECT_FALSE(said.contains("id"));
+    const json report = run.json();
+    EXPECT_EQ(report["faults_before"], 3);
+    EXPECT_EQ(report["faults_after"], 1);
+    EXPECT_EQ(report["minimal"], true);
+    EXPECT_FALSE(report.contains("id"));
 
     const auto saved = call("shrink big.schedule --save");
     EXPECT_TRUE(contains(saved.out, "before: 3 faults")) << saved;
@@ -159,7 +159,7 @@ TEST_F(corpus_command, shrink_leaves_what_matters) {
     EXPECT_TRUE(last_line(saved.out).starts_with("replay: partita replay ")) << saved;
 }
 
-TEST_F(corpus_command, shrink_of_what_holds_is_bad_input) {
+TEST_F(corpus_command, shrink_rejects_a_schedule_that_holds) {
     here.write("fine.schedule", "app lampson-2pc nodes=4\nn1 broadcast 42\n");
     const auto run = call("shrink fine.schedule");
     EXPECT_EQ(run.code, 2);
@@ -188,7 +188,7 @@ TEST_F(corpus_command, regress_of_a_directory_needs_no_corpus) {
     EXPECT_FALSE(std::filesystem::exists(here / "partita.db"));
 }
 
-TEST_F(corpus_command, regress_tells_stale_and_holding_ones_apart) {
+TEST_F(corpus_command, regress_distinguishes_stale_from_fixed_schedules) {
     std::filesystem::create_directory(here / "mixed");
     here.write("mixed/holds.schedule", "app lampson-2pc nodes=4\nn1 broadcast 42\n");
     EXPECT_EQ(call("regress --from mixed").code, 0);
@@ -201,14 +201,14 @@ TEST_F(corpus_command, regress_tells_stale_and_holding_ones_apart) {
     EXPECT_TRUE(contains(text_of(here / "report.xml"), "<skipped message=\"stale: ")) << run;
 }
 
-TEST_F(corpus_command, what_another_program_stored_is_stale_here) {
+TEST_F(corpus_command, a_counterexample_of_an_unknown_application_is_stale) {
     (void)call("corpus export --all --out texts");
     const std::string file = "texts/lampson-2pc-" + id.substr(0, 12) + ".schedule";
     std::string other = text_of(here / file);
     other.replace(other.find("app lampson-2pc"), 15, "app  kv-store  ");
     other.replace(other.find(id), id.size(), std::string(64, '0'));
     here.write("other.schedule", other);
-    // The id is a digest of the content: the program says which it must be.
+    // The id is a digest of the content. The error message contains the correct id.
     const auto refused = call("corpus import other.schedule");
     ASSERT_EQ(refused.code, 2) << refused;
     const std::size_t begin = refused.err.find("the id '") + 8;
@@ -221,7 +221,7 @@ TEST_F(corpus_command, what_another_program_stored_is_stale_here) {
     EXPECT_EQ(call("corpus list --json --corpus other.db").json()[0]["status"], "stale");
 }
 
-TEST_F(corpus_command, a_file_that_is_no_corpus_is_refused_and_left_alone) {
+TEST_F(corpus_command, a_file_that_is_not_a_corpus_is_refused_and_unchanged) {
     here.write("text.db", "this is no database, but it is long enough to look like one\n");
     std::filesystem::copy_file(here / "partita.db", here / "short.db");
     std::filesystem::resize_file(here / "short.db", 2'000);
@@ -238,7 +238,7 @@ TEST_F(corpus_command, a_file_that_is_no_corpus_is_refused_and_left_alone) {
     }
 }
 
-TEST_F(corpus_command, an_absent_corpus_is_not_made_by_a_reader) {
+TEST_F(corpus_command, reading_does_not_create_a_missing_corpus) {
     for (const char* command : {"corpus list", "corpus show abcd", "regress", "replay abcd"}) {
         const auto run = call(std::string(command) + " --corpus absent.db");
         EXPECT_EQ(run.code, 2) << run;
@@ -248,14 +248,14 @@ TEST_F(corpus_command, an_absent_corpus_is_not_made_by_a_reader) {
     EXPECT_EQ(call("exhaust lampson-2pc --corpus no/such/folder.db").code, 2);
 }
 
-/// Runs SQL on the corpus, from outside.
-void execute(const std::filesystem::path& file, const std::string& sql, sqlite3*& keep) {
-    ASSERT_EQ(sqlite3_open(file.c_str(), &keep), SQLITE_OK);
-    ASSERT_EQ(sqlite3_exec(keep, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK)
-        << sqlite3_errmsg(keep);
+/// Runs SQL directly on the corpus file.
+void execute(const std::filesystem::path& file, const std::string& sql, sqlite3*& connection) {
+    ASSERT_EQ(sqlite3_open(file.c_str(), &connection), SQLITE_OK);
+    ASSERT_EQ(sqlite3_exec(connection, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK)
+        << sqlite3_errmsg(connection);
 }
 
-TEST_F(corpus_command, a_damaged_counterexample_is_told_and_left_out) {
+TEST_F(corpus_command, a_damaged_counterexample_is_reported_and_skipped) {
     sqlite3* file = nullptr;
     execute(here / "partita.db", "UPDATE counterexamples SET schedule = '{}'", file);
     sqlite3_close(file);
@@ -268,26 +268,26 @@ TEST_F(corpus_command, a_damaged_counterexample_is_told_and_left_out) {
 }
 
 TEST_F(corpus_command, a_newer_schema_is_refused) {
-    sqlite3* from_outside = nullptr;
-    execute(here / "partita.db", "PRAGMA user_version = 99", from_outside);
-    sqlite3_close(from_outside);
+    sqlite3* connection = nullptr;
+    execute(here / "partita.db", "PRAGMA user_version = 99", connection);
+    sqlite3_close(connection);
     const auto run = call("corpus list");
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_TRUE(contains(run.err, "partita.db")) << run;
     EXPECT_TRUE(contains(run.err, "99")) << run;
 }
 
-TEST_F(corpus_command, a_locked_corpus_is_told) {
-    sqlite3* from_outside = nullptr;
-    execute(here / "partita.db", "BEGIN EXCLUSIVE", from_outside);
+TEST_F(corpus_command, a_locked_corpus_is_reported) {
+    sqlite3* connection = nullptr;
+    execute(here / "partita.db", "BEGIN EXCLUSIVE", connection);
     const auto run = call("corpus remove " + id);
-    sqlite3_close(from_outside);
+    sqlite3_close(connection);
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_TRUE(contains(run.err, "locked")) << run;
     EXPECT_EQ(call("corpus list --json").json().size(), 1u);
 }
 
-TEST_F(corpus_command, a_full_disk_loses_no_finding_on_the_screen) {
+TEST_F(corpus_command, findings_are_printed_when_the_disk_is_full) {
     const auto run = here.call(words("exhaust lampson-2pc --corpus full.db"), 8'192);
     EXPECT_TRUE(run.err.starts_with("warning: not saved: ")) << run;
     EXPECT_EQ(run.code, 1) << run;
@@ -296,7 +296,7 @@ TEST_F(corpus_command, a_full_disk_loses_no_finding_on_the_screen) {
     EXPECT_TRUE(contains(run.out, "replay: partita run lampson-2pc")) << run;
 }
 
-TEST_F(corpus_command, a_file_that_cannot_be_written_whole_is_not_begun) {
+TEST_F(corpus_command, a_failed_export_leaves_no_partial_file) {
     std::filesystem::create_directory(here / "texts");
     const auto run = here.call(words("corpus export --all --out texts"), 100);
     EXPECT_EQ(run.code, 2) << run;

@@ -30,7 +30,7 @@ TEST(debugging, a_counterexample_is_replayed_as_it_is_stored) {
     EXPECT_TRUE(contains(other.out, "without --here it may be repaired")) << other;
 }
 
-/// What a debugger does: it starts the program, sees it stop, and lets it go on.
+/// Acts as a debugger: starts the program, waits for it to stop, and continues it.
 TEST(debugging, stops_at_the_event_under_a_debugger) {
     const workplace here;
     here.write("lost.schedule", lost_commit);

@@ -1,4 +1,4 @@
-// Events on their way from a worker to its parent.
+// The transfer of events from a worker to its parent.
 
 #include <partita/workers/event_log.hpp>
 
@@ -9,17 +9,18 @@
 
 namespace partita::test::event_log_test {
 
-std::string printed_somehow(std::span<const std::byte>) { return "as the worker prints it"; }
+std::string print_in_worker(std::span<const std::byte>) { return "as the worker prints it"; }
 
-TEST(event_log, a_type_that_only_the_worker_met_reaches_its_parent_by_name) {
+TEST(event_log, a_type_known_only_to_the_worker_reaches_the_parent_by_name) {
     cli::shared_log log;
     const cli::pipe_pair pipe = cli::make_pipe();
     cli::event_sender worker(log, pipe.workers);
     {
-        // As `partita node` makes one of what a peer says: in memory that the parent has not.
+        // Like a type that `partita node` creates from a peer's message: the parent lacks this
+        // memory.
         const auto name = std::make_unique<std::string>("stranger");
         const auto met =
-            std::make_unique<message_type>(message_type{*name, name_hash(*name), &printed_somehow});
+            std::make_unique<message_type>(message_type{*name, name_hash(*name), &print_in_worker});
         envelope message;
         message.type = met.get();
         message.source = {node_id("n2"), 1};
@@ -36,13 +37,13 @@ TEST(event_log, a_type_that_only_the_worker_met_reaches_its_parent_by_name) {
     ASSERT_TRUE(frame);
     cli::frame_reader reader(*frame);
     ASSERT_EQ(reader.take<std::uint8_t>(), cli::event_item);
-    trace told;
-    cli::take_event(reader, told);
-    ASSERT_EQ(told.events().size(), 1U);
-    const traced_event& event = told.events().front();
+    trace received;
+    cli::take_event(reader, received);
+    ASSERT_EQ(received.events().size(), 1U);
+    const traced_event& event = received.events().front();
     EXPECT_EQ(message_label(event), "n2 -> n1 stranger #7");
     EXPECT_EQ(event.type->hash, name_hash("stranger"));
-    EXPECT_EQ(told.message_text(event), "3 bytes of an unknown type");
+    EXPECT_EQ(received.message_text(event), "3 bytes of an unknown type");
 }
 
 }  // namespace partita::test::event_log_test

@@ -1,4 +1,4 @@
-// `partita exhaust`: the golden numbers, the certificate, and what it leaves in the corpus.
+// `partita exhaust`: the golden numbers, the certificate, and saved counterexamples.
 
 #include <algorithm>
 #include <random>
@@ -72,7 +72,7 @@ TEST(exhaust_command, the_numbers_do_not_depend_on_the_jobs) {
     }
 }
 
-TEST(exhaust_command, checks_a_property_that_is_not_promised_when_it_is_asked_for_by_name) {
+TEST(exhaust_command, checks_an_optional_property_when_selected_by_name) {
     const workplace here;
     const auto fails = [&](const std::string& command, const std::string& line) {
         std::vector<std::string> all = words("exhaust " + line + " --no-save --json --with");
@@ -92,7 +92,7 @@ TEST(exhaust_command, checks_a_property_that_is_not_promised_when_it_is_asked_fo
     EXPECT_TRUE(fails("n1 write x 1", plain + " --property converged"));
 }
 
-TEST(exhaust_command, prints_the_certificate_in_words_and_ends_with_the_replay) {
+TEST(exhaust_command, prints_the_certificate_and_then_the_replay_command) {
     const workplace here;
     const auto run = here.call(words("exhaust lampson-2pc --nodes 4 --space static"));
     EXPECT_EQ(run.code, 1);
@@ -114,7 +114,7 @@ TEST(exhaust_command, prints_the_certificate_in_words_and_ends_with_the_replay) 
     EXPECT_TRUE(contains(replayed.out, "replay: exact")) << replayed;
 }
 
-TEST(exhaust_command, what_is_not_saved_has_a_command_that_runs_it) {
+TEST(exhaust_command, prints_a_run_command_for_an_unsaved_counterexample) {
     const workplace here;
     const auto run = here.call(words("exhaust lampson-2pc --no-save --stop-at-first"));
     EXPECT_EQ(run.code, 1);
@@ -125,7 +125,7 @@ TEST(exhaust_command, what_is_not_saved_has_a_command_that_runs_it) {
     EXPECT_EQ(here.call({"run", "lampson-2pc", "--with", "omit n1 -> n2 commit #1"}).code, 1);
 }
 
-TEST(exhaust_command, holds_within_a_bound_and_says_which) {
+TEST(exhaust_command, holds_within_a_bound_and_reports_the_bound) {
     const workplace here;
     const auto run = here.call(words("exhaust skeen-3pc --omissions 1"));
     EXPECT_EQ(run.code, 0) << run;
@@ -137,14 +137,14 @@ TEST(exhaust_command, holds_within_a_bound_and_says_which) {
     EXPECT_FALSE(std::filesystem::exists(here / "partita.db"));
 }
 
-TEST(exhaust_command, giving_up_early_is_inconclusive) {
+TEST(exhaust_command, stopping_early_is_inconclusive) {
     const workplace here;
     const auto run = here.call(words("exhaust skeen-3pc --trials 5"));
     EXPECT_EQ(run.code, 4) << run;
     EXPECT_TRUE(contains(run.out, "not all explored")) << run;
 }
 
-TEST(exhaust_command, says_all_that_bounded_it_and_whether_that_left_schedules_out) {
+TEST(exhaust_command, reports_all_bounds_and_whether_they_excluded_schedules) {
     const workplace here;
     const auto one = here.call(words("exhaust lampson-2pc --nodes 3 --kinds crash --no-save"));
     EXPECT_TRUE(contains(one.out, "all explored within the bounds")) << one;
@@ -169,7 +169,7 @@ TEST(exhaust_command, says_all_that_bounded_it_and_whether_that_left_schedules_o
         << cut;
 }
 
-TEST(exhaust_command, finds_what_a_node_forgets_when_it_comes_back) {
+TEST(exhaust_command, finds_state_lost_in_a_restart) {
     const workplace here;
     const auto run =
         here.call(words("exhaust atomic-commit --set bug=vote-in-memory --kinds crash=1 "
@@ -178,7 +178,7 @@ TEST(exhaust_command, finds_what_a_node_forgets_when_it_comes_back) {
     EXPECT_TRUE(contains(run.out, "restart n2 after n1 -> n2 vote_request #1")) << run;
 }
 
-TEST(exhaust_command, leaves_the_messages_of_an_overlay_out_and_says_so) {
+TEST(exhaust_command, excludes_overlay_messages_and_reports_it) {
     const workplace here;
     const auto run =
         here.call(words("exhaust lampson-2pc --nodes 2 --set overlay=full-mesh --no-save"));
@@ -190,7 +190,7 @@ TEST(exhaust_command, leaves_the_messages_of_an_overlay_out_and_says_so) {
     EXPECT_EQ(all.json()["schedules"], 50) << all;
 }
 
-TEST(exhaust_command, reduces_only_what_it_can_reduce_rightly) {
+TEST(exhaust_command, reduction_requires_message_faults_only) {
     const workplace here;
     const auto run =
         here.call(words("exhaust lampson-2pc --nodes 3 --kinds pause --space static --reduce"));
@@ -198,27 +198,27 @@ TEST(exhaust_command, reduces_only_what_it_can_reduce_rightly) {
     EXPECT_TRUE(contains(run.err, "--reduce: expected faults of messages only")) << run;
 }
 
-TEST(exhaust_command, a_schedule_without_steps_means_the_usual_workload_everywhere) {
+TEST(exhaust_command, a_schedule_without_steps_runs_the_default_workload_everywhere) {
     const workplace here;
     here.write("lost.schedule", "app lampson-2pc nodes=3\nomit n1 -> n2 commit #1\n");
     for (const char* line :
          {"run lost.schedule", "replay lost.schedule", "corpus add lost.schedule"}) {
-        const auto told = here.call(words(line));
-        EXPECT_TRUE(contains(told.out,
+        const auto run = here.call(words(line));
+        EXPECT_TRUE(contains(run.out,
                              "lost.schedule has no steps: the default workload of "
                              "lampson-2pc runs\n"))
-            << line << told;
-        EXPECT_TRUE(contains(told.out, "ok but not delivered by all")) << line << told;
+            << line << run;
+        EXPECT_TRUE(contains(run.out, "ok but not delivered by all")) << line << run;
     }
 }
 
-TEST(exhaust_command, a_fault_before_the_usual_workload_leaves_it_there) {
+TEST(exhaust_command, a_fault_step_keeps_the_default_workload) {
     const workplace here;
     const auto run = here.call({"run", "lampson-2pc", "--with", "fault clock n1 +3s"});
     EXPECT_TRUE(contains(run.out, "broadcast 42 : ok")) << run;
 }
 
-TEST(exhaust_command, crashes_are_a_kind_of_their_own) {
+TEST(exhaust_command, crashes_are_a_separate_fault_kind) {
     const workplace here;
     const auto run = here.call(
         words("exhaust lampson-2pc --nodes 3 --kinds crash --crashes 1 --json --no-save"));
@@ -230,14 +230,14 @@ TEST(exhaust_command, crashes_are_a_kind_of_their_own) {
     EXPECT_GT(both.json()["executions"], found["executions"]);
 }
 
-TEST(exhaust_command, says_that_a_static_search_tries_one_fault_at_each_message) {
+TEST(exhaust_command, reports_that_a_static_search_tries_one_fault_per_message) {
     const workplace here;
     const auto bound_of = [&](const std::string& kinds) {
         return here.call(words("exhaust crdt --json --no-save --kinds " + kinds)).json()["bound"];
     };
-    const std::string told = "one at each message or event";
-    EXPECT_TRUE(contains(bound_of("delay,duplication --space static"), told));
-    EXPECT_FALSE(contains(bound_of("delay=1,duplication=1"), told));
+    const std::string phrase = "one at each message or event";
+    EXPECT_TRUE(contains(bound_of("delay,duplication --space static"), phrase));
+    EXPECT_FALSE(contains(bound_of("delay=1,duplication=1"), phrase));
 }
 
 TEST(exhaust_command, a_budget_ends_it_with_the_largest_completed_bound) {
@@ -267,7 +267,7 @@ TEST(exhaust_command, parts_run_each_execution_once) {
     EXPECT_EQ(count("--part 1/3") + count("--part 2/3 --jobs 2") + count("--part 3/3"), 729);
 }
 
-/// What the JSON of two equal searches has in common.
+/// Removes the fields that differ between two runs of the same search.
 json without_times(json found) {
     for (const char* key : {"jobs", "seconds", "trials_per_second"}) found.erase(key);
     return found;
@@ -290,7 +290,7 @@ TEST(exhaust_command, a_search_that_was_killed_continues_with_the_same_numbers) 
     EXPECT_EQ(without_times(again), whole);
 }
 
-TEST(exhaust_command, resumes_no_other_search) {
+TEST(exhaust_command, refuses_to_resume_a_different_search) {
     const workplace here;
     ASSERT_EQ(here.call(words("exhaust skeen-3pc --omissions 1 --resume state")).code, 0);
     here.write("notes", "these are my notes, and no search at all\n");
@@ -346,7 +346,7 @@ TEST(exhaust_command, a_second_search_adds_nothing_to_the_corpus) {
     EXPECT_EQ(here.call(words("corpus list --json")).json().size(), 3u);
 }
 
-TEST(exhaust_command, saves_no_more_than_asked) {
+TEST(exhaust_command, saves_no_more_than_the_limit) {
     const workplace here;
     const auto run = here.call(words("exhaust lampson-2pc --save-most 1 --json"));
     EXPECT_EQ(run.json()["minimal"], 3);

@@ -1,4 +1,4 @@
-// PARTITA_FAULT_TEST: a test under every fault, a case a class.
+// PARTITA_FAULT_TEST: runs a test under every fault, with one test case per fault class.
 
 #include <partita/testing/fault_test.hpp>
 
@@ -43,7 +43,7 @@ TEST(fault_tests, pass_in_some_classes_and_fail_in_others_with_the_smallest_sche
     EXPECT_EQ(lost.told, "9 trials");
 }
 
-TEST(fault_tests, tell_different_failures_apart) {
+TEST(fault_tests, distinguish_different_failures) {
     const auto all = fault_tests(
         [](live_trial& trial) {
             if (trial.take("n1 broadcast 1") != response::ok())
@@ -55,13 +55,13 @@ TEST(fault_tests, tell_different_failures_apart) {
     EXPECT_NE(wrong.find("kind: ok but not delivered by all"), std::string::npos) << wrong;
 }
 
-TEST(fault_tests, say_where_they_stopped) {
+TEST(fault_tests, report_the_bound_that_stopped_them) {
     const auto all =
         fault_tests(broadcasts, commit::bernstein_ctp(), {.faults_max = 3, .trials_max = 20});
     EXPECT_EQ(result_of(all, "duplication").told, "20 trials; reached trials_max");
 }
 
-TEST(fault_tests, of_a_bad_parameter_are_one_that_says_so) {
+TEST(fault_tests, report_a_bad_parameter_as_a_single_failing_test) {
     const auto all =
         fault_tests(broadcasts, commit::lampson_2pc(), {.parameters = {{"nodes", "99"}}});
     ASSERT_EQ(all.size(), 1U);

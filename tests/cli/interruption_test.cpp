@@ -1,4 +1,4 @@
-// A search that is interrupted tells and keeps what it has; one that is killed has kept it already.
+// An interrupted search reports and saves its findings. A killed search has already saved them.
 
 #include <signal.h>
 
@@ -14,16 +14,16 @@ namespace partita::test::interruption_test {
 
 using nlohmann::json;
 
-/// The last line of `--progress json` that is whole; empty before there is one.
+/// The last complete line of `--progress json`, or an empty object if there is none yet.
 json last_progress(const background_program& search) {
-    const std::string said = search.err();
-    const std::size_t end = said.rfind("}\n");
+    const std::string output = search.err();
+    const std::size_t end = output.rfind("}\n");
     if (end == std::string::npos) return json::object();
-    const std::size_t begin = said.rfind("\n{", end);
-    return json::parse(said.substr(begin == std::string::npos ? 0 : begin + 1, end - begin));
+    const std::size_t begin = output.rfind("\n{", end);
+    return json::parse(output.substr(begin == std::string::npos ? 0 : begin + 1, end - begin));
 }
 
-TEST(interruption, exhaust_tells_and_keeps_what_it_found) {
+TEST(interruption, exhaust_reports_and_saves_its_findings) {
     const workplace here;
     background_program search(here, "search",
                               words("exhaust lampson-2pc --nodes 4 --kinds all --progress json"));
@@ -45,7 +45,7 @@ TEST(interruption, exhaust_tells_and_keeps_what_it_found) {
     EXPECT_EQ(here.call(words(last.substr(std::string("replay: partita ").size()))).code, 1);
 }
 
-TEST(interruption, every_search_says_that_it_was_interrupted) {
+TEST(interruption, every_search_reports_the_interruption) {
     for (const char* line :
          {"explore raft --kinds omission --trials 1000000000 --progress json --json",
           "exhaust skeen-3pc --nodes 5 --kinds delay,omission --progress json --json",
@@ -63,7 +63,7 @@ TEST(interruption, every_search_says_that_it_was_interrupted) {
 TEST(interruption, a_second_signal_ends_the_program_at_once) {
     const workplace here;
     const auto main = [](int, char**) {
-        const cli::interruptions taken_down;
+        const cli::interruptions handlers;
         ::raise(SIGTERM);
         std::cout << cli::interruptions::came() << std::endl;
         ::raise(SIGINT);
@@ -87,7 +87,7 @@ application fails_then_hangs() {
         });
 }
 
-TEST(interruption, explore_has_kept_what_it_found_before_it_shrinks_it) {
+TEST(interruption, explore_saves_a_finding_before_shrinking_it) {
     const workplace here;
     background_program search(here, "search", [] {
         std::vector<std::string> line = words("mine explore hanging --seed 1 --watchdog 1h");
@@ -95,25 +95,25 @@ TEST(interruption, explore_has_kept_what_it_found_before_it_shrinks_it) {
         for (std::string& word : line) arguments.push_back(word.data());
         return run_program(static_cast<int>(line.size()), arguments.data(), {fails_then_hangs()});
     });
-    const auto kept = [&] {
+    const auto is_saved = [&] {
         const auto listed = here.call(words("corpus list --json"));
         return listed.code == 0 && listed.json().size() == 1;
     };
-    EXPECT_TRUE(comes_true(kept)) << search.err();
+    EXPECT_TRUE(comes_true(is_saved)) << search.err();
     search.signal(SIGKILL);
     EXPECT_EQ(search.end().code, -1);
-    EXPECT_TRUE(kept());
+    EXPECT_TRUE(is_saved());
 }
 
-TEST(interruption, regress_tells_what_it_replayed_and_what_not) {
+TEST(interruption, regress_reports_replayed_and_skipped_counterexamples) {
     const workplace here;
     std::filesystem::create_directory(here / "stories");
     here.write("stories/1.schedule", "app hanging nodes=1\n");
     here.write("stories/2.schedule", "app hanging nodes=2\n");
     const application hangs = define_application("hanging")
                                   .nodes({.least = 1, .most = 2, .usual = 1})
-                                  .always("ends", "two nodes never do", [](const evidence& seen) {
-                                      if (seen.nodes.size() == 2) ::pause();
+                                  .always("ends", "two nodes never do", [](const evidence& trial) {
+                                      if (trial.nodes.size() == 2) ::pause();
                                       return std::optional<finding>();
                                   });
     background_program suite(here, "suite", [&hangs] {

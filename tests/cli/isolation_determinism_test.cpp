@@ -79,7 +79,7 @@ struct leak {
     sender talk;
 };
 
-/// The address sanitizer keeps what was freed for long, so that addresses do not change places.
+/// The address sanitizer delays the reuse of freed memory, so the order of addresses does not vary.
 #if defined(__SANITIZE_ADDRESS__)
 constexpr bool addresses_repeat = true;
 #elif defined(__has_feature)
@@ -96,20 +96,20 @@ class sentinel : public testing::TestWithParam<leak> {
     }
 };
 
-TEST_P(sentinel, finds_the_leak_and_where_the_traces_part) {
+TEST_P(sentinel, finds_the_leak_and_where_the_traces_diverge) {
     const application leaking = talking(GetParam().talk);
     const schedule base = undisturbed(leaking);
     cli::process_runner trials(leaking, fault_plan::of(fault_kind::omission),
                                {.jobs = 2, .sentinel_every = 1});
     const std::vector<trial_request> requests(500, {&base, {}, wanted::offers});
-    std::size_t seen = 0;
-    trials.run(requests, [&](std::size_t, const trial_report&) { ++seen; });
+    std::size_t report_count = 0;
+    trials.run(requests, [&](std::size_t, const trial_report&) { ++report_count; });
     ASSERT_TRUE(trials.leak());
     EXPECT_EQ(trials.leak()->schedule, base);
     EXPECT_NE(trials.leak()->where.first, trials.leak()->where.second);
-    const std::size_t before = seen;
-    trials.run(requests, [&](std::size_t, const trial_report&) { ++seen; });
-    EXPECT_EQ(seen, before);  // no more work for a search that can show nothing
+    const std::size_t before = report_count;
+    trials.run(requests, [&](std::size_t, const trial_report&) { ++report_count; });
+    EXPECT_EQ(report_count, before);  // the runner stops after it finds a leak
     EXPECT_THROW((void)trials.run_one(requests.front()), std::logic_error);
 }
 
@@ -128,8 +128,8 @@ INSTANTIATE_TEST_SUITE_P(planted, sentinel,
                                          leak{"address", compare_addresses}),
                          [](const auto& info) { return info.param.name; });
 
-/// An order that the standard library makes of strings is the same in every run with that library:
-/// replays are safe, and another library would show another trace. See docs/decisions/0011.
+/// The iteration order of a container keyed by strings is the same in every run with one standard
+/// library. Replays are safe, but another library gives a different trace. See docs/decisions/0011.
 TEST(sentinel, does_not_see_the_order_of_containers_keyed_by_strings) {
     const application sound = talking(send_by_hash);
     const schedule base = undisturbed(sound);
@@ -157,9 +157,9 @@ TEST(sentinel, finds_nothing_in_the_stock_protocols) {
     }
 }
 
-/// A program that links us hashes its strings as the standard library does.
-TEST(string_hashing, is_left_alone) {
-    constexpr const char* name = "_ZSt11_Hash_bytesPKvmm";  // every hash of a string ends there
+/// Linking Partita does not replace the string hash of the standard library.
+TEST(string_hashing, is_not_replaced) {
+    constexpr const char* name = "_ZSt11_Hash_bytesPKvmm";  // all string hashing calls this
     void* const library = dlopen("libstdc++.so.6", RTLD_LAZY);
     ASSERT_NE(library, nullptr);
     ASSERT_NE(dlsym(library, name), nullptr);

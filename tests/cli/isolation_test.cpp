@@ -37,7 +37,7 @@ PARTITA_MESSAGE(ping, number)
 struct start_pinging {};
 PARTITA_MESSAGE(start_pinging)
 
-/// What goes wrong, inside the handler for a ping.
+/// A defect that runs inside the ping handler.
 using defect = std::function<void(context&, const ping&)>;
 
 class pinger {
@@ -56,8 +56,8 @@ class pinger {
     defect wrong_;
 };
 
-/// n1 pings all others; each ping triggers the defect. So every schedule over the two omissions of
-/// three nodes but the one that loses both is a failing one.
+/// n1 pings all other nodes, and each ping triggers the defect. With three nodes, every schedule
+/// fails except the one that omits both pings.
 application planted(defect wrong) {
     command_definition go;
     go.usage = "go";
@@ -72,18 +72,18 @@ application planted(defect wrong) {
         .workload({"n1 go"});
 }
 
-volatile int* nowhere = nullptr;
-volatile bool for_ever = true;
+volatile int* null_pointer = nullptr;
+volatile bool keep_running = true;
 
 // NOLINTNEXTLINE(misc-no-recursion)
 int overflow(int depth) {
-    volatile char room[4'096] = {};
-    room[0] = static_cast<char>(depth);
-    return for_ever ? overflow(depth + 1) + room[0] : 0;
+    volatile char buffer[4'096] = {};
+    buffer[0] = static_cast<char>(depth);
+    return keep_running ? overflow(depth + 1) + buffer[0] : 0;
 }
 
 void spin() {
-    while (for_ever) {
+    while (keep_running) {
     }
 }
 
@@ -91,11 +91,11 @@ isolation_options quick(std::size_t jobs = 1) {
     return {.jobs = jobs, .watchdog = 600ms, .sentinel_every = 0};
 }
 
-/// These decisions, each a trial of that schedule.
+/// One request for `base` per decision set.
 std::vector<trial_request> requests_of(const schedule& base, const std::vector<decision_set>& sets,
-                                       wanted what = wanted::offers) {
+                                       wanted detail_level = wanted::offers) {
     std::vector<trial_request> requests;
-    for (const decision_set& each : sets) requests.push_back({&base, each, what});
+    for (const decision_set& each : sets) requests.push_back({&base, each, detail_level});
     return requests;
 }
 
@@ -103,9 +103,9 @@ std::string kind_of(const trial_report& report) {
     return report.violation ? report.violation->kind : "";
 }
 
-/// A trial with all it tells, in a worker of its own.
-trial_report run_once(const application& app, const schedule& asked) {
-    return process_runner(app, {}, quick()).run_one({&asked, {}, wanted::sites});
+/// Runs one trial in its own worker and returns the full report.
+trial_report run_once(const application& app, const schedule& input) {
+    return process_runner(app, {}, quick()).run_one({&input, {}, wanted::sites});
 }
 
 struct planted_defect {
@@ -116,7 +116,7 @@ struct planted_defect {
 
 std::vector<planted_defect> defects() {
     return {
-        {"segfault", "signal SIGSEGV", [](context&, const ping&) { *nowhere = 1; }},
+        {"segfault", "signal SIGSEGV", [](context&, const ping&) { *null_pointer = 1; }},
         {"abort", "signal SIGABRT", [](context&, const ping&) { std::abort(); }},
         {"assert", "signal SIGABRT", [](context&, const ping& got) { assert(got.number == 0); }},
         {"throw", "exception", [](context&, const ping&) { throw std::runtime_error("planted"); }},
@@ -128,11 +128,11 @@ std::vector<planted_defect> defects() {
 
 class isolation_of : public testing::TestWithParam<planted_defect> {};
 
-TEST_P(isolation_of, finds_the_defect_in_every_trial_that_meets_it) {
+TEST_P(isolation_of, finds_the_defect_in_every_trial_that_triggers_it) {
     const application broken = planted(GetParam().wrong);
     const schedule base = undisturbed(broken);
     process_runner trials(broken, fault_plan::of(fault_kind::omission), quick(2));
-    // The undisturbed run fails, and a failed worker tells no offers: hand the sites over by hand.
+    // The undisturbed run fails, and a failed worker reports no offers, so list the sites here.
     const action_id omit = action_id_of("omit", {});
     const decision to_n2{site_id_of("n1 -> n2 ping #1"), omit};
     const decision to_n3{site_id_of("n1 -> n3 ping #1"), omit};
@@ -154,16 +154,16 @@ TEST_P(isolation_of, finds_the_defect_in_every_trial_that_meets_it) {
 
 TEST_P(isolation_of, keeps_the_trace_up_to_the_defect) {
     const application broken = planted(GetParam().wrong);
-    const outcome made = cli::run_isolated(broken, undisturbed(broken), quick());
-    ASSERT_TRUE(made.violation);
-    EXPECT_EQ(made.verdict, verdict::violated);
-    EXPECT_EQ(made.violation->property, "no failures");
-    EXPECT_EQ(made.violation->kind, GetParam().kind);
-    EXPECT_EQ(made.trace_hash, made.trace.hash());
+    const outcome isolated = cli::run_isolated(broken, undisturbed(broken), quick());
+    ASSERT_TRUE(isolated.violation);
+    EXPECT_EQ(isolated.verdict, verdict::violated);
+    EXPECT_EQ(isolated.violation->property, "no failures");
+    EXPECT_EQ(isolated.violation->kind, GetParam().kind);
+    EXPECT_EQ(isolated.trace_hash, isolated.trace.hash());
     const auto delivered_ping = [&](const traced_event& each) {
         return each.kind == event_kind::deliver && each.type == &message_type_of<ping>;
     };
-    const auto events = made.trace.events();
+    const auto events = isolated.trace.events();
     EXPECT_TRUE(std::any_of(events.begin(), events.end(), delivered_ping));
 }
 
@@ -171,13 +171,13 @@ TEST_P(isolation_of, gives_shrinks_the_same_failure_and_hash_as_a_single_run) {
     const application broken = planted(GetParam().wrong);
     const schedule base = undisturbed(broken);
     process_runner trials(broken, {}, quick());
-    const outcome made = cli::run_isolated(broken, base, quick());
-    for (int again = 0; again < 2; ++again) {  // the second in a worker of its own
+    const outcome isolated = cli::run_isolated(broken, base, quick());
+    for (int again = 0; again < 2; ++again) {  // the second runs in a new worker
         const trial_report report = trials.run_one({&base, {}, wanted::sites});
         ASSERT_TRUE(report.violation);
-        // A single run also tells what was being handled.
-        EXPECT_TRUE(same_failure(*report.violation, *made.violation));
-        EXPECT_EQ(report.trace_hash, made.trace_hash);
+        // A single run also reports which message was being handled.
+        EXPECT_TRUE(same_failure(*report.violation, *isolated.violation));
+        EXPECT_EQ(report.trace_hash, isolated.trace_hash);
     }
 }
 
@@ -199,27 +199,29 @@ application overflowing_fiber() {
 
 TEST(isolation, survives_a_stack_overflow_in_a_fiber) {
     const application broken = overflowing_fiber();
-    const outcome made = cli::run_isolated(broken, undisturbed(broken), quick());
-    ASSERT_TRUE(made.violation);
-    EXPECT_EQ(made.violation->kind, "signal SIGSEGV");
+    const outcome isolated = cli::run_isolated(broken, undisturbed(broken), quick());
+    ASSERT_TRUE(isolated.violation);
+    EXPECT_EQ(isolated.violation->kind, "signal SIGSEGV");
 }
 
-/// What is said of a crash when nodes are started for the `nth` time; n1 comes back last.
-std::string told_of_start(int nth) {
+/// The explanation of a crash in the `nth` node start. The restart of n1 is the last start.
+std::string start_crash_explanation(int nth) {
     const auto started = std::make_shared<int>(0);  // reset in each new worker
     const application broken = define_application("starting")
                                    .nodes({.least = 1, .most = 9, .usual = 3})
                                    .on_start([=](node&, const settings&) {
-                                       if (++*started == nth) *nowhere = 1;
+                                       if (++*started == nth) *null_pointer = 1;
                                    });
-    const auto asked = parse_schedule(
+    const auto input = parse_schedule(
         "partita schedule 1\napp starting nodes=3\nfault crash n1\nfault restart n1\n", "test");
-    return cli::run_isolated(broken, *asked, quick()).violation.value().explanation;
+    return cli::run_isolated(broken, *input, quick()).violation.value().explanation;
 }
 
-TEST(isolation, says_that_nodes_started_when_one_broke) {
-    EXPECT_THAT(told_of_start(1), testing::HasSubstr("SIGSEGV before any node handled anything"));
-    EXPECT_THAT(told_of_start(4), testing::HasSubstr("SIGSEGV while n1 came back (event "));
+TEST(isolation, reports_a_crash_during_node_start) {
+    EXPECT_THAT(start_crash_explanation(1),
+                testing::HasSubstr("SIGSEGV before any node handled anything"));
+    EXPECT_THAT(start_crash_explanation(4),
+                testing::HasSubstr("SIGSEGV while n1 came back (event "));
 }
 
 TEST(isolation, leaves_virtual_loops_and_deadlocks_to_the_simulator) {
@@ -231,7 +233,7 @@ TEST(isolation, leaves_virtual_loops_and_deadlocks_to_the_simulator) {
             .kind,
         "step bound");
     const application flooding = planted([](context& self, const ping& got) {
-        while (for_ever) self.send(self.self(), got);
+        while (keep_running) self.send(self.self(), got);
     });
     EXPECT_EQ(
         cli::run_isolated(flooding, undisturbed(flooding), {.watchdog = 60s, .sentinel_every = 0})
@@ -261,11 +263,11 @@ TEST(isolation, leaves_virtual_loops_and_deadlocks_to_the_simulator) {
 
 TEST(isolation, runs_like_the_same_trial_in_process) {
     const application app = commit::lampson_2pc();
-    schedule asked = undisturbed(app);
-    asked.deviations.push_back({"omit", site_label("n1 -> n2 commit #1"), {}});
-    asked.deviations.push_back({"omit", site_label("n1 -> n9 commit #1"), {}});
-    const outcome here = run(app, asked);
-    const outcome there = cli::run_isolated(app, asked, quick());
+    schedule input = undisturbed(app);
+    input.deviations.push_back({"omit", site_label("n1 -> n2 commit #1"), {}});
+    input.deviations.push_back({"omit", site_label("n1 -> n9 commit #1"), {}});
+    const outcome here = run(app, input);
+    const outcome there = cli::run_isolated(app, input, quick());
     EXPECT_EQ(there.verdict, here.verdict);
     EXPECT_EQ(there.violation, here.violation);
     EXPECT_EQ(there.trace_hash, here.trace_hash);
@@ -279,7 +281,7 @@ TEST(isolation, runs_like_the_same_trial_in_process) {
     EXPECT_EQ(there.history[0].command, here.history[0].command);
     EXPECT_EQ(there.history[0].response, here.history[0].response);
     EXPECT_EQ(there.history[0].shown, here.history[0].shown);
-    const trial_report report = run_once(app, asked);
+    const trial_report report = run_once(app, input);
     EXPECT_EQ(report.verdict, here.verdict);
     EXPECT_EQ(report.violation, here.violation);
     EXPECT_EQ(report.trace_hash, here.trace_hash);
@@ -287,7 +289,7 @@ TEST(isolation, runs_like_the_same_trial_in_process) {
     EXPECT_EQ(report.sites, here.sites);
 }
 
-TEST(isolation, tells_what_happened_that_ought_to_happen_sometimes) {
+TEST(isolation, reports_which_sometimes_properties_occurred) {
     const application app = define_application("occurring")
                                 .on_start([](node&, const settings&) {})
                                 .sometimes("never", "", [](const evidence&) { return false; })
@@ -297,7 +299,7 @@ TEST(isolation, tells_what_happened_that_ought_to_happen_sometimes) {
     EXPECT_EQ(run_once(app, undisturbed(app)).occurred, 2u);
 }
 
-TEST(isolation, runs_schedules_of_every_step_and_deviation_as_they_are) {
+TEST(isolation, runs_every_kind_of_step_and_deviation_unchanged) {
     const application app = commit::lampson_2pc();
     const schedule stored =
         parse_schedule(
@@ -312,35 +314,35 @@ TEST(isolation, runs_schedules_of_every_step_and_deviation_as_they_are) {
 }
 
 /// Every report of a search, in order, and its certificate's counts.
-struct searched {
+struct search_summary {
     std::vector<std::uint64_t> counts;
     std::vector<std::string> minimal;
-    bool operator==(const searched&) const = default;
+    bool operator==(const search_summary&) const = default;
 };
 
-searched search_2pc(std::size_t jobs, bool dynamic) {
+search_summary search_2pc(std::size_t jobs, bool dynamic) {
     const application app = commit::lampson_2pc();
     const schedule base = undisturbed(app);
     process_runner trials(app, fault_plan::of(fault_kind::omission), {.jobs = jobs});
     const certificate found =
         dynamic ? exhaust_dynamic(trials, base) : exhaust_static(trials, base);
     EXPECT_FALSE(trials.leak());
-    searched made{{found.schedules, found.executions, found.failing, found.minimal}, {}};
+    search_summary summary{{found.schedules, found.executions, found.failing, found.minimal}, {}};
     for (const failing_trial& each : found.minimal_failing) {
         for (const deviation& one : trials.describe({&base, each.decisions}).deviations) {
-            made.minimal.push_back(one.site.text());
+            summary.minimal.push_back(one.site.text());
         }
-        made.minimal.push_back(std::to_string(each.report.trace_hash));
+        summary.minimal.push_back(std::to_string(each.report.trace_hash));
     }
-    return made;
+    return summary;
 }
 
-TEST(isolation, gives_the_golden_numbers_whatever_the_number_of_jobs) {
-    const searched dynamic = search_2pc(1, true);
+TEST(isolation, gives_the_golden_numbers_with_any_number_of_jobs) {
+    const search_summary dynamic = search_2pc(1, true);
     EXPECT_EQ(dynamic.counts[1], 729u);
     EXPECT_EQ(dynamic.counts[2], 19u);
     EXPECT_EQ(dynamic.counts[3], 3u);
-    const searched powerset = search_2pc(1, false);
+    const search_summary powerset = search_2pc(1, false);
     EXPECT_EQ(powerset.counts[0], 4'096u);
     EXPECT_EQ(powerset.counts[2], 56u);
     EXPECT_EQ(powerset.counts[3], 3u);
@@ -361,12 +363,12 @@ TEST(isolation, reports_the_same_as_the_runner_in_this_process) {
     for (const decision& one : offers) {
         for (const decision& other : offers) sets.push_back({one, other});
     }
-    // What was offered is known by its words from then on.
-    for (const wanted what : {wanted::offers, wanted::verdict, wanted::sites}) {
-        const std::vector<trial_request> requests = requests_of(base, sets, what);
-        std::size_t seen = 0;
+    // After a decision has been offered, the runner knows its text.
+    for (const wanted detail_level : {wanted::offers, wanted::verdict, wanted::sites}) {
+        const std::vector<trial_request> requests = requests_of(base, sets, detail_level);
+        std::size_t report_count = 0;
         there.run(requests, [&](std::size_t index, const trial_report& report) {
-            ASSERT_EQ(index, seen++);
+            ASSERT_EQ(index, report_count++);
             const trial_report expected = here.run_one(requests[index]);
             EXPECT_EQ(report.trace_hash, expected.trace_hash);
             EXPECT_EQ(report.verdict, expected.verdict);
@@ -375,13 +377,13 @@ TEST(isolation, reports_the_same_as_the_runner_in_this_process) {
             EXPECT_EQ(report.offers, expected.offers);
             EXPECT_EQ(report.sites, expected.sites);
         });
-        EXPECT_EQ(seen, sets.size());
+        EXPECT_EQ(report_count, sets.size());
         EXPECT_EQ(there.describe(requests.back()), here.describe(requests.back()));
     }
 }
 
 TEST(isolation, ends_a_search_in_which_every_trial_crashes) {
-    const application broken = planted([](context&, const ping&) { *nowhere = 1; });
+    const application broken = planted([](context&, const ping&) { *null_pointer = 1; });
     const schedule base = undisturbed(broken);
     process_runner trials(broken, fault_plan::of(fault_kind::omission), quick(3));
     const std::vector<trial_request> requests(200, {&base});
@@ -407,14 +409,14 @@ TEST(isolation, blames_no_trial_for_a_worker_killed_from_outside) {
     const fault_plan plan = fault_plan::of(fault_kind::omission);
     process_runner trials(app, plan, {.jobs = 2});
     const std::vector<trial_request> requests(20'000, {&base, {}, wanted::offers});
-    std::size_t seen = 0;
+    std::size_t report_count = 0;
     std::size_t killed = 0;
     trials.run(requests, [&](std::size_t, const trial_report& report) {
         EXPECT_EQ(report.verdict, verdict::holds);
-        if (++seen % 4'000 != 1) return;
+        if (++report_count % 4'000 != 1) return;
         for (const pid_t each : children()) killed += kill(each, SIGKILL) == 0 ? 1 : 0;
     });
-    EXPECT_EQ(seen, requests.size());
+    EXPECT_EQ(report_count, requests.size());
     EXPECT_GE(killed, 5u);
 }
 
@@ -448,7 +450,7 @@ TEST(isolation, leaves_no_process_and_no_descriptor_behind) {
     EXPECT_EQ(errno, ECHILD);
 }
 
-TEST(isolation, goes_on_after_the_sink_threw) {
+TEST(isolation, continues_after_the_sink_throws) {
     const application app = commit::lampson_2pc();
     const schedule base = undisturbed(app);
     process_runner trials(app, fault_plan::of(fault_kind::omission), {.jobs = 2});
@@ -461,7 +463,7 @@ TEST(isolation, goes_on_after_the_sink_threw) {
     EXPECT_EQ(exhaust_dynamic(trials, base).executions, 729u);
 }
 
-TEST(isolation, takes_256_jobs) {
+TEST(isolation, accepts_up_to_256_jobs) {
     const application app = commit::lampson_2pc();
     process_runner trials(app, fault_plan::of(fault_kind::omission), {.jobs = 256});
     EXPECT_EQ(exhaust_static(trials, undisturbed(app)).failing, 56u);
@@ -469,30 +471,30 @@ TEST(isolation, takes_256_jobs) {
     EXPECT_THROW(process_runner(app, {}, {.jobs = 0}), std::invalid_argument);
 }
 
-TEST(isolation, keeps_what_the_application_prints_out_of_stdout) {
+TEST(isolation, keeps_application_output_out_of_stdout) {
     const application loud = planted([](context&, const ping&) {
         std::printf("printed by the application\n");
         std::fflush(stdout);
     });
     testing::internal::CaptureStdout();
     std::printf("ours, still in the buffer ");
-    const outcome made = cli::run_isolated(loud, undisturbed(loud), quick());
+    const outcome isolated = cli::run_isolated(loud, undisturbed(loud), quick());
     const trial_report again = run_once(loud, undisturbed(loud));
     EXPECT_EQ(testing::internal::GetCapturedStdout(), "ours, still in the buffer ");
-    EXPECT_EQ(made.verdict, verdict::holds);
-    EXPECT_EQ(again.trace_hash, made.trace_hash);
+    EXPECT_EQ(isolated.verdict, verdict::holds);
+    EXPECT_EQ(again.trace_hash, isolated.trace_hash);
 }
 
-TEST(isolation, reports_an_exception_out_of_a_property_as_a_violation) {
+TEST(isolation, reports_an_exception_in_a_property_as_a_violation) {
     const application broken =
         define_application("property")
             .on_start([](node&, const settings&) {})
             .always("throws", "", [](const evidence&) -> std::optional<finding> {
                 throw std::runtime_error("planted");
             });
-    const outcome made = cli::run_isolated(broken, undisturbed(broken), quick());
-    EXPECT_EQ(made.violation.value().kind, "exception");
-    EXPECT_EQ(run_once(broken, undisturbed(broken)).trace_hash, made.trace_hash);
+    const outcome isolated = cli::run_isolated(broken, undisturbed(broken), quick());
+    EXPECT_EQ(isolated.violation.value().kind, "exception");
+    EXPECT_EQ(run_once(broken, undisturbed(broken)).trace_hash, isolated.trace_hash);
 }
 
 }  // namespace isolation_test

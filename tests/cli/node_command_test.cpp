@@ -1,4 +1,4 @@
-// One real node a process: `partita node`.
+// `partita node`: one real node per process.
 
 #include "background_program.hpp"
 
@@ -17,14 +17,14 @@ std::vector<std::string> node_words(const std::string& name,
     return all;
 }
 
-/// What stands behind "n1 listening on ", once it does.
+/// Waits for "n1 listening on " and returns the address after it.
 std::string address_of(const background_program& node) {
     if (!node.says(" listening on ")) return {};
     const std::string line = node.out();
     return line.substr(line.rfind(' ') + 1, line.find('\n') - line.rfind(' ') - 1);
 }
 
-TEST(node_command, tells_where_it_listens_and_ends_well_when_asked_to) {
+TEST(node_command, prints_its_address_and_exits_cleanly_on_a_signal) {
     for (const int number : {SIGTERM, SIGINT}) {
         const workplace here;
         background_program node(here, "n1", node_words("n1"));
@@ -37,7 +37,7 @@ TEST(node_command, tells_where_it_listens_and_ends_well_when_asked_to) {
     }
 }
 
-TEST(node_command, joins_the_nodes_it_is_told_of_and_says_who_comes_and_goes) {
+TEST(node_command, joins_the_given_nodes_and_reports_membership_changes) {
     const workplace here;
     background_program first(here, "n1", node_words("n1"));
     background_program second(here, "n2", node_words("n2", {"--join", address_of(first)}));
@@ -65,13 +65,13 @@ TEST(node_command, a_node_with_another_secret_or_cluster_is_refused) {
     here.write("other", "another one of more than sixteen bytes\n");
     background_program first(here, "n1", node_words("n1", {"--secret-file", "secret"}));
     const std::string address = address_of(first);
-    background_program stranger(here, "n3",
-                                node_words("n3", {"--secret-file", "other", "--join", address}));
-    background_program foreign(
+    background_program wrong_secret(
+        here, "n3", node_words("n3", {"--secret-file", "other", "--join", address}));
+    background_program wrong_cluster(
         here, "n4",
         node_words("n4", {"--secret-file", "secret", "--cluster", "other", "--join", address}));
-    EXPECT_TRUE(stranger.complains("no connection to " + address)) << stranger.err();
-    EXPECT_TRUE(foreign.complains("no connection to " + address)) << foreign.err();
+    EXPECT_TRUE(wrong_secret.complains("no connection to " + address)) << wrong_secret.err();
+    EXPECT_TRUE(wrong_cluster.complains("no connection to " + address)) << wrong_cluster.err();
     background_program second(here, "n2",
                               node_words("n2", {"--secret-file", "secret", "--join", address}));
     EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
@@ -79,7 +79,7 @@ TEST(node_command, a_node_with_another_secret_or_cluster_is_refused) {
     EXPECT_FALSE(contains(first.err(), "n4 joined")) << first.err();
 }
 
-TEST(ask_command, gives_a_running_node_commands_and_prints_what_it_answers) {
+TEST(ask_command, sends_commands_to_a_running_node_and_prints_the_responses) {
     const workplace here;
     here.write("secret", "a secret of more than sixteen bytes\n");
     here.write("other", "another one of more than sixteen bytes\n");
@@ -100,14 +100,14 @@ TEST(ask_command, gives_a_running_node_commands_and_prints_what_it_answers) {
     EXPECT_EQ(unknown.code, 2) << unknown;
     EXPECT_TRUE(contains(unknown.err, "has no command 'reed': expected one of ")) << unknown;
     EXPECT_TRUE(contains(ask({"put", "x"}).err, "expected put KEY VALUE"));
-    const auto stranger = here.call({"ask", address, "--secret-file", "other", "read", "x"});
-    EXPECT_EQ(stranger.code, 2) << stranger;
+    const auto wrong_secret = here.call({"ask", address, "--secret-file", "other", "read", "x"});
+    EXPECT_EQ(wrong_secret.code, 2) << wrong_secret;
     EXPECT_EQ(here.call({"ask", "127.0.0.1:1", "read", "x"}).code, 2);
-    // A guest becomes no member.
+    // A guest does not become a member.
     EXPECT_FALSE(contains(node.err(), "joined")) << node.err();
 }
 
-/// One whose command `work` is over when there is a file `done` where it runs.
+/// An application whose command `work` ends when a file `done` exists in the working directory.
 application worker() {
     command_definition work;
     work.usage = "work";
@@ -122,7 +122,7 @@ application worker() {
     return define_application("worker").command(work).command(greet);
 }
 
-TEST(node_command, answers_what_it_has_begun_and_takes_no_more_before_it_ends) {
+TEST(node_command, finishes_running_commands_and_rejects_new_ones_while_draining) {
     const workplace here;
     const background_program node(here, "n1", [] {
         std::vector<std::string> line{"partita", "node", "--app",   "worker",
@@ -146,7 +146,7 @@ TEST(node_command, answers_what_it_has_begun_and_takes_no_more_before_it_ends) {
     EXPECT_EQ(answered.out, "done\n") << answered;
 }
 
-TEST(node_command, ends_when_its_disk_refuses) {
+TEST(node_command, exits_after_a_disk_error) {
     const workplace here;
     background_program node(here, "n1", [] {
         ::signal(SIGXFSZ, SIG_IGN);
@@ -170,9 +170,9 @@ TEST(switch_command, moves_running_nodes_to_another_overlay) {
     background_program second(here, "n2", node_words("n2", {"--join", address}));
     EXPECT_TRUE(first.complains("n1: n2 joined\n")) << first.err();
     EXPECT_EQ(here.call({"switch", address}).out, "initial overlay\n");
-    const auto asked = here.call({"switch", address, "hyparview:active=4"});
-    EXPECT_EQ(asked.code, 0) << asked;
-    EXPECT_EQ(asked.out, "moving to hyparview:active=4\n");
+    const auto request = here.call({"switch", address, "hyparview:active=4"});
+    EXPECT_EQ(request.code, 0) << request;
+    EXPECT_EQ(request.out, "moving to hyparview:active=4\n");
     const auto other = here.call({"switch", address_of(second), "--wait", "1m"});
     EXPECT_EQ(other.code, 0) << other;
     EXPECT_EQ(other.out, "hyparview:active=4\n");
@@ -181,25 +181,25 @@ TEST(switch_command, moves_running_nodes_to_another_overlay) {
     EXPECT_TRUE(contains(unknown.err, "expected one of full-mesh, ")) << unknown;
 }
 
-/// What the program prints, once it is that; what it is in the end, if it never is.
-program_run comes_to(const workplace& here, const std::vector<std::string>& words,
-                     const std::string& wanted) {
+/// Repeats the call until it prints `wanted`. Returns the last run, even after a timeout.
+program_run poll_for_output(const workplace& here, const std::vector<std::string>& words,
+                            const std::string& wanted) {
     program_run run;
     (void)comes_true([&] { return (run = here.call(words)).out == wanted; });
     return run;
 }
 
-TEST(members_command, says_who_sees_whom_and_who_is_gone) {
+TEST(members_command, reports_connections_and_stopped_nodes) {
     const workplace here;
     const std::string long_name = "n2.default.svc";
     background_program first(here, "n1", node_words("n1"));
     const std::string address = address_of(first);
     background_program second(here, "n2", node_words(long_name, {"--join", address}));
     background_program third(here, "n3", node_words("n3", {"--join", address}));
-    const auto whole = comes_to(here, {"members", address, "--graph"},
-                                "n1: n3 n2.default.svc\n"
-                                "n3: n1 n2.default.svc\n"
-                                "n2.default.svc: n1 n3\n");
+    const auto whole = poll_for_output(here, {"members", address, "--graph"},
+                                       "n1: n3 n2.default.svc\n"
+                                       "n3: n1 n2.default.svc\n"
+                                       "n2.default.svc: n1 n3\n");
     EXPECT_EQ(whole.code, 0) << whole;
     EXPECT_TRUE(contains(whole.out, "n2.default.svc: n1 n3\n")) << whole;
     EXPECT_TRUE(first.complains("n1: n2.default.svc joined\n")) << first.err();
@@ -207,11 +207,11 @@ TEST(members_command, says_who_sees_whom_and_who_is_gone) {
     EXPECT_EQ(here.call({"members", address}).out, three);
 
     third.signal(SIGKILL);
-    const auto without = comes_to(here, {"members", address_of(second), "--graph"},
-                                  "n1: n2.default.svc\n"
-                                  "n3: (does not answer)\n"
-                                  "n2.default.svc: n1\n"
-                                  "n3 does not answer but is known to n1 n2.default.svc\n");
+    const auto without = poll_for_output(here, {"members", address_of(second), "--graph"},
+                                         "n1: n2.default.svc\n"
+                                         "n3: (does not answer)\n"
+                                         "n2.default.svc: n1\n"
+                                         "n3 does not answer but is known to n1 n2.default.svc\n");
     EXPECT_EQ(without.code, 1) << without;
     EXPECT_TRUE(contains(without.out, "n3 does not answer but is known to")) << without;
     const auto json = here.call({"members", address, "--graph", "--json"});
@@ -219,7 +219,7 @@ TEST(members_command, says_who_sees_whom_and_who_is_gone) {
         << json;
 }
 
-TEST(members_command, asks_several_where_one_does_not_see_all) {
+TEST(members_command, queries_several_nodes_that_are_not_connected) {
     const workplace here;
     background_program first(here, "n1", node_words("n1"));
     background_program other(here, "n2", node_words("n2"));
@@ -245,7 +245,7 @@ std::vector<std::string> node_of(const std::string& application, const std::stri
     return all;
 }
 
-TEST(node_command, members_that_nobody_named_come_and_go) {
+TEST(node_command, members_with_undeclared_names_join_and_leave) {
     const workplace here;
     const auto reads = [&](const background_program& node, const std::string& value) {
         const std::string address = address_of(node);
@@ -261,7 +261,7 @@ TEST(node_command, members_that_nobody_named_come_and_go) {
     EXPECT_TRUE(reads(third, "17\n")) << third.err();
 }
 
-TEST(node_command, first_nodes_that_nobody_named_find_each_other) {
+TEST(node_command, first_nodes_with_undeclared_names_find_each_other) {
     const workplace here;
     const auto words = [](const std::string& name, std::vector<std::string> more) {
         more.insert(more.end(), {"--first", "2", "--data", name});
@@ -273,7 +273,7 @@ TEST(node_command, first_nodes_that_nobody_named_find_each_other) {
     const std::string both = ": the first nodes are kv-0.kv.default, kv-1.kv.default\n";
     EXPECT_TRUE(first.complains("kv-0.kv.default" + both)) << first.err();
     EXPECT_TRUE(second.complains("kv-1.kv.default" + both)) << second.err();
-    // Who comes later is none of them, but knows them.
+    // A node that joins later is not one of the first nodes, but learns their names.
     background_program third(here, "n3", words("kv-2.kv.default", {"--join", address}));
     EXPECT_TRUE(third.complains("kv-2.kv.default" + both)) << third.err();
     const auto written = here.call({"ask", "--retry", address, "write", "x", "1"});
@@ -292,22 +292,22 @@ TEST(node_command, writes_its_trace_when_it_ends) {
 }
 
 void expect_refused(const workplace& here, const std::vector<std::string>& more,
-                    const std::string& said) {
+                    const std::string& message) {
     const auto run = here.call(node_words("n1", more));
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_EQ(run.out, "") << run;
     EXPECT_EQ(std::count(run.err.begin(), run.err.end(), '\n'), 1) << run;
-    EXPECT_TRUE(contains(run.err, said)) << said << "\n" << run;
+    EXPECT_TRUE(contains(run.err, message)) << message << "\n" << run;
 }
 
-TEST(node_command, a_port_in_use_is_one_line) {
+TEST(node_command, reports_a_port_in_use_in_one_line) {
     const workplace here;
     background_program node(here, "n1", node_words("n1"));
     const std::string address = address_of(node);
     expect_refused(here, {"--listen", address}, "cannot listen on " + address);
 }
 
-TEST(node_command, bad_input_is_one_line) {
+TEST(node_command, reports_bad_input_in_one_line) {
     const workplace here;
     here.write("short", "abc\n");
     here.write("empty", "");

@@ -23,7 +23,7 @@
 
 namespace partita::test {
 
-/// What a call of the program ended with.
+/// The exit code and output of one call of the program.
 struct program_run {
     int code = -1;
     std::string out;
@@ -42,7 +42,7 @@ inline std::string text_of(const std::filesystem::path& file) {
     return text.str();
 }
 
-/// A directory of its own for one test, where the program is called; gone afterwards.
+/// A temporary directory in which one test calls the program.
 class workplace : public temporary_directory {
    public:
     std::string write(const std::string& name, const std::string& text) const {
@@ -50,12 +50,12 @@ class workplace : public temporary_directory {
         return name;
     }
 
-    /// Calls the program. `file_bytes_max`: no file of its may grow beyond (a disk that is full).
+    /// Calls the program. `file_bytes_max` limits the size of its files, to simulate a full disk.
     [[nodiscard]] program_run call(std::vector<std::string> words,
                                    rlim_t file_bytes_max = RLIM_INFINITY) const {
         return call_program(program, std::move(words), file_bytes_max);
     }
-    /// Another program.
+    /// Calls another program.
     [[nodiscard]] program_run call_program(const std::string& file, std::vector<std::string> words,
                                            rlim_t file_bytes_max = RLIM_INFINITY) const {
         const pid_t child = ::fork();
@@ -66,7 +66,7 @@ class workplace : public temporary_directory {
                 text_of(*this / ".err")};
     }
 
-    /// The same for a program that is a function of this one: `main` in a process of its own.
+    /// Calls the function `main` in a child process.
     template <typename Main>
     [[nodiscard]] program_run call_function(const Main& main, std::vector<std::string> line) const {
         const pid_t child = ::fork();

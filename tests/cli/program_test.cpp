@@ -37,7 +37,7 @@ TEST(program, every_sub_command_has_help_with_an_example) {
 TEST(program, lists_applications_with_their_parameters) {
     const workplace here;
     const json all = here.call(words("list --json")).json();
-    ASSERT_GE(all.size(), stock_applications().size());  // and one where its library is
+    ASSERT_GE(all.size(), stock_applications().size());  // plus one if its library is installed
     EXPECT_EQ(all[0]["name"], "lampson-2pc");
     EXPECT_EQ(all[0]["nodes"], json::parse(R"({"least": 2, "most": 16, "usual": 4})"));
     const auto one = here.call(words("list skeen-3pc"));
@@ -46,7 +46,7 @@ TEST(program, lists_applications_with_their_parameters) {
     EXPECT_FALSE(contains(one.out, "lampson")) << one;
 }
 
-TEST(program, completion_scripts_are_sound_and_know_flags_and_applications) {
+TEST(program, completion_scripts_work_and_list_flags_and_applications) {
     const workplace here;
     for (const char* shell : {"bash", "zsh", "fish"}) {
         const auto run = here.call({"completion", shell});
@@ -67,7 +67,7 @@ TEST(program, completion_scripts_are_sound_and_know_flags_and_applications) {
     EXPECT_EQ(text_of(here / "said"), "--watchdog\nlampson-2pc\nremove\n");
 }
 
-TEST(program, run_tells_verdict_history_and_how_to_run_it_again) {
+TEST(program, run_prints_verdict_history_and_replay_command) {
     const workplace here;
     const auto fine = here.call(words("run lampson-2pc --nodes 3"));
     EXPECT_EQ(fine.code, 0) << fine;
@@ -106,7 +106,7 @@ TEST(program, equal_schedules_give_equal_trace_hashes_and_seeds_matter) {
     EXPECT_EQ(hash("--set seed=7"), hash("--world-seed 7"));
 }
 
-TEST(program, trace_shows_a_column_a_node_with_faults_marked) {
+TEST(program, trace_shows_one_column_per_node_with_faults_marked) {
     const workplace here;
     here.write("lost.schedule", lost_commit);
     const auto table = here.call(words("trace lost.schedule"));
@@ -132,7 +132,7 @@ TEST(program, trace_shows_a_column_a_node_with_faults_marked) {
               events.size());
 }
 
-TEST(program, explore_with_a_seed_finds_the_same_and_shrinks_it) {
+TEST(program, explore_with_a_seed_repeats_and_shrinks_its_finding) {
     const workplace here;
     const std::string line = "explore lampson-2pc --kinds omission --seed 1 --trials 10000";
     const auto once = here.call(words(line));
@@ -160,13 +160,13 @@ TEST(program, results_fit_in_80_columns) {
     EXPECT_EQ(std::ranges::count(here.call(words("corpus list")).out, '\n'), 4);
 }
 
-TEST(program, explore_finds_the_same_with_any_number_of_jobs) {
+TEST(program, explore_gives_the_same_result_with_any_number_of_jobs) {
     const workplace here;
     const std::string line = "explore skeen-3pc --kinds omission,delay --seed 5 --no-save --jobs ";
     EXPECT_EQ(here.call(words(line + "1")).out, here.call(words(line + "3")).out);
 }
 
-TEST(program, explore_without_a_seed_prints_the_one_it_took) {
+TEST(program, explore_without_a_seed_prints_the_chosen_seed) {
     const workplace here;
     const auto run = here.call(words("explore lampson-2pc --kinds omission --no-save"));
     ASSERT_TRUE(run.out.starts_with("seed: ")) << run;

@@ -1,4 +1,4 @@
-// What happened on real nodes, run again in simulation: `cluster --record`, `replay FILE`.
+// Replays runs of real nodes in simulation: `cluster --record`, `replay FILE`.
 
 #include "program_runs.hpp"
 
@@ -22,7 +22,7 @@ constexpr const char* commit_lost =
     "n1 broadcast 42\n"
     "omit n1 -> n3 commit #1\n";
 
-/// Records a schedule; the recording as JSON.
+/// Runs a schedule on a cluster and returns the recording as JSON.
 json recorded(const workplace& here, const std::string& schedule, int code) {
     here.write("some.schedule", schedule);
     const auto run = here.call(words("cluster some.schedule --record rec.json"));
@@ -32,9 +32,9 @@ json recorded(const workplace& here, const std::string& schedule, int code) {
 
 TEST(recording, of_a_trial_that_holds_replays_equal) {
     const workplace here;
-    const json kept = recorded(here, "app skeen-3pc nodes=3\nn1 broadcast 42\n", 0);
-    EXPECT_EQ(kept["partita_recording"], 3);
-    EXPECT_EQ(kept["nodes"].size(), 3u);
+    const json recording_json = recorded(here, "app skeen-3pc nodes=3\nn1 broadcast 42\n", 0);
+    EXPECT_EQ(recording_json["partita_recording"], 3);
+    EXPECT_EQ(recording_json["nodes"].size(), 3u);
     const auto run = here.call(words("replay rec.json"));
     EXPECT_EQ(run.code, 0) << run;
     EXPECT_TRUE(contains(run.out, "equal: ")) << run;
@@ -44,8 +44,8 @@ TEST(recording, of_a_trial_that_holds_replays_equal) {
 
 TEST(recording, of_a_lost_commit_replays_equal_with_its_verdict) {
     const workplace here;
-    const json kept = recorded(here, commit_lost, 1);
-    EXPECT_EQ(kept["verdict"], "violated");
+    const json recording_json = recorded(here, commit_lost, 1);
+    EXPECT_EQ(recording_json["verdict"], "violated");
     const auto run = here.call(words("replay rec.json --json --trace"));
     EXPECT_EQ(run.code, 1) << run;
     EXPECT_EQ(run.json()["equal"], true) << run;
@@ -112,7 +112,7 @@ TEST(recording, of_every_overlay_and_of_one_that_changes_replays_equal) {
     for (auto& each : all) each.get();
 }
 
-TEST(recording, of_a_leader_that_crashes_and_comes_back_replays_equal) {
+TEST(recording, of_a_leader_that_crashes_and_restarts_replays_equal) {
     const workplace here;
     recorded(here,
              "app raft nodes=3\n"
@@ -164,12 +164,12 @@ TEST(recording, of_an_application_with_a_bound_on_repetition_replays_equal) {
     EXPECT_TRUE(contains(again.out, "equal: ")) << again;
 }
 
-TEST(recording, altered_in_one_byte_diverges_and_says_where) {
+TEST(recording, altered_in_one_byte_diverges_and_reports_the_event) {
     const workplace here;
-    json kept = recorded(here, commit_lost, 1);
+    json recording_json = recorded(here, commit_lost, 1);
     json* altered = nullptr;
     std::size_t number = 0;
-    for (json& each : kept["nodes"][1]["events"]) {
+    for (json& each : recording_json["nodes"][1]["events"]) {
         const bool counts = each["kind"] == "send" || each["kind"] == "deliver" ||
                             each["kind"] == "fire" || each["kind"] == "note";
         if (counts) ++number;
@@ -181,7 +181,7 @@ TEST(recording, altered_in_one_byte_diverges_and_says_where) {
     std::string payload = (*altered)["payload"];
     payload[0] = payload[0] == '0' ? '1' : '0';
     (*altered)["payload"] = payload;
-    here.write("rec.json", kept.dump());
+    here.write("rec.json", recording_json.dump());
     const auto run = here.call(words("replay rec.json"));
     EXPECT_EQ(run.code, 3) << run;
     EXPECT_TRUE(contains(run.out, "diverged from the recording\n")) << run;
@@ -191,19 +191,19 @@ TEST(recording, altered_in_one_byte_diverges_and_says_where) {
     EXPECT_TRUE(contains(run.out, "possible cause: ")) << run;
 }
 
-TEST(recording, of_another_verdict_diverges) {
+TEST(recording, with_a_different_verdict_diverges) {
     const workplace here;
     recorded(here, commit_lost, 1);
     std::string text = text_of(here / "rec.json");
-    const std::string said = "\"verdict\":\"violated\"";
-    text.replace(text.find(said), said.size(), "\"verdict\":\"holds\"");
+    const std::string verdict_field = "\"verdict\":\"violated\"";
+    text.replace(text.find(verdict_field), verdict_field.size(), "\"verdict\":\"holds\"");
     here.write("rec.json", text);
     const auto run = here.call(words("replay rec.json"));
     EXPECT_EQ(run.code, 3) << run;
     EXPECT_TRUE(contains(run.out, "verdict:\n    recorded: holds")) << run;
 }
 
-TEST(recording, that_is_rubbish_is_one_line) {
+TEST(recording, that_is_malformed_is_rejected_in_one_line) {
     const workplace here;
     recorded(here, "app lampson-2pc nodes=2\nn1 broadcast 42\n", 0);
     const std::string good = text_of(here / "rec.json");
@@ -224,24 +224,24 @@ TEST(recording, that_is_rubbish_is_one_line) {
         {with("\"name\":\"lampson-2pc\"", "\"name\":\"kvv\""), "unknown application 'kvv'"},
         {good + "x", "not JSON"},
     };
-    for (const auto& [text, said] : cases) {
+    for (const auto& [text, message] : cases) {
         here.write("bad.json", text);
         const auto run = here.call(words("replay bad.json"));
-        EXPECT_EQ(run.code, 2) << said << run;
+        EXPECT_EQ(run.code, 2) << message << run;
         EXPECT_EQ(run.out, "") << run;
         EXPECT_EQ(std::count(run.err.begin(), run.err.end(), '\n'), 1) << run;
-        EXPECT_TRUE(contains(run.err, said)) << said << "\n" << run;
+        EXPECT_TRUE(contains(run.err, message)) << message << "\n" << run;
     }
 }
 
-TEST(recording, survives_its_file_form) {
-    cli::recording made;
-    made.schedule.application = {"some", {{"nodes", "1"}}};
-    made.verdict = verdict::violated;
-    made.violation = violation{"p", "k", "a \"quoted\"\nline \t and \x01"};
-    made.step_times = {time_point(duration{5})};
-    made.end = time_point(duration{9});
-    made.responses = {{"n1 go", "ok"}};
+TEST(recording, round_trips_through_json) {
+    cli::recording original;
+    original.schedule.application = {"some", {{"nodes", "1"}}};
+    original.verdict = verdict::violated;
+    original.violation = violation{"p", "k", "a \"quoted\"\nline \t and \x01"};
+    original.step_times = {time_point(duration{5})};
+    original.end = time_point(duration{9});
+    original.responses = {{"n1 go", "ok"}};
     cli::recorded_event event;
     event.at = time_point(duration{7});
     event.kind = event_kind::deliver;
@@ -251,14 +251,14 @@ TEST(recording, survives_its_file_form) {
     event.ordinal = 3;
     event.payload = {std::byte{0}, std::byte{0xff}, std::byte{0x1a}};
     event.text = "why";
-    made.nodes = {{"n1", {event}}};
-    const std::string text = cli::to_json(made);
+    original.nodes = {{"n1", {event}}};
+    const std::string text = cli::to_json(original);
     EXPECT_TRUE(cli::is_recording(text));
-    EXPECT_FALSE(cli::is_recording(to_json(made.schedule)));
+    EXPECT_FALSE(cli::is_recording(to_json(original.schedule)));
     const cli::recording read = cli::parse_recording(text, "rec.json");
     EXPECT_EQ(cli::to_json(read), text);
-    EXPECT_EQ(read.schedule, made.schedule);
-    EXPECT_EQ(read.violation->explanation, made.violation->explanation);
+    EXPECT_EQ(read.schedule, original.schedule);
+    EXPECT_EQ(read.violation->explanation, original.violation->explanation);
     EXPECT_EQ(read.nodes[0].events[0].payload, event.payload);
 }
 

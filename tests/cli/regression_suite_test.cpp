@@ -1,4 +1,4 @@
-// Counterexamples as GoogleTest tests: the macro registers one a file; what it runs is tried here.
+// Counterexamples as GoogleTest tests: the macro registers one test per file.
 
 #include "program_runs.hpp"
 
@@ -23,7 +23,7 @@ TEST(regression_suite, registers_a_test_for_each_file) {
     FAIL() << "the suite is not registered";
 }
 
-TEST(regression_suite, fails_when_a_counterexample_reproduces_and_says_how_to_see_it) {
+TEST(regression_suite, fails_when_a_counterexample_reproduces_and_prints_the_replay_command) {
     const workplace here;
     here.write("b-lost.schedule", lost_commit);
     here.write("a fine.schedule", "app lampson-2pc nodes=4\nn1 broadcast 42\n");
@@ -33,9 +33,9 @@ TEST(regression_suite, fails_when_a_counterexample_reproduces_and_says_how_to_se
     EXPECT_EQ(tests[0].name, "a_fine");
     EXPECT_EQ(tests[0].run(), "");
     EXPECT_EQ(tests[1].name, "b_lost");
-    const std::string said = tests[1].run();
-    EXPECT_TRUE(contains(said, "n2 never delivered 42")) << said;
-    EXPECT_TRUE(contains(said, "replay: partita replay ")) << said;
+    const std::string message = tests[1].run();
+    EXPECT_TRUE(contains(message, "n2 never delivered 42")) << message;
+    EXPECT_TRUE(contains(message, "replay: partita replay ")) << message;
 }
 
 TEST(regression_suite, fails_when_a_counterexample_is_stale_or_cannot_be_read) {

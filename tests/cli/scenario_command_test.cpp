@@ -10,11 +10,11 @@ constexpr const char* commit_lost =
     "n1 broadcast 42\n"
     "omit n1 -> n3 commit #1\n";
 
-std::string stories(const std::string& name) {
+std::string scenario_path(const std::string& name) {
     return std::string(source_dir) + "/tests/scenarios/" + name + ".scenario";
 }
 
-TEST(scenario_command, a_rewrite_puts_in_what_is_shown_and_then_it_is_as_expected) {
+TEST(scenario_command, a_rewrite_records_the_output_and_the_scenario_then_passes) {
     const workplace here;
     const std::string file = here.write("lost.scenario", commit_lost);
     const auto rewritten = here.call({"run", file, "--rewrite"});
@@ -34,7 +34,7 @@ TEST(scenario_command, a_rewrite_puts_in_what_is_shown_and_then_it_is_as_expecte
               "because the caller was told ok, but n3 never delivered 42\n");
 }
 
-TEST(scenario_command, what_is_not_as_expected_is_told_with_its_line) {
+TEST(scenario_command, reports_unexpected_output_with_its_line) {
     const workplace here;
     const std::string file = here.write(
         "wrong.scenario", "app lampson-2pc\nn1 broadcast 42\n----\nn1 broadcast 42 : NO\n");
@@ -44,22 +44,22 @@ TEST(scenario_command, what_is_not_as_expected_is_told_with_its_line) {
                            ":4: not as expected\n- n1 broadcast 42 : NO\n+ n1 broadcast 42 : OK\n");
 }
 
-TEST(scenario_command, compares_whatever_it_prints) {
+TEST(scenario_command, compares_expectations_in_every_output_format) {
     const workplace here;
-    const std::string story = "app lampson-2pc\nn1 broadcast 42\n----\nn1 broadcast 42 : ";
-    here.write("wrong.scenario", story + "NO\n");
-    here.write("right.scenario", story + "OK\n");
+    const std::string prefix = "app lampson-2pc\nn1 broadcast 42\n----\nn1 broadcast 42 : ";
+    here.write("wrong.scenario", prefix + "NO\n");
+    here.write("right.scenario", prefix + "OK\n");
     for (const char* flag : {"--json", "--trace"}) {
         EXPECT_EQ(here.call({"run", "wrong.scenario", flag}).code, 1) << flag;
         EXPECT_EQ(here.call({"run", "right.scenario", flag}).code, 0) << flag;
     }
     EXPECT_EQ(here.call({"run", "wrong.scenario", "--json"}).json()["as_expected"], false);
     EXPECT_EQ(here.call({"run", "right.scenario", "--json"}).json()["as_expected"], true);
-    // What expects a violation is as expected when there is one.
-    EXPECT_EQ(here.call({"run", stories("commit/lampson-lost-commit"), "--json"}).code, 0);
+    // A scenario that expects a violation passes when the violation occurs.
+    EXPECT_EQ(here.call({"run", scenario_path("commit/lampson-lost-commit"), "--json"}).code, 0);
 }
 
-TEST(scenario_command, a_rewrite_keeps_what_is_shown_on_its_line) {
+TEST(scenario_command, a_rewrite_keeps_a_value_with_newlines_on_one_line) {
     const workplace here;
     here.write("odd.scenario", "app raft\nn1 write x \"a\\n\\nb \"\nn1 read x\n");
     ASSERT_EQ(here.call({"run", "odd.scenario", "--rewrite"}).code, 0);
@@ -67,7 +67,7 @@ TEST(scenario_command, a_rewrite_keeps_what_is_shown_on_its_line) {
     EXPECT_EQ(run.code, 0) << run << text_of(here / "odd.scenario");
 }
 
-TEST(scenario_command, bad_lines_are_told_with_line_and_column) {
+TEST(scenario_command, reports_bad_lines_with_line_and_column) {
     const workplace here;
     const auto error_of = [&](const std::string& text) {
         const auto run = here.call({"run", here.write("bad.scenario", text)});
@@ -89,7 +89,7 @@ TEST(scenario_command, bad_lines_are_told_with_line_and_column) {
 
 TEST(scenario_command, options_that_change_the_trial_keep_the_expectations) {
     const workplace here;
-    const std::string file = stories("commit/lampson-lost-commit");
+    const std::string file = scenario_path("commit/lampson-lost-commit");
     const auto run = here.call({"run", file, "--world-seed", "7"});
     EXPECT_EQ(run.code, 0) << "it expects the violation\n" << run;
     const auto refused = here.call({"run", file, "--world-seed", "7", "--rewrite"});
@@ -98,9 +98,9 @@ TEST(scenario_command, options_that_change_the_trial_keep_the_expectations) {
 
 class scenarios_on_real_nodes : public ::testing::TestWithParam<const char*> {};
 
-TEST_P(scenarios_on_real_nodes, show_what_they_show_in_simulation) {
+TEST_P(scenarios_on_real_nodes, print_the_same_output_as_in_simulation) {
     const workplace here;
-    const std::string file = stories(GetParam());
+    const std::string file = scenario_path(GetParam());
     const auto real = here.call({"cluster", file});
     EXPECT_EQ(real.code, 0) << real;
     EXPECT_EQ(real.out, here.call({"run", file}).out);
@@ -116,7 +116,7 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(scenario_command, a_cluster_refuses_checks_between_steps) {
     const workplace here;
-    const auto run = here.call({"cluster", stories("commit/lampson-all-is-well")});
+    const auto run = here.call({"cluster", scenario_path("commit/lampson-all-is-well")});
     EXPECT_EQ(run.code, 2) << run;
     EXPECT_NE(run.err.find("'check reliable-broadcast'"), std::string::npos) << run;
 }

@@ -15,7 +15,7 @@ PARTITA_SCENARIO_SUITE(commit_scenarios,
                        partita::commit::lampson_2pc(), partita::commit::bernstein_ctp(),
                        partita::commit::skeen_3pc(), partita::commit::atomic_commit())
 
-TEST(scenario_suite, of_a_directory_without_scenarios_says_so) {
+TEST(scenario_suite, of_a_missing_directory_reports_the_error) {
     const auto tests = scenario_tests("/nonexistent", {});
     ASSERT_EQ(tests.size(), 1U);
     EXPECT_EQ(tests[0].run(), "/nonexistent: No such file or directory");

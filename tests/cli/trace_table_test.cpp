@@ -19,7 +19,7 @@ std::string table(const std::string& text, const table_options& options = {}) {
     return to_table(run_text(text).trace, {node_id("n1"), node_id("n2")}, options);
 }
 
-std::size_t letters(const std::string& line) {
+std::size_t character_count(const std::string& line) {
     std::size_t count = 0;
     for (const char byte : line) count += (static_cast<unsigned char>(byte) & 0xc0) != 0x80 ? 1 : 0;
     return count;
@@ -30,7 +30,7 @@ constexpr const char* lost =
     "n1 broadcast 42\n"
     "omit n1 -> n2 commit #1\n";
 
-TEST(trace_table, has_a_column_a_node_and_marks_what_was_lost) {
+TEST(trace_table, has_one_column_per_node_and_marks_lost_messages) {
     EXPECT_EQ(table(lost, {.columns_max = 70}),
               R"(  #  time (ms) | n1                        | n2
 ---------------+---------------------------+--------------------------
@@ -75,77 +75,79 @@ TEST(trace_table, prints_messages_with_their_fields_when_they_fit) {
     EXPECT_EQ(wide.find("\xe2\x80\xa6"), std::string::npos) << wide;
 }
 
-TEST(trace_table, no_line_is_longer_than_it_may_be_and_marks_are_kept) {
+TEST(trace_table, lines_fit_the_width_and_keep_their_marks) {
     for (const std::size_t most : {40u, 60u, 100u}) {
         std::istringstream lines(table(lost, {.columns_max = most}));
-        for (std::string line; std::getline(lines, line);) EXPECT_LE(letters(line), most) << line;
+        for (std::string line; std::getline(lines, line);)
+            EXPECT_LE(character_count(line), most) << line;
     }
     EXPECT_NE(table(lost, {.columns_max = 48}).find("OMITTED"), std::string::npos);
 }
 
 TEST(trace_table, faults_take_the_whole_line_and_crashes_are_marked) {
-    const std::string said = table(
+    const std::string output = table(
         "app lampson-2pc nodes=2\n"
         "fault partition { n1 } { n2 }\n"
         "n1 broadcast 42\n"
         "fault crash n2\n"
         "fault restart n2\n");
-    EXPECT_NE(said.find("    0.000 | ! fault partition { n1 } { n2 }\n"), std::string::npos)
-        << said;
-    EXPECT_NE(said.find("x prepare -> n2  PARTITION"), std::string::npos) << said;
-    EXPECT_NE(said.find("| ! CRASH"), std::string::npos) << said;
-    EXPECT_NE(said.find("| ! RESTART"), std::string::npos) << said;
+    EXPECT_NE(output.find("    0.000 | ! fault partition { n1 } { n2 }\n"), std::string::npos)
+        << output;
+    EXPECT_NE(output.find("x prepare -> n2  PARTITION"), std::string::npos) << output;
+    EXPECT_NE(output.find("| ! CRASH"), std::string::npos) << output;
+    EXPECT_NE(output.find("| ! RESTART"), std::string::npos) << output;
 }
 
-TEST(trace_table, a_message_lost_on_its_way_is_told_where_it_would_have_arrived) {
-    const std::string said = table(
+TEST(trace_table, a_message_lost_in_transit_is_shown_at_its_destination) {
+    const std::string output = table(
         "app lampson-2pc nodes=2\n"
         "fault crash n2\n"
         "n1 broadcast 42\n");
-    EXPECT_NE(said.find("| x <- n1 prepare  NODE DOWN\n"), std::string::npos) << said;
+    EXPECT_NE(output.find("| x <- n1 prepare  NODE DOWN\n"), std::string::npos) << output;
 }
 
-TEST(trace_table, delays_and_copies_are_told_at_the_send) {
-    const std::string said = table(
+TEST(trace_table, delays_and_duplicates_are_shown_at_the_send) {
+    const std::string output = table(
         "app lampson-2pc nodes=2\n"
         "n1 broadcast 42\n"
         "delay n1 -> n2 prepare #1 by 5ms\n"
         "duplicate n1 -> n2 commit #1\n");
-    EXPECT_NE(said.find("| prepare -> n2  DELAYED"), std::string::npos) << said;
-    EXPECT_NE(said.find("| commit -> n2  DUPLICATED"), std::string::npos) << said;
+    EXPECT_NE(output.find("| prepare -> n2  DELAYED"), std::string::npos) << output;
+    EXPECT_NE(output.find("| commit -> n2  DUPLICATED"), std::string::npos) << output;
 }
 
-TEST(trace_table, control_characters_of_an_application_do_not_tear_it) {
-    const std::string said = table("app lampson-2pc nodes=2\nn1 broadcast \"a\\n\\x1b[2Jb\"\n");
-    EXPECT_EQ(said.find('\x1b'), std::string::npos) << said;
-    std::istringstream lines(said);
+TEST(trace_table, control_characters_of_an_application_do_not_break_the_layout) {
+    const std::string output = table("app lampson-2pc nodes=2\nn1 broadcast \"a\\n\\x1b[2Jb\"\n");
+    EXPECT_EQ(output.find('\x1b'), std::string::npos) << output;
+    std::istringstream lines(output);
     for (std::string line; std::getline(lines, line);)
         EXPECT_NE(line.find_first_of("|+"), std::string::npos) << line;
 }
 
 TEST(trace_table, marks_the_commands_that_an_explanation_quotes) {
-    const std::string said = table("app lampson-2pc nodes=2\nn1 broadcast 4\nn1 broadcast 42\n",
-                                   {.explanation = "nobody heard of n1 broadcast 42"});
-    const std::size_t marked = said.find("\n>");
-    ASSERT_NE(marked, std::string::npos) << said;
-    EXPECT_EQ(marked, said.rfind("\n>")) << said;
-    EXPECT_EQ(said.find("> n1 broadcast 42 ", marked), said.find("> n1 broadcast 42 ")) << said;
+    const std::string output = table("app lampson-2pc nodes=2\nn1 broadcast 4\nn1 broadcast 42\n",
+                                     {.explanation = "nobody heard of n1 broadcast 42"});
+    const std::size_t marked = output.find("\n>");
+    ASSERT_NE(marked, std::string::npos) << output;
+    EXPECT_EQ(marked, output.rfind("\n>")) << output;
+    EXPECT_EQ(output.find("> n1 broadcast 42 ", marked), output.find("> n1 broadcast 42 "))
+        << output;
 }
 
-TEST(trace_table, ends_where_it_is_told_with_what_became_of_the_last_message) {
-    const std::string said = table(lost, {.last = 18});
-    EXPECT_NE(said.find("x commit -> n2  OMITTED"), std::string::npos) << said;
-    EXPECT_EQ(said.find("n1 ok"), std::string::npos) << said;
-    EXPECT_NE(said.find("\nand 9 more events\n"), std::string::npos) << said;
+TEST(trace_table, ends_at_the_given_event_and_shows_the_outcome_of_the_last_message) {
+    const std::string output = table(lost, {.last = 18});
+    EXPECT_NE(output.find("x commit -> n2  OMITTED"), std::string::npos) << output;
+    EXPECT_EQ(output.find("n1 ok"), std::string::npos) << output;
+    EXPECT_NE(output.find("\nand 9 more events\n"), std::string::npos) << output;
 }
 
-TEST(trace_table, what_the_runtime_says_for_itself_is_left_out) {
+TEST(trace_table, omits_internal_messages_of_the_runtime) {
     const std::string joined = "app lampson-2pc nodes=2 overlay=full-mesh\nn1 broadcast 42\n";
     EXPECT_EQ(table(joined).find("membership"), std::string::npos) << table(joined);
     EXPECT_NE(table(joined, {.all = true}).find("membership"), std::string::npos);
 }
 
-TEST(trace_table, colours_only_what_is_marked_and_only_when_asked) {
+TEST(trace_table, colours_only_marked_events_and_only_when_enabled) {
     const std::string plain = table(lost);
     const std::string coloured = table(lost, {.colour = true});
     EXPECT_EQ(plain.find('\x1b'), std::string::npos);
@@ -153,7 +155,7 @@ TEST(trace_table, colours_only_what_is_marked_and_only_when_asked) {
     EXPECT_EQ(coloured.find("\x1b[31m> n1"), std::string::npos) << coloured;
 }
 
-TEST(trace_table, all_shows_what_stays_on_a_node) {
+TEST(trace_table, all_shows_node_local_events) {
     EXPECT_EQ(table(lost).find("spawn"), std::string::npos);
     EXPECT_NE(table(lost, {.all = true}).find("spawn"), std::string::npos);
 }

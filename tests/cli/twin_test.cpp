@@ -1,4 +1,4 @@
-// What workers have in common, for they are forks, shows in a twin process.
+// Workers are forks and share process state. A twin process detects trials that depend on it.
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@ namespace twin_test {
 
 using namespace partita::test;
 
-TEST(twin, notices_what_a_trial_takes_from_its_process) {
+TEST(twin, detects_a_trial_that_depends_on_its_process) {
     const workplace here;
     for (const std::string search : {"exhaust", "explore"}) {
         const std::string rest = search == "explore" ? " --trials 20 --seed 1" : "";

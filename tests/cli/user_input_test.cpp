@@ -77,7 +77,7 @@ TEST_F(user_input, a_bad_argument_is_refused_before_the_trial) {
         expect_refusal(shop(words(line)), "s:3:8: 'n1 pay twenty'");
 }
 
-TEST_F(user_input, the_expectations_of_a_scenario_count_with_any_option) {
+TEST_F(user_input, the_expectations_of_a_scenario_apply_with_any_option) {
     here.write("s", "app shop\nn2 pay 5\n----\nn2 pay 5 : 5\n");
     EXPECT_EQ(shop({"run", "s", "--nodes", "4", "--with", "wait 1.5s"}).code, 0);
     EXPECT_EQ(shop({"run", "s", "--with", "n1 pay 2"}).code, 0);
@@ -151,7 +151,7 @@ TEST_F(user_input, explore_keeps_the_workload_of_a_schedule) {
     EXPECT_THAT(stock.out, HasSubstr("n2 broadcast 4711\n"));
 }
 
-TEST_F(user_input, a_slow_trial_that_makes_progress_is_no_hang) {
+TEST_F(user_input, a_slow_trial_that_makes_progress_is_not_a_hang) {
     const auto run = shop({"run", "shop", "--with", "n1 work", "--watchdog", "0.9s"});
     EXPECT_EQ(run.code, 0) << run;
 }
@@ -163,7 +163,7 @@ TEST_F(user_input, the_help_of_a_program_is_about_its_own_application) {
     EXPECT_EQ(shop({"tables", "--help"}).code, 0);
 }
 
-TEST_F(user_input, a_typing_error_is_answered_with_what_was_meant) {
+TEST_F(user_input, a_typing_error_gets_a_suggestion) {
     expect_refusal(shop(words("explore shop --sed 1")), "did you mean --seed?");
     expect_refusal(shop(words("explor shop")), "did you mean explore?");
     expect_refusal(shop(words("run nosuch.schedule")), "nosuch.schedule: no such file");

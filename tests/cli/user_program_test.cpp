@@ -40,7 +40,7 @@ class pinger {
     reaction then_;
 };
 
-/// Sends the others a ping when n1 starts, before any that counts.
+/// Also pings the other nodes when n1 starts, before the pings of the workload.
 struct early_pinger : pinger {
     using pinger::pinger;
     void on_start(context& self) {
@@ -64,22 +64,22 @@ application pings(const reaction& then) {
         .command(go)
         .workload({"n1 go"})
         .always("all-are-pinged", "nobody is left out",
-                [](const evidence& seen) -> std::optional<finding> {
-                    const auto pinged = seen.trace.notes<ping>().size();
-                    if (pinged + 1 >= seen.nodes.size()) return std::nullopt;
+                [](const evidence& trial) -> std::optional<finding> {
+                    const auto pinged = trial.trace.notes<ping>().size();
+                    if (pinged + 1 >= trial.nodes.size()) return std::nullopt;
                     return finding{"left out", std::to_string(pinged) + " were pinged"};
                 })
         .always("n2-is-pinged", "n2 is not left out",
-                [](const evidence& seen) -> std::optional<finding> {
-                    for (const auto& each : seen.trace.notes<ping>()) {
+                [](const evidence& trial) -> std::optional<finding> {
+                    for (const auto& each : trial.trace.notes<ping>()) {
                         if (each.node == node_id("n2")) return std::nullopt;
                     }
                     return finding{"n2 left out", "n2 was never pinged"};
                 });
 }
 
-program_run call(const workplace& here, const application& of, const std::string& line) {
-    const auto main = [&](int argc, char** argv) { return run_program(argc, argv, {of}); };
+program_run call(const workplace& here, const application& app, const std::string& line) {
+    const auto main = [&](int argc, char** argv) { return run_program(argc, argv, {app}); };
     std::vector<std::string> all = words(line);
     all.insert(all.begin(), "/usr/local/bin/pinging");
     return here.call_function(main, all);
@@ -90,19 +90,19 @@ program_run call(const workplace& here, const reaction& then, const std::string&
 
 const reaction well_behaved = [](context& self, const ping& got) { self.note(got); };
 
-TEST(user_program, is_called_by_its_own_name) {
+TEST(user_program, uses_its_own_name_in_messages) {
     const workplace here;
     const auto found = call(here, well_behaved, "exhaust pings");
     EXPECT_EQ(found.code, 1) << found;
     EXPECT_TRUE(last_line(found.out).starts_with("replay: pinging replay ")) << found;
     EXPECT_TRUE(contains(call(here, well_behaved, "list").out, "all-are-pinged"));
-    // The zoo is the stock program's.
+    // Only the stock program has the zoo.
     EXPECT_EQ(call(here, well_behaved, "zoo --list").code, 2);
     EXPECT_TRUE(
         contains(call(here, well_behaved, "run kv").err, "pinging: unknown application 'kv'"));
 }
 
-TEST(user_program, checks_one_property_when_asked_and_replays_with_it) {
+TEST(user_program, checks_a_selected_property_and_replays_with_it) {
     const workplace here;
     EXPECT_EQ(call(here, well_behaved, "exhaust pings --json").json()["failing"], 3);
     const auto found =
@@ -133,7 +133,7 @@ TEST(user_program, a_crash_of_the_application_is_a_finding) {
 #endif
     const auto found = call(here, crashes, "exhaust pings --json");
     EXPECT_EQ(found.code, 1) << found;
-    // A run that ended so shows no messages to omit: the search goes no further from there.
+    // A crashed run reports no messages to omit, so the search does not continue from it.
     EXPECT_EQ(found.json()["failing"], 1) << found;
     EXPECT_EQ(found.json()["minimal_failing"], nlohmann::json::parse("[[]]")) << found;
     const auto replayed = call(
@@ -141,24 +141,24 @@ TEST(user_program, a_crash_of_the_application_is_a_finding) {
     EXPECT_EQ(replayed.json()["violation"]["kind"], "signal SIGSEGV") << replayed;
 }
 
-TEST(user_program, runs_a_trial_once_and_here_when_asked) {
+TEST(user_program, runs_a_trial_once_and_in_process_with_the_here_flag) {
     const workplace here;
-    const reaction chats = [](context& self, const ping& got) {
+    const reaction prints = [](context& self, const ping& got) {
         self.note(got);
         std::cout << "handled by " << ::getppid() << std::endl;
     };
     const std::string mine = "handled by " + std::to_string(::getpid()) + "\n";
-    const auto in_worker = call(here, chats, "run pings");
+    const auto in_worker = call(here, prints, "run pings");
     EXPECT_FALSE(contains(in_worker.err, mine)) << in_worker;
     EXPECT_EQ(std::count(in_worker.err.begin(), in_worker.err.end(), '\n'), 2) << in_worker;
-    const auto in_program = call(here, chats, "run pings --here");
+    const auto in_program = call(here, prints, "run pings --here");
     EXPECT_TRUE(in_program.out.starts_with(mine + mine + "verdict: holds\n")) << in_program;
 
     const reaction crashes = [](context&, const ping&) { std::raise(SIGSEGV); };
     EXPECT_EQ(call(here, crashes, "run pings --here").code, -1);
 }
 
-TEST(user_program, explore_says_why_trials_were_inconclusive_and_how_to_see_one) {
+TEST(user_program, explore_reports_why_trials_were_inconclusive_and_how_to_replay_one) {
     const workplace here;
     const auto strike = [](node&, const std::vector<std::string>&, bool) -> result<void> {
         return fail(error_code::bad_input, "there is no page");
@@ -170,10 +170,10 @@ TEST(user_program, explore_says_why_trials_were_inconclusive_and_how_to_see_one)
             [&](int count, char** line) { return run_program(count, line, {tearing}); },
             words("mine explore pings --kinds custom --trials 50 --seed 1" + more));
     };
-    const auto told = explore("");
-    EXPECT_EQ(told.code, 4) << told;
-    EXPECT_TRUE(contains(told.out, "the first inconclusive trial: bad schedule: ")) << told;
-    EXPECT_TRUE(contains(told.out, "there is no page\nreplay: mine run - --trace <<'.'\n")) << told;
+    const auto run = explore("");
+    EXPECT_EQ(run.code, 4) << run;
+    EXPECT_TRUE(contains(run.out, "the first inconclusive trial: bad schedule: ")) << run;
+    EXPECT_TRUE(contains(run.out, "there is no page\nreplay: mine run - --trace <<'.'\n")) << run;
     const auto json = explore(" --json").json();
     EXPECT_EQ(json["verdict"], "inconclusive") << json;
     EXPECT_GT(json["inconclusive"], 0);
@@ -185,8 +185,8 @@ TEST(user_program, explore_says_why_trials_were_inconclusive_and_how_to_see_one)
 TEST(user_program, an_application_that_never_returns_is_ended_by_the_watchdog) {
     const workplace here;
     const reaction hangs = [](context&, const ping&) {
-        volatile bool for_ever = true;
-        while (for_ever) {
+        volatile bool spinning = true;
+        while (spinning) {
         }
     };
     const auto run = call(here, hangs, "run pings --watchdog 200ms --json");
@@ -197,9 +197,9 @@ TEST(user_program, an_application_that_never_returns_is_ended_by_the_watchdog) {
 struct unheard {};
 PARTITA_MESSAGE(unheard)
 
-TEST(user_program, messages_that_no_actor_accepted_are_told_below_the_verdict) {
+TEST(user_program, messages_that_no_actor_accepted_are_reported_below_the_verdict) {
     const workplace here;
-    const auto told = [&](const reaction& also) {
+    const auto report_for = [&](const reaction& also) {
         const reaction both = [&](context& self, const ping& got) {
             self.note(got);
             also(self, got);
@@ -207,23 +207,23 @@ TEST(user_program, messages_that_no_actor_accepted_are_told_below_the_verdict) {
         const std::string out = call(here, both, "run pings").out;
         return out.substr(0, out.find("n1 go : ok"));
     };
-    EXPECT_EQ(told([](context& self, const ping&) { self.send(self.sender(), unheard{}); }),
+    EXPECT_EQ(report_for([](context& self, const ping&) { self.send(self.sender(), unheard{}); }),
               "verdict: holds\n"
               "2 messages were not accepted: n2 -> n1 unheard #1 (not in `accepts`), ...\n");
-    EXPECT_EQ(told([](context& self, const ping&) {
+    EXPECT_EQ(report_for([](context& self, const ping&) {
                   if (self.node() == node_id("n3")) self.send(self.peer(node_id("n1")), unheard{});
               }),
               "verdict: holds\n"
               "1 message was not accepted: n3 -> n1 unheard #1 (not in `accepts`)\n");
-    EXPECT_EQ(told([](context& self, const ping&) {
+    EXPECT_EQ(report_for([](context& self, const ping&) {
                   self.spawn_fiber("brief", [](fiber_context&) {});
                   if (self.node() == node_id("n2")) self.send(self.local("brief"), unheard{});
                   if (self.node() == node_id("n2")) self.send(self.local("typo"), unheard{});
               }),
               "verdict: holds\n2 messages were not accepted: n2 -> n2 unheard (no actor 'brief'), "
               "...\n");
-    EXPECT_EQ(told([](context&, const ping&) {}), "verdict: holds\n");
-    // Its servers watch who is connected, and do not care who is a member.
+    EXPECT_EQ(report_for([](context&, const ping&) {}), "verdict: holds\n");
+    // Raft servers handle connection events and ignore membership events.
     const program_run raft = here.call({"run", "raft", "--set", "overlay=full-mesh"});
     EXPECT_TRUE(raft.out.starts_with("verdict: holds\nn1 write")) << raft;
 }
@@ -239,7 +239,7 @@ TEST(user_program, an_exception_is_a_finding) {
     EXPECT_EQ(last_line(run.out), "replay: pinging run pings --trace");
 }
 
-/// The same in every process, but not in two runs of one process.
+/// Behaves the same in every new process, but differently in two runs within one process.
 reaction leaky() {
     return [](context& self, const ping& got) {
         static std::uint64_t runs = 0;
@@ -247,7 +247,7 @@ reaction leaky() {
     };
 }
 
-TEST(user_program, nondeterminism_is_told_with_the_first_event_that_differs) {
+TEST(user_program, nondeterminism_is_reported_with_the_first_event_that_differs) {
     const workplace here;
     EXPECT_EQ(call(here, leaky(), "run pings").code, 0);
     const auto run = call(here, leaky(), "run pings --twice");
@@ -261,19 +261,19 @@ TEST(user_program, nondeterminism_is_told_with_the_first_event_that_differs) {
     EXPECT_FALSE(std::filesystem::exists(here / "partita.db"));
 }
 
-TEST(user_program, what_stdout_the_application_writes_does_not_mix_with_the_results) {
+TEST(user_program, application_output_does_not_mix_with_the_results) {
     const workplace here;
-    const reaction chats = [](context& self, const ping& got) {
+    const reaction prints = [](context& self, const ping& got) {
         self.note(got);
         std::cout << "got a ping" << std::endl;
     };
-    const auto run = call(here, chats, "run pings --json");
+    const auto run = call(here, prints, "run pings --json");
     EXPECT_EQ(run.code, 0) << run;
     EXPECT_EQ(run.json()["verdict"], "holds");
     EXPECT_TRUE(contains(run.err, "got a ping")) << run;
 }
 
-TEST(user_program, a_fixed_program_makes_regress_pass_and_a_relapse_fail_again) {
+TEST(user_program, regress_passes_after_a_fix_and_fails_after_a_regression) {
     const workplace here;
     const reaction loses = [](context& self, const ping& got) {
         if (self.node() == node_id("n2")) self.note(got);
@@ -291,7 +291,7 @@ TEST(user_program, a_fixed_program_makes_regress_pass_and_a_relapse_fail_again) 
     EXPECT_TRUE(contains(relapse.out, "exact, reproduces again")) << relapse;
 }
 
-TEST(user_program, a_bug_behind_an_added_message_is_not_called_fixed) {
+TEST(user_program, a_bug_hidden_by_an_added_message_is_not_reported_as_fixed) {
     const workplace here;
     const std::string one = " --property n2-is-pinged";
     ASSERT_EQ(call(here, well_behaved, "exhaust pings --kinds omission" + one).code, 1);
@@ -320,14 +320,14 @@ TEST(user_program, a_bug_behind_an_added_message_is_not_called_fixed) {
     EXPECT_TRUE(contains(fixed.out, "tried 1 neighbouring schedule:")) << fixed;
 }
 
-TEST(user_program, a_report_is_well_formed_whatever_the_application_says) {
+TEST(user_program, a_report_is_well_formed_with_any_application_text) {
     const workplace here;
-    const reaction shouts = [](context&, const ping&) {
+    const reaction throws_markup = [](context&, const ping&) {
         throw std::runtime_error("<&\"' \x01\xff ]]> \xc3\xa9");
     };
     here.write("plain.schedule", "app pings nodes=3\nn1 go\n");
-    (void)call(here, shouts, "corpus add plain.schedule");
-    const auto run = call(here, shouts, "regress --junit report.xml");
+    (void)call(here, throws_markup, "corpus add plain.schedule");
+    const auto run = call(here, throws_markup, "regress --junit report.xml");
     EXPECT_EQ(run.code, 1) << run;
     const std::string report = text_of(here / "report.xml");
     EXPECT_TRUE(contains(report, "&lt;&amp;")) << report;
@@ -335,7 +335,7 @@ TEST(user_program, a_report_is_well_formed_whatever_the_application_says) {
         "python3 -c 'import sys, xml.dom.minidom; xml.dom.minidom.parse(sys.argv[1])' '" +
         (here / "report.xml").string() + "'";
     EXPECT_EQ(std::system(parse.c_str()), 0) << report;
-    EXPECT_NO_THROW((void)call(here, shouts, "run pings --json").json());
+    EXPECT_NO_THROW((void)call(here, throws_markup, "run pings --json").json());
 }
 
 }  // namespace partita::test::user_program_test

@@ -1,4 +1,4 @@
-// A counterexample outlives the build it was found in: `regress --programs`, `bisect`.
+// Replays a counterexample in other builds: `regress --programs`, `bisect`.
 
 #include "program_runs.hpp"
 
@@ -28,16 +28,16 @@ class versions : public testing::Test {
     std::string id;
 };
 
-TEST_F(versions, regress_tells_what_each_makes_of_a_counterexample) {
-    const auto told = call("regress " + id + " --programs ./v1 ./v3 ./v5");
-    EXPECT_EQ(told.code, 1) << told;
-    EXPECT_TRUE(contains(told.out, "./v1  " + id + "  exact, reproduces  kept: ok but not kept\n"))
-        << told;
-    EXPECT_TRUE(contains(told.out, "./v3  " + id + "  exact, fixed  kept: ")) << told;
-    EXPECT_TRUE(contains(told.out, "./v5  " + id + "  stale  kept: ")) << told;
-    EXPECT_TRUE(contains(told.out, "has no command 'keep'")) << told;
-    EXPECT_TRUE(contains(told.out, "3 replays: 1 reproduce, 1 fixed, 1 stale\n")) << told;
-    EXPECT_EQ(last_line(told.out), "replay: ./v1 replay " + id + " --trace");
+TEST_F(versions, regress_reports_the_result_of_each_program) {
+    const auto run = call("regress " + id + " --programs ./v1 ./v3 ./v5");
+    EXPECT_EQ(run.code, 1) << run;
+    EXPECT_TRUE(contains(run.out, "./v1  " + id + "  exact, reproduces  kept: ok but not kept\n"))
+        << run;
+    EXPECT_TRUE(contains(run.out, "./v3  " + id + "  exact, fixed  kept: ")) << run;
+    EXPECT_TRUE(contains(run.out, "./v5  " + id + "  stale  kept: ")) << run;
+    EXPECT_TRUE(contains(run.out, "has no command 'keep'")) << run;
+    EXPECT_TRUE(contains(run.out, "3 replays: 1 reproduce, 1 fixed, 1 stale\n")) << run;
+    EXPECT_EQ(last_line(run.out), "replay: ./v1 replay " + id + " --trace");
     EXPECT_EQ(call("corpus list --json").json()[0]["status"], "open") << "said by others";
     EXPECT_EQ(call("regress --json --programs ./v3 ./v4").json()[1]["program"], "./v4");
     EXPECT_EQ(call("regress --programs ./v3 ./v4").code, 0);
@@ -56,44 +56,44 @@ TEST_F(versions, an_interrupted_regress_reports_the_programs_that_finished) {
     EXPECT_FALSE(std::filesystem::exists(here / "started"));
 }
 
-TEST_F(versions, bisect_names_the_first_that_fixes_it) {
-    const auto told = call("bisect " + id + " --programs ./v1 ./v2 ./v2 ./v3 ./v4 ./v4");
-    EXPECT_EQ(told.code, 0) << told;
-    EXPECT_TRUE(last_line(unwrapped(told.out)).starts_with("fixed by ./v3; ./v2 still fails"))
-        << told;
+TEST_F(versions, bisect_names_the_first_program_with_the_fix) {
+    const auto run = call("bisect " + id + " --programs ./v1 ./v2 ./v2 ./v3 ./v4 ./v4");
+    EXPECT_EQ(run.code, 0) << run;
+    EXPECT_TRUE(last_line(unwrapped(run.out)).starts_with("fixed by ./v3; ./v2 still fails"))
+        << run;
     const json by_one_of = call("bisect --json " + id + " --programs ./v1 ./v5 ./v4").json();
     EXPECT_EQ(by_one_of["fixed_by"], "./v4");
     EXPECT_EQ(by_one_of["asked"][2]["replay"], "stale");
 }
 
-TEST_F(versions, bisect_says_so_when_the_ends_are_not_what_it_needs) {
+TEST_F(versions, bisect_reports_unsuitable_endpoints) {
     const std::map<std::string, int> codes{{"./v1 ./v3 ./v2", 1}, {"./v5 ./v4", 4}};
     for (const auto& [programs, code] : codes) {
-        const auto told = call("bisect " + id + " --programs " + programs);
-        EXPECT_EQ(told.code, code) << programs << told;
-        EXPECT_TRUE(last_line(told.out).starts_with("no fix found")) << told;
+        const auto run = call("bisect " + id + " --programs " + programs);
+        EXPECT_EQ(run.code, code) << programs << run;
+        EXPECT_TRUE(last_line(run.out).starts_with("no fix found")) << run;
     }
     const auto nothing = call("bisect " + id + " --programs ./v3 ./v4");
     EXPECT_EQ(nothing.code, 2) << nothing;
     EXPECT_TRUE(contains(nothing.err, "./v3: the failure does not occur")) << nothing;
 }
 
-TEST_F(versions, a_schedule_that_does_not_fit_is_not_the_programs_fault) {
+TEST_F(versions, a_bad_schedule_is_not_blamed_on_the_program) {
     here.write("odd.schedule", "app keeping\n\nn1 keep it\n");
-    const auto told = call("regress odd.schedule --programs ./v1");
-    EXPECT_EQ(told.code, 2) << told;
-    EXPECT_TRUE(contains(told.err, "odd.schedule:3:")) << told;
+    const auto run = call("regress odd.schedule --programs ./v1");
+    EXPECT_EQ(run.code, 2) << run;
+    EXPECT_TRUE(contains(run.err, "odd.schedule:3:")) << run;
 }
 
-TEST_F(versions, what_is_no_such_program_is_told) {
+TEST_F(versions, reports_a_path_that_is_not_a_partita_program) {
     for (const char* wrong : {"./nothing", "/bin/true", "./partita.db"}) {
-        const auto told = call("regress " + id + " --programs ./v1 " + wrong);
-        EXPECT_EQ(told.code, 2) << told;
+        const auto run = call("regress " + id + " --programs ./v1 " + wrong);
+        EXPECT_EQ(run.code, 2) << run;
         EXPECT_TRUE(contains(
-            told.err, std::string(wrong) + ": expected a program built with partita::run_program"))
-            << told;
+            run.err, std::string(wrong) + ": expected a program built with partita::run_program"))
+            << run;
     }
-    // The stock program knows no such application.
+    // The stock program does not have this application.
     const auto stock = call("regress " + id + " --programs " + std::string(program));
     EXPECT_EQ(stock.code, 4) << stock;
     EXPECT_TRUE(contains(stock.out, "unknown application 'keeping'")) << stock;

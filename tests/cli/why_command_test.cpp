@@ -73,7 +73,7 @@ TEST(why, is_confirmed_by_running_without_the_line) {
 
 TEST(why, DISABLED_is_confirmed_for_all_planted_bugs) { EXPECT_EQ(confirmed_claims(""), 222U); }
 
-TEST(why, keeps_text_as_text_in_every_format) {
+TEST(why, escapes_markup_in_every_format) {
     const workplace here;
     const std::string schedule = "app lampson-2pc\nn1 broadcast \"<b>\\n```;\\xe2\\x80\\xae\\xff" +
                                  std::string(10'000, 'w') + "\"\nomit n1 -> n2 commit #1\n";

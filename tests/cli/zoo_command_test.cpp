@@ -1,4 +1,4 @@
-// `partita zoo`: the planted bugs, listed, shown and hunted.
+// `partita zoo`: lists, shows and searches for the planted bugs.
 
 #include <partita/applications/zoo.hpp>
 
@@ -10,7 +10,7 @@ namespace partita::test::zoo_command_test {
 
 using nlohmann::json;
 
-TEST(zoo_command, lists_every_bug_with_where_it_comes_from) {
+TEST(zoo_command, lists_every_bug_with_its_provenance) {
     const workplace here;
     const auto run = here.call({"zoo", "--list"});
     EXPECT_EQ(run.code, 0) << run;
@@ -25,7 +25,7 @@ TEST(zoo_command, lists_every_bug_with_where_it_comes_from) {
     }
 }
 
-TEST(zoo_command, shows_least_schedules_that_run) {
+TEST(zoo_command, shows_minimal_schedules_that_run) {
     const workplace here;
     const auto shown = here.call({"zoo", "--show", "late-vote"});
     EXPECT_EQ(shown.code, 0) << shown;
@@ -33,7 +33,7 @@ TEST(zoo_command, shows_least_schedules_that_run) {
     EXPECT_EQ(here.call({"run", "late.schedule"}).code, 1);
 }
 
-TEST(zoo_command, finds_a_bug_and_tells_its_size_and_the_known_least) {
+TEST(zoo_command, finds_a_bug_and_reports_its_size_and_the_known_minimum) {
     const workplace here;
     const auto run = here.call({"zoo", "late-vote", "--seed", "1", "--json"});
     EXPECT_EQ(run.code, 0) << run;
@@ -47,16 +47,16 @@ TEST(zoo_command, finds_a_bug_and_tells_its_size_and_the_known_least) {
     EXPECT_EQ(bug["found"], true);
     EXPECT_EQ(bug["known_size"], 2);
     EXPECT_EQ(bug["violation"]["property"], "AC2");
-    // What it shrank to is a schedule that shows the bug.
+    // The shrunk schedule reproduces the bug.
     here.write("found.schedule", bug["schedule"]);
     EXPECT_EQ(here.call({"run", "found.schedule"}).code, 1);
-    // The same again, and with other words.
+    // The result is the same with the bug's id and one job.
     EXPECT_EQ(here.call({"zoo", "T3", "--seed", "1", "--jobs", "1", "--json"})
                   .json()["bugs"][0]["trials"],
               bug["trials"]);
 }
 
-TEST(zoo_command, says_what_it_did_not_find) {
+TEST(zoo_command, reports_bugs_that_it_did_not_find) {
     const workplace here;
     const auto run = here.call({"zoo", "commit-by-counting", "--trials", "20"});
     EXPECT_EQ(run.code, 4) << run;
@@ -74,7 +74,7 @@ TEST(zoo_command, searches_the_correct_variants_of_an_application) {
     }
 }
 
-TEST(zoo_command, hunts_correct_variants_and_named_bugs_under_every_overlay) {
+TEST(zoo_command, searches_correct_variants_and_named_bugs_under_every_overlay) {
     const workplace here;
     const auto run =
         here.call({"zoo", "leased-lock", "T3", "--overlays", "--trials", "60", "--json"});
@@ -93,7 +93,7 @@ TEST(zoo_command, hunts_correct_variants_and_named_bugs_under_every_overlay) {
     EXPECT_EQ(run.code, 0) << run;
 }
 
-TEST(zoo_command, of_an_unknown_name_is_bad_input) {
+TEST(zoo_command, rejects_an_unknown_name) {
     const workplace here;
     const auto run = here.call({"zoo", "unicorn"});
     EXPECT_EQ(run.code, 2) << run;
