@@ -1,4 +1,4 @@
-// What a campaign file comes to: its units of work, its digest, and what is wrong with it.
+// Parsing a campaign file: its units of work, its digest, and its errors.
 
 #include <fstream>
 #include <numeric>
@@ -17,57 +17,57 @@ namespace partita::cli::campaign_test {
 using test::any_below;
 
 const session& here() {
-    static const session made{"partita", {test::relay_application()}, {}, nullptr};
-    return made;
+    static const session instance{"partita", {test::relay_application()}, {}, nullptr};
+    return instance;
 }
 
-campaign read(const std::string& text, const std::filesystem::path& beside = ".") {
-    return parse_campaign(here(), text, "c", beside);
+campaign read(const std::string& text, const std::filesystem::path& directory = ".") {
+    return parse_campaign(here(), text, "c", directory);
 }
 
-std::string refusal(const std::string& text, const std::filesystem::path& beside = ".") {
+std::string refusal(const std::string& text, const std::filesystem::path& directory = ".") {
     try {
-        (void)read(text, beside);
+        (void)read(text, directory);
         return "read";
     } catch (const failure& refused) {
         return refused.what();
     }
 }
 
-TEST(campaign, is_cut_into_units_that_no_number_of_shards_changes) {
-    const campaign made =
+TEST(campaign, is_split_into_units_independent_of_the_shard_count) {
+    const campaign parsed =
         read("explore relay --seeds 5..8 --trials 100\nexhaust relay --parts 3\n");
-    ASSERT_EQ(made.lines.size(), 2u);
-    EXPECT_EQ(made.units, 7u);
-    EXPECT_EQ(std::get<random_search>(made.lines[0].search).first_seed, 5u);
-    EXPECT_EQ(unit_at(made, 3).index, 3u);
-    EXPECT_EQ(unit_at(made, 4).line, &made.lines[1]);
-    EXPECT_EQ(unit_at(made, 6).index, 2u);
+    ASSERT_EQ(parsed.lines.size(), 2u);
+    EXPECT_EQ(parsed.units, 7u);
+    EXPECT_EQ(std::get<random_search>(parsed.lines[0].search).first_seed, 5u);
+    EXPECT_EQ(unit_at(parsed, 3).index, 3u);
+    EXPECT_EQ(unit_at(parsed, 4).line, &parsed.lines[1]);
+    EXPECT_EQ(unit_at(parsed, 6).index, 2u);
 }
 
-TEST(campaign, has_the_digest_of_all_that_it_says_and_reads) {
-    const test::temporary_directory beside;
-    std::ofstream(beside / "one.schedule") << "app relay nodes=2\nn1 put 1\n";
+TEST(campaign, has_a_digest_of_its_commands_and_input_files) {
+    const test::temporary_directory directory;
+    std::ofstream(directory / "one.schedule") << "app relay nodes=2\nn1 put 1\n";
     const std::string text = "exhaust relay --schedule one.schedule\n";
-    const std::string before = read(text, beside.path()).digest;
-    EXPECT_EQ(read("# again\n" + text, beside.path()).digest, before);
-    EXPECT_EQ(read("exhaust  'relay' --schedule one.schedule", beside.path()).digest, before);
-    EXPECT_NE(read(text + "explore relay\n", beside.path()).digest, before);
-    std::ofstream(beside / "one.schedule") << "app relay nodes=2\nn1 put 2\n";
-    EXPECT_NE(read(text, beside.path()).digest, before);
+    const std::string before = read(text, directory.path()).digest;
+    EXPECT_EQ(read("# again\n" + text, directory.path()).digest, before);
+    EXPECT_EQ(read("exhaust  'relay' --schedule one.schedule", directory.path()).digest, before);
+    EXPECT_NE(read(text + "explore relay\n", directory.path()).digest, before);
+    std::ofstream(directory / "one.schedule") << "app relay nodes=2\nn1 put 2\n";
+    EXPECT_NE(read(text, directory.path()).digest, before);
 }
 
-TEST(campaign, replays_a_directory_a_unit_a_file) {
-    const test::temporary_directory beside;
-    std::ofstream(beside / "b.schedule") << "app relay nodes=2\nn1 put 1\n";
-    std::ofstream(beside / "a.schedule") << "app relay nodes=2\nn1 put 2\n";
-    const campaign made = read("regress .", beside.path());
-    EXPECT_EQ(made.units, 2u);
-    EXPECT_EQ(joined(std::get<regression_search>(made.lines[0].search).commands[0], " "),
+TEST(campaign, replays_a_directory_with_one_unit_per_file) {
+    const test::temporary_directory directory;
+    std::ofstream(directory / "b.schedule") << "app relay nodes=2\nn1 put 1\n";
+    std::ofstream(directory / "a.schedule") << "app relay nodes=2\nn1 put 2\n";
+    const campaign parsed = read("regress .", directory.path());
+    EXPECT_EQ(parsed.units, 2u);
+    EXPECT_EQ(joined(std::get<regression_search>(parsed.lines[0].search).commands[0], " "),
               "replay ./a.schedule");
 }
 
-TEST(campaign, that_is_wrong_is_told_with_its_line) {
+TEST(campaign, reports_errors_with_their_line) {
     EXPECT_EQ(refusal("# only a comment\n"),
               "c: expected a line such as 'explore kv --seeds 1..100 --trials 1000'");
     EXPECT_EQ(refusal("\nfind relay"),
@@ -83,8 +83,8 @@ TEST(campaign, that_is_wrong_is_told_with_its_line) {
         refusal("explore relay --with 'n1 put 1' --commands 2").starts_with("c:1: --commands"));
 }
 
-TEST(campaign, of_any_words_is_read_or_refused_in_one_line) {
-    const std::vector<std::string> known{
+TEST(campaign, of_arbitrary_words_is_parsed_or_rejected_in_one_line) {
+    const std::vector<std::string> vocabulary{
         "explore", "exhaust", "regress",   "relay",   "--seeds",     "1..3",       "--trials",
         "5",       "--parts", "--kinds",   "crash",   "all",         "omission=1", "--help",
         "--",      "''",      "\n",        "--nodes", "2",           "9..1",       "--set",
@@ -93,14 +93,14 @@ TEST(campaign, of_any_words_is_read_or_refused_in_one_line) {
     test::expect_always([&] {
         std::string text = any_below(2) == 0 ? "explore relay " : "exhaust relay ";
         for (std::size_t count = any_below(8); count > 0; --count)
-            text += known[any_below(known.size())] + " ";
+            text += vocabulary[any_below(vocabulary.size())] + " ";
         RC_LOG() << text;
         try {
-            const campaign made = read(text);
+            const campaign parsed = read(text);
             std::uint64_t units = 0;
-            for (const campaign_line& each : made.lines) units += each.units;
-            RC_ASSERT(units == made.units);
-            RC_ASSERT(made.digest == read(text).digest);
+            for (const campaign_line& each : parsed.lines) units += each.units;
+            RC_ASSERT(units == parsed.units);
+            RC_ASSERT(parsed.digest == read(text).digest);
         } catch (const failure& refused) {
             const std::string message = refused.what();
             RC_ASSERT(message.starts_with("c:"));
