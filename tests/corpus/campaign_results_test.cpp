@@ -1,4 +1,4 @@
-// What shards found, merged: in any order, twice, and of files that are wrong.
+// Merging the results of shards: in any order, with duplicates, and with bad files.
 
 #include <algorithm>
 #include <map>
@@ -19,49 +19,49 @@ using test::scratch_directory;
 
 constexpr std::uint64_t ordinals = 4;
 
-/// What unit `number` comes to, wherever it runs: units of one campaign may find the same.
+/// The result of unit `number` in any shard. Several units may find the same counterexample.
 campaign_unit unit(std::uint64_t number, std::uint64_t found) {
-    campaign_unit made;
-    made.number = number;
-    made.command = "explore a --seed " + std::to_string(number);
-    made.trials = 100 + number;
-    made.digest = ~number;
-    made.failing = found == 0 ? 0 : 1;
-    if (found != 0) made.found = {finding(found).id};
-    if (number % 7 == 3) made.end = unit_end::cut_short;
-    return made;
+    campaign_unit entry;
+    entry.number = number;
+    entry.command = "explore a --seed " + std::to_string(number);
+    entry.trials = 100 + number;
+    entry.digest = ~number;
+    entry.failing = found == 0 ? 0 : 1;
+    if (found != 0) entry.found = {finding(found).id};
+    if (number % 7 == 3) entry.end = unit_end::cut_short;
+    return entry;
 }
 
 counterexample finding_of(std::uint64_t number, std::uint64_t found) {
-    counterexample made = finding(found);
-    made.provenance = {"random", std::to_string(number), "partita", ""};
-    return made;
+    counterexample entry = finding(found);
+    entry.provenance = {"random", std::to_string(number), "partita", ""};
+    return entry;
 }
 
 /// A campaign whose unit k finds counterexample number `found[k]`, or nothing at 0.
 campaign_results shard_of(const campaign_shard& shard, const std::vector<std::uint64_t>& found) {
-    campaign_results made{
+    campaign_results results{
         std::string(64, 'a'), "partita", {{"explore a", found.size()}}, {}, {}, {}};
-    if (shard.count > 1) made.shards = {shard};
+    if (shard.count > 1) results.shards = {shard};
     std::map<std::string, counterexample> all;
     for (const std::uint64_t each : units_of(shard, found.size())) {
-        made.units.push_back(unit(each, found[each]));
+        results.units.push_back(unit(each, found[each]));
         if (found[each] == 0) continue;
         const counterexample one = finding_of(each, found[each]);
         const auto [place, fresh] = all.emplace(one.id, one);
         if (!fresh && one.provenance.seed < place->second.provenance.seed) place->second = one;
     }
-    for (auto& [id, one] : all) made.found.push_back(std::move(one));
-    return made;
+    for (auto& [id, one] : all) results.found.push_back(std::move(one));
+    return results;
 }
 
 std::string bytes(const campaign_results& results) {
-    const auto made = to_corpus_bytes(results);
-    EXPECT_EQ(message_of(made), "ok");
-    return made.value_or("");
+    const auto encoded = to_corpus_bytes(results);
+    EXPECT_EQ(message_of(encoded), "ok");
+    return encoded.value_or("");
 }
 
-TEST(campaign_results, of_shards_are_byte_for_byte_those_of_one_run) {
+TEST(campaign_results, of_merged_shards_equal_one_run_byte_for_byte) {
     test::expect_always([] {
         std::vector<std::uint64_t> found(any_below(20));
         for (std::uint64_t& each : found) each = any_chance(40) ? 1 + any_below(ordinals) : 0;
@@ -87,7 +87,7 @@ TEST(campaign_results, of_shards_are_byte_for_byte_those_of_one_run) {
     });
 }
 
-TEST(campaign_results, survive_their_file_which_is_a_corpus) {
+TEST(campaign_results, round_trip_through_a_corpus_file) {
     const scratch_directory scratch;
     const campaign_results shard = shard_of({2, 3}, {0, 1, 0, 0, 2, 0, 0, 1});
     test::write_bytes(scratch / "a.db", bytes(shard));
@@ -98,7 +98,7 @@ TEST(campaign_results, survive_their_file_which_is_a_corpus) {
     EXPECT_EQ(missing_shards(*read), (std::vector<campaign_shard>{{1, 3}, {3, 3}}));
 }
 
-TEST(campaign_results, that_do_not_belong_together_are_named) {
+TEST(campaign_results, that_do_not_match_are_reported) {
     const std::vector<std::uint64_t> found{0, 1, 0, 2, 0, 0};
     const auto refused = [&](campaign_results other) {
         return message_of(merged({{"a.db", shard_of({1, 4}, found)}, {"b.db", std::move(other)}}));
@@ -122,17 +122,17 @@ TEST(campaign_results, that_do_not_belong_together_are_named) {
               "application is nondeterministic");
 }
 
-TEST(campaign_results, of_no_byte_less_than_the_whole_file_are_read) {
+TEST(campaign_results, in_a_truncated_file_are_rejected) {
     const scratch_directory scratch;
     const std::string whole = bytes(shard_of({2, 3}, {0, 1, 0, 0, 2, 0, 0, 1}));
     for (std::size_t size = 0; size < whole.size(); size += size < 200 ? 7 : 1'000) {
         test::write_bytes(scratch / "cut.db", whole.substr(0, size));
-        const std::string told = message_of(read_campaign_results(scratch / "cut.db"));
-        EXPECT_TRUE(told.find("cut.db: ") != std::string::npos) << size << ": " << told;
+        const std::string message = message_of(read_campaign_results(scratch / "cut.db"));
+        EXPECT_TRUE(message.find("cut.db: ") != std::string::npos) << size << ": " << message;
     }
 }
 
-TEST(campaign_results, that_lack_a_unit_or_are_none_are_named) {
+TEST(campaign_results, that_are_incomplete_or_missing_are_reported) {
     const scratch_directory scratch;
     campaign_results shard = shard_of({1, 2}, {1, 1, 1, 1});
     shard.units.pop_back();

@@ -12,7 +12,7 @@ using test::message_of;
 using test::opened;
 using test::scratch_directory;
 
-TEST(corpus, gives_back_what_was_added_in_order_of_id) {
+TEST(corpus, lists_added_entries_in_order_of_id) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");
     std::vector<counterexample> all;
@@ -25,14 +25,14 @@ TEST(corpus, gives_back_what_was_added_in_order_of_id) {
     EXPECT_EQ(store.list(), all);
 }
 
-TEST(corpus, outlives_the_object) {
+TEST(corpus, persists_after_it_is_closed) {
     const scratch_directory scratch;
     EXPECT_EQ(opened(scratch / "a.corpus").add(finding()), true);
     EXPECT_EQ(opened(scratch / "a.corpus", corpus::access::read).list(), std::vector{finding()});
     EXPECT_EQ(scratch.contents().size(), 1U) << "no log is left beside the file";
 }
 
-TEST(corpus, keeps_the_first_account_of_a_finding) {
+TEST(corpus, keeps_the_first_version_of_a_finding) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");
     auto later = finding();
@@ -55,7 +55,7 @@ TEST(corpus, keeps_every_bit_of_a_trace_hash) {
     }
 }
 
-TEST(corpus, refuses_what_could_not_be_read_back) {
+TEST(corpus, refuses_entries_that_could_not_be_read_back) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");
     auto held = finding();
@@ -88,7 +88,7 @@ TEST(corpus, refuses_a_schedule_past_the_bounds) {
     EXPECT_EQ(added.error().code, error_code::bad_input);
 }
 
-TEST(corpus, finds_by_the_beginning_of_an_id) {
+TEST(corpus, finds_an_entry_by_an_id_prefix) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");
     ASSERT_EQ(store.add(finding()), true);
@@ -97,11 +97,11 @@ TEST(corpus, finds_by_the_beginning_of_an_id) {
     EXPECT_EQ(store.find(id.substr(0, 4)), finding());
     std::string upper = id.substr(0, 12);
     std::transform(upper.begin(), upper.end(), upper.begin(),
-                   [](char letter) { return static_cast<char>(std::toupper(letter)); });
+                   [](char character) { return static_cast<char>(std::toupper(character)); });
     EXPECT_EQ(store.find(upper), finding());
 }
 
-TEST(corpus, says_why_a_prefix_finds_nothing) {
+TEST(corpus, reports_why_a_prefix_matches_nothing) {
     const scratch_directory scratch;
     const auto path = scratch / "a.corpus";
     auto store = opened(path);
@@ -121,9 +121,9 @@ TEST(corpus, says_why_a_prefix_finds_nothing) {
 std::vector<counterexample> findings_with_one_prefix(std::size_t count) {
     std::map<std::string, std::vector<counterexample>> by_prefix;
     for (std::uint64_t ordinal = 1;; ++ordinal) {
-        auto made = finding(ordinal);
-        auto& group = by_prefix[made.id.substr(0, 4)];
-        group.push_back(std::move(made));
+        auto entry = finding(ordinal);
+        auto& group = by_prefix[entry.id.substr(0, 4)];
+        group.push_back(std::move(entry));
         if (group.size() == count) {
             return group;
         }
@@ -147,7 +147,7 @@ TEST(corpus, lists_the_candidates_of_an_ambiguous_prefix_abbreviated) {
                                          ", " + ids[1].substr(0, 8));
 }
 
-TEST(corpus, removes_and_changes_the_status_of_one) {
+TEST(corpus, removes_and_updates_single_entries) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");
     ASSERT_EQ(store.add(finding(1)), true);
@@ -161,7 +161,7 @@ TEST(corpus, removes_and_changes_the_status_of_one) {
     EXPECT_EQ(test::ids_of(*store.list()), std::vector{finding(2).id});
 }
 
-TEST(corpus, changes_nothing_under_an_id_that_is_not_there) {
+TEST(corpus, changes_nothing_for_an_unknown_id) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");
     ASSERT_EQ(store.add(finding(1)), true);
@@ -191,7 +191,7 @@ TEST(corpus, opened_for_reading_changes_nothing) {
     EXPECT_EQ(scratch.contents(), before);
 }
 
-TEST(corpus, shows_a_reader_what_a_writer_adds) {
+TEST(corpus, a_reader_sees_entries_that_a_writer_adds) {
     const scratch_directory scratch;
     auto writer = opened(scratch / "a.corpus");
     const auto reader = opened(scratch / "a.corpus", corpus::access::read);
@@ -200,7 +200,7 @@ TEST(corpus, shows_a_reader_what_a_writer_adds) {
     EXPECT_EQ(reader.list(), std::vector{finding()});
 }
 
-RC_GTEST_PROP(corpus, lists_exactly_what_was_added, ()) {
+RC_GTEST_PROP(corpus, lists_exactly_the_added_entries, ()) {
     const auto findings = *rc::gen::scale(0.1, rc::gen::arbitrary<std::vector<counterexample>>());
     const scratch_directory scratch;
     auto store = opened(scratch / "a.corpus");

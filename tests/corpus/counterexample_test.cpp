@@ -24,29 +24,30 @@ TEST(counterexample, has_an_id_that_its_json_reproduces) {
     EXPECT_EQ(object["schedule"], nlohmann::json::parse(to_json(finding(1).schedule)));
 }
 
-TEST(counterexample, is_the_same_whatever_order_the_search_met_the_sites_in) {
+TEST(counterexample, does_not_depend_on_the_order_of_deviations) {
     auto content = finding(1).schedule;
     content.deviations.push_back({"omit", site_label("n1 -> n3 commit #1"), {}});
-    auto turned = content;
-    std::swap(turned.deviations[0], turned.deviations[1]);
-    turned.deviations.push_back(turned.deviations[0]);
+    auto reordered = content;
+    std::swap(reordered.deviations[0], reordered.deviations[1]);
+    reordered.deviations.push_back(reordered.deviations[0]);
     const violation broken{"p", "k", "e"};
     EXPECT_EQ(make_counterexample(content, verdict::violated, broken, 1, {}),
-              make_counterexample(turned, verdict::violated, broken, 1, {}));
+              make_counterexample(reordered, verdict::violated, broken, 1, {}));
 }
 
-TEST(counterexample, has_an_id_of_content_and_not_of_circumstances) {
+TEST(counterexample, has_an_id_that_depends_only_on_schedule_property_and_kind) {
     const auto base = finding(1);
-    const auto with = [&base](violation broken, std::uint64_t hash, provenance origin) {
+    const auto id_with = [&base](violation broken, std::uint64_t hash, provenance origin) {
         return make_counterexample(base.schedule, verdict::inconclusive, std::move(broken), hash,
                                    std::move(origin))
             .id;
     };
     const auto& [property, kind, explanation] = base.violation;
-    EXPECT_EQ(base.id, with({property, kind, "other words"}, 7, {"random", "9", "b", "d"}));
-    EXPECT_NE(base.id, with({property, "deadlock", explanation}, base.trace_hash, base.provenance));
+    EXPECT_EQ(base.id, id_with({property, kind, "other words"}, 7, {"random", "9", "b", "d"}));
     EXPECT_NE(base.id,
-              with({"atomic-commit", kind, explanation}, base.trace_hash, base.provenance));
+              id_with({property, "deadlock", explanation}, base.trace_hash, base.provenance));
+    EXPECT_NE(base.id,
+              id_with({"atomic-commit", kind, explanation}, base.trace_hash, base.provenance));
     EXPECT_NE(base.id, finding(2).id);
 }
 
@@ -57,8 +58,7 @@ TEST(counterexample, names_every_status) {
     EXPECT_EQ(to_text(counterexample_status::stale), "stale");
 }
 
-RC_GTEST_PROP(counterexample, has_a_json_form_whatever_bytes_are_in_it,
-              (const counterexample& any)) {
+RC_GTEST_PROP(counterexample, has_a_json_form_for_arbitrary_bytes, (const counterexample& any)) {
     const auto object = nlohmann::json::parse(to_json(any));
     RC_ASSERT(object["id"] == any.id);
     RC_ASSERT(parse_schedule_json(object["schedule"].dump()) == any.schedule);

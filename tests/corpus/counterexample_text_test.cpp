@@ -62,7 +62,7 @@ TEST(counterexample_text, keeps_any_explanation_on_one_printable_line) {
               "# explanation: na\xc3\xafve \xe2\x82\xac \xf0\x9f\x8e\xbb");
 }
 
-TEST(counterexample_text, escapes_what_is_no_utf_8_or_would_turn_the_line) {
+TEST(counterexample_text, escapes_invalid_utf_8_and_unicode_controls) {
     EXPECT_EQ(explained("\xff\xc3"), "# explanation: \\xff\\xc3");
     EXPECT_EQ(explained("\xc0\xaf"), "# explanation: \\xc0\\xaf") << "overlong";
     EXPECT_EQ(explained("\xed\xa0\x80"), "# explanation: \\xed\\xa0\\x80") << "a surrogate";
@@ -76,10 +76,10 @@ TEST(counterexample_text, escapes_what_is_no_utf_8_or_would_turn_the_line) {
     EXPECT_EQ(explained("\xc2\x85"), "# explanation: \\xc2\\x85") << "next line";
 }
 
-TEST(counterexample_text, may_come_from_an_editor_on_another_system) {
+TEST(counterexample_text, accepts_a_byte_order_mark_and_crlf) {
     std::string with_returns = "\xef\xbb\xbf";
-    for (const char letter : golden) {
-        with_returns += letter == '\n' ? std::string("\r\n") : std::string(1, letter);
+    for (const char character : golden) {
+        with_returns += character == '\n' ? std::string("\r\n") : std::string(1, character);
     }
     EXPECT_EQ(parse_counterexample(with_returns, "x"), finding());
 }
@@ -106,7 +106,7 @@ struct bad_text {
     std::string message;
 };
 
-TEST(counterexample_text, says_where_a_header_line_is_wrong) {
+TEST(counterexample_text, reports_the_position_of_a_header_error) {
     const std::string keys =
         "id, property, kind, explanation, verdict, trace_hash, signature, status, "
         "strategy, seed, build, found_at";
@@ -146,7 +146,7 @@ TEST(counterexample_text, says_where_a_header_line_is_wrong) {
     }
 }
 
-TEST(counterexample_text, tells_errors_of_the_schedule_with_their_line_in_the_file) {
+TEST(counterexample_text, reports_schedule_errors_with_their_line_in_the_file) {
     const auto parsed = parse_counterexample(edited("app lampson-2pc", "app"), "x");
     ASSERT_FALSE(parsed);
     EXPECT_EQ(parsed.error().message.substr(0, 5), "x:14:");

@@ -25,60 +25,60 @@ using access = corpus::access;
 
 constexpr std::size_t id_length = 64;
 
-// Adds findings from `first` on until it is killed, and tells each id once add() has returned.
-[[noreturn]] void add_for_ever(const fs::path& file, std::uint64_t first, int told) {
+// Adds findings, starting at `first`, until it is killed. Writes each id after add() returns.
+[[noreturn]] void add_until_killed(const fs::path& file, std::uint64_t first, int descriptor) {
     auto store = corpus::open(file, access::write);
     for (std::uint64_t ordinal = first; store; ++ordinal) {
-        const auto made = finding(ordinal);
-        if (store->add(made) != true ||
-            ::write(told, made.id.data(), id_length) != ssize_t{id_length}) {
+        const auto entry = finding(ordinal);
+        if (store->add(entry) != true ||
+            ::write(descriptor, entry.id.data(), id_length) != ssize_t{id_length}) {
             break;
         }
     }
     ::_exit(1);
 }
 
-std::vector<std::string> ids_in(const std::string& told) {
+std::vector<std::string> ids_in(const std::string& reported) {
     std::vector<std::string> ids;
-    for (std::size_t at = 0; at + id_length <= told.size(); at += id_length) {
-        ids.push_back(told.substr(at, id_length));
+    for (std::size_t at = 0; at + id_length <= reported.size(); at += id_length) {
+        ids.push_back(reported.substr(at, id_length));
     }
     return ids;
 }
 
 // When to kill the writer: a delay after it has reported a number of ids.
-struct moment {
+struct kill_time {
     std::size_t ids = 0;
     std::chrono::microseconds pause{0};
 };
 
-// Starts add_for_ever, kills it at the moment, and returns the ids it told.
-std::vector<std::string> told_before_kill(const fs::path& file, std::uint64_t first,
-                                          const moment& when) {
+// Starts add_until_killed, kills it at `when`, and returns the ids that it reported.
+std::vector<std::string> ids_before_kill(const fs::path& file, std::uint64_t first,
+                                         const kill_time& when) {
     int ends[2] = {-1, -1};
     EXPECT_EQ(::pipe(ends), 0);
     const pid_t child = ::fork();
     if (child == 0) {
         ::close(ends[0]);
-        add_for_ever(file, first, ends[1]);
+        add_until_killed(file, first, ends[1]);
     }
     ::close(ends[1]);
-    std::string told;
+    std::string reported;
     char piece[id_length];
-    for (ssize_t size = 1; told.size() < when.ids * id_length && size > 0;) {
+    for (ssize_t size = 1; reported.size() < when.ids * id_length && size > 0;) {
         size = ::read(ends[0], piece, sizeof piece);
-        told.append(piece, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+        reported.append(piece, static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
     }
     ::usleep(static_cast<useconds_t>(when.pause.count()));
     ::kill(child, SIGKILL);
     for (ssize_t size = 0; (size = ::read(ends[0], piece, sizeof piece)) > 0;) {
-        told.append(piece, static_cast<std::size_t>(size));
+        reported.append(piece, static_cast<std::size_t>(size));
     }
     ::close(ends[0]);
     int status = 0;
     ::waitpid(child, &status, 0);
     EXPECT_TRUE(WIFSIGNALED(status)) << "it added until it was killed";
-    return ids_in(told);
+    return ids_in(reported);
 }
 
 void expect_sound(const fs::path& file) {
@@ -89,48 +89,49 @@ void expect_sound(const fs::path& file) {
 
 TEST(durability, a_kill_loses_nothing_that_was_added) {
     const scratch_directory scratch;
-    std::vector<std::string> told;
+    std::vector<std::string> reported;
     rc::Random random(7);
     for (int round = 0; round < 40; ++round) {
-        const moment when{random.next() % 8, std::chrono::microseconds(random.next() % 3'000)};
+        const kill_time when{random.next() % 8, std::chrono::microseconds(random.next() % 3'000)};
         const auto more =
-            told_before_kill(scratch / "a", 10'000U * static_cast<unsigned>(round) + 1, when);
-        told.insert(told.end(), more.begin(), more.end());
+            ids_before_kill(scratch / "a", 10'000U * static_cast<unsigned>(round) + 1, when);
+        reported.insert(reported.end(), more.begin(), more.end());
     }
-    const auto kept = test::ids_of(*opened(scratch / "a").list());
-    std::sort(told.begin(), told.end());
-    EXPECT_TRUE(std::includes(kept.begin(), kept.end(), told.begin(), told.end()));
-    EXPECT_LE(kept.size(), told.size() + 40) << "and at most one that was under way each time";
+    const auto stored = test::ids_of(*opened(scratch / "a").list());
+    std::sort(reported.begin(), reported.end());
+    EXPECT_TRUE(std::includes(stored.begin(), stored.end(), reported.begin(), reported.end()));
+    EXPECT_LE(stored.size(), reported.size() + 40)
+        << "and at most one that was under way each time";
     expect_sound(scratch / "a");
 }
 
-TEST(durability, a_kill_while_the_corpus_is_made_leaves_nothing_in_the_way) {
+TEST(durability, a_kill_during_creation_leaves_a_usable_corpus) {
     rc::Random random(8);
     for (int round = 0; round < 60; ++round) {
         const scratch_directory scratch;
-        const auto told = told_before_kill(scratch / "a", 1,
-                                           {0, std::chrono::microseconds(random.next() % 6'000)});
+        const auto reported = ids_before_kill(
+            scratch / "a", 1, {0, std::chrono::microseconds(random.next() % 6'000)});
         const auto before = opened(scratch / "a").list();
         ASSERT_TRUE(before);
-        EXPECT_GE(before->size(), told.size());
+        EXPECT_GE(before->size(), reported.size());
         EXPECT_TRUE(opened(scratch / "a").add(finding(1'000'000)).value());
         expect_sound(scratch / "a");
     }
 }
 
-// A reader of what a kill left behind need not be a writer.
-TEST(durability, a_reader_sees_what_a_killed_writer_added_and_leaves_its_log_alone) {
+// Reading a corpus after its writer was killed does not need write access.
+TEST(durability, a_reader_sees_the_entries_of_a_killed_writer_and_does_not_change_its_log) {
     const scratch_directory scratch;
     opened(scratch / "a");
-    const auto told = told_before_kill(scratch / "a", 1, {.ids = 3});
+    const auto reported = ids_before_kill(scratch / "a", 1, {.ids = 3});
     const auto database = test::bytes_of(scratch / "a");
     const auto log = test::bytes_of(scratch / "a-wal");
-    EXPECT_GE(opened(scratch / "a", access::read).list()->size(), told.size());
+    EXPECT_GE(opened(scratch / "a", access::read).list()->size(), reported.size());
     EXPECT_EQ(test::bytes_of(scratch / "a"), database);
     EXPECT_EQ(test::bytes_of(scratch / "a-wal"), log);
 }
 
-// Adds the findings `from` to `to` in a process of its own; exits 0 when all went well.
+// Adds the findings `from` to `to` in a child process, which exits with 0 on success.
 pid_t start_adding(const fs::path& file, std::uint64_t from, std::uint64_t to) {
     const pid_t child = ::fork();
     if (child == 0) {
@@ -161,7 +162,7 @@ TEST(durability, two_processes_write_at_once) {
     expect_sound(scratch / "a");
 }
 
-TEST(durability, processes_that_make_the_corpus_at_once_make_one) {
+TEST(durability, processes_that_create_the_corpus_concurrently_share_one) {
     for (int round = 0; round < 100; ++round) {
         const scratch_directory scratch;
         std::vector<pid_t> children;
@@ -173,8 +174,8 @@ TEST(durability, processes_that_make_the_corpus_at_once_make_one) {
     }
 }
 
-// A process that cannot make its corpus removes what it began; another may be waiting for its lock.
-TEST(durability, whoever_waits_for_a_file_that_goes_away_makes_it_anew) {
+// A process that fails to create its corpus removes the file while another may wait for its lock.
+TEST(durability, a_process_waiting_for_a_removed_file_creates_it_again) {
     const scratch_directory scratch;
     const pid_t waiting = ::fork();
     if (waiting == 0) {
@@ -191,7 +192,7 @@ TEST(durability, whoever_waits_for_a_file_that_goes_away_makes_it_anew) {
     ASSERT_EQ(sqlite3_open((scratch / "b").c_str(), &holder), SQLITE_OK);
     ASSERT_EQ(sqlite3_exec(holder, "BEGIN EXCLUSIVE", nullptr, nullptr, nullptr), SQLITE_OK);
     fs::rename(scratch / "b", scratch / "a");
-    ::usleep(50'000);  // long enough for it to wait; if it is late it has nothing to wait for
+    ::usleep(50'000);  // lets the child reach the lock; a late child does not have to wait
     fs::remove(scratch / "a");
     sqlite3_close(holder);
     std::ofstream(scratch / "a", std::ios::app).close();
@@ -242,20 +243,20 @@ TEST(durability, a_truncated_log_keeps_the_findings_before_the_cut) {
     for (std::size_t size = 0; size <= log.size(); size += 1'021) {
         fs::copy_file(scratch / "whole", scratch / "part", fs::copy_options::overwrite_existing);
         test::write_bytes(scratch / "part-wal", log.substr(0, size));
-        const auto kept = test::ids_of(*opened(scratch / "part").list());
-        ASSERT_LE(kept.size(), ids.size());
-        EXPECT_GE(kept.size(), least) << "a longer log keeps no less";
-        least = kept.size();
+        const auto stored = test::ids_of(*opened(scratch / "part").list());
+        ASSERT_LE(stored.size(), ids.size());
+        EXPECT_GE(stored.size(), least) << "a longer log keeps no less";
+        least = stored.size();
         std::vector<std::string> first(ids.begin(),
                                        ids.begin() + static_cast<std::ptrdiff_t>(least));
         std::sort(first.begin(), first.end());
-        EXPECT_EQ(kept, first);
+        EXPECT_EQ(stored, first);
         fs::remove(scratch / "part-shm");
     }
     EXPECT_GT(least, 9U);
 }
 
-RC_GTEST_PROP(durability, a_damaged_corpus_gives_errors_or_findings_that_are_whole, ()) {
+RC_GTEST_PROP(durability, a_damaged_corpus_gives_errors_or_intact_findings, ()) {
     static const scratch_directory scratch;
     static const std::string whole = corpus_bytes(scratch);
     std::string damaged = whole;
@@ -275,7 +276,7 @@ RC_GTEST_PROP(durability, a_damaged_corpus_gives_errors_or_findings_that_are_who
     }
 }
 
-TEST(durability, a_full_disk_keeps_what_was_added) {
+TEST(durability, a_full_disk_keeps_the_added_entries) {
     const scratch_directory scratch;
     auto file = detail::store::open_corpus_file({.path = scratch / "a", .write = true});
     ASSERT_TRUE(file);
@@ -313,8 +314,8 @@ std::string fill_up(const fs::path& file) {
         }
     }
     std::sort(added.begin(), added.end());
-    const auto kept = store->list();
-    return refusal + (kept && test::ids_of(*kept) == added ? "" : " BUT LOST") +
+    const auto stored = store->list();
+    return refusal + (stored && test::ids_of(*stored) == added ? "" : " BUT LOST") +
            (added.empty() ? " AT ONCE" : "");
 }
 
@@ -323,7 +324,7 @@ std::string fill_up_from_an_empty_file(const fs::path& file) {
     return fill_up(file);
 }
 
-// What happens on a disk of the given size; "no mount" without the right to mount one.
+// Runs `work` on a disk of the given size. Returns "no mount" without permission to mount.
 std::string on_a_disk_of(std::size_t bytes,
                          const std::function<std::string(const fs::path&)>& work) {
     const scratch_directory scratch;
@@ -336,7 +337,7 @@ std::string on_a_disk_of(std::size_t bytes,
     });
 }
 
-TEST(durability, a_disk_of_any_size_fills_up_with_nothing_lost_or_half_made) {
+TEST(durability, a_disk_of_any_size_fills_up_without_lost_or_partial_entries) {
     bool filled = false;
     for (std::size_t bytes = 4'096; bytes <= 64 * 4'096;
          bytes += bytes < 100'000 ? 4'096 : 50'000) {
@@ -376,7 +377,7 @@ TEST(durability, a_read_only_disk_can_be_read) {
                           ": read-only, its directory is not writable");
 }
 
-TEST(durability, a_limit_on_the_size_of_files_is_told) {
+TEST(durability, a_file_size_limit_is_reported) {
     const scratch_directory scratch;
     const std::string answer = in_child([&scratch] {
         const rlimit limit{100'000, 100'000};

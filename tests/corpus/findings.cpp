@@ -61,7 +61,7 @@ Gen<partita::provenance> provenance() {
 
 }  // namespace
 
-// Small: what a corpus holds has been shrunk.
+// Small schedules, because the counterexamples in a corpus have been shrunk.
 Gen<partita::counterexample> Arbitrary<partita::counterexample>::arbitrary() {
     using partita::counterexample_status;
     const auto any = gen::arbitrary<std::string>();
@@ -74,10 +74,10 @@ Gen<partita::counterexample> Arbitrary<partita::counterexample>::arbitrary() {
         [](const auto& parts) {
             const auto& [content, message_of, broken, hash, origin, status] = parts;
             const auto& [property, kind, explanation] = broken;
-            auto made = partita::make_counterexample(content, message_of,
-                                                     {property, kind, explanation}, hash, origin);
-            made.status = status;
-            return made;
+            auto entry = partita::make_counterexample(content, message_of,
+                                                      {property, kind, explanation}, hash, origin);
+            entry.status = status;
+            return entry;
         });
 }
 

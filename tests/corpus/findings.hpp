@@ -22,10 +22,10 @@
 
 namespace partita::test {
 
-/// A directory of its own for one test.
+/// A temporary directory for one test.
 class scratch_directory : public temporary_directory {
    public:
-    /// The names and contents of all files in it: what "left as it was" is measured by.
+    /// The names and contents of all its files, for checking that nothing changed.
     [[nodiscard]] std::map<std::string, std::string> contents() const;
 };
 
@@ -46,7 +46,7 @@ inline std::map<std::string, std::string> scratch_directory::contents() const {
     return all;
 }
 
-/// Runs `work` in a process of its own and returns what it returned; "died" when it did not.
+/// Runs `work` in a child process. Returns its result, or "died" if the child failed.
 inline std::string in_child(const std::function<std::string()>& work) {
     int ends[2] = {-1, -1};
     if (::pipe(ends) != 0) {
@@ -109,7 +109,7 @@ inline std::vector<std::string> ids_of(const std::vector<counterexample>& all) {
 
 }  // namespace partita::test
 
-/// Any schedule that has a text form, and any finding about one.
+/// Generates a counterexample for any schedule that has a text form.
 namespace rc {
 
 template <>
@@ -121,7 +121,7 @@ struct Arbitrary<partita::counterexample> {
 
 namespace partita {
 
-/// How RapidCheck shows one.
+/// Prints a counterexample for RapidCheck.
 inline std::ostream& operator<<(std::ostream& out, const counterexample& finding) {
     return out << to_text(finding);
 }

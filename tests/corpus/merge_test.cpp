@@ -13,7 +13,7 @@ using test::message_of;
 using test::opened;
 using test::scratch_directory;
 
-// What a corpus holds, as text: equal for equal corpora.
+// The contents of a corpus as text. Equal corpora give equal text.
 std::string dump(const std::filesystem::path& file) {
     std::string text;
     const auto all = opened(file, corpus::access::read).list();
@@ -32,7 +32,7 @@ counterexample found_at(std::string date,
     return changed;
 }
 
-// What `left` holds after `right`, another corpus with one finding each, is merged into it.
+// Merges a corpus with `right` into a corpus with `left`. Returns the first entry of the result.
 counterexample merged(const counterexample& left, const counterexample& right) {
     const scratch_directory scratch;
     EXPECT_EQ(opened(scratch / "left").add(left), true);
@@ -42,7 +42,7 @@ counterexample merged(const counterexample& left, const counterexample& right) {
     return store.list()->front();
 }
 
-TEST(merge, adds_what_is_new_and_tells_how_much) {
+TEST(merge, adds_new_entries_and_returns_their_count) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding(1)), true);
     ASSERT_EQ(opened(scratch / "b").add(finding(1)), true);
@@ -63,7 +63,7 @@ TEST(merge, of_a_corpus_with_itself_changes_nothing) {
     EXPECT_EQ(store.list(), std::vector{finding()});
 }
 
-TEST(merge, keeps_the_account_of_who_found_it_first) {
+TEST(merge, keeps_the_provenance_of_the_earliest_finding) {
     const auto early = found_at("2024-01-01T00:00:00Z");
     const auto late = found_at("2024-01-02T00:00:00Z");
     const auto undated = found_at("");
@@ -73,7 +73,7 @@ TEST(merge, keeps_the_account_of_who_found_it_first) {
     EXPECT_EQ(merged(late, undated), late);
 }
 
-TEST(merge, keeps_the_status_that_asks_for_more_attention) {
+TEST(merge, keeps_the_more_urgent_status) {
     using enum counterexample_status;
     const std::array by_attention{open, fixed, stale, reproduces};
     for (const auto left : by_attention) {
@@ -88,7 +88,7 @@ TEST(merge, keeps_the_status_that_asks_for_more_attention) {
     }
 }
 
-TEST(merge, refuses_what_open_refuses_and_leaves_both_as_they_were) {
+TEST(merge, rejects_a_missing_or_invalid_file_and_changes_nothing) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a");
     ASSERT_EQ(store.add(finding()), true);
@@ -101,7 +101,7 @@ TEST(merge, refuses_what_open_refuses_and_leaves_both_as_they_were) {
     EXPECT_EQ(store.list(), std::vector{finding()});
 }
 
-// Findings that often share an id while their accounts and statuses differ.
+// Findings that often share an id while their provenance and status differ.
 rc::Gen<counterexample> overlapping_finding() {
     using enum counterexample_status;
     return rc::gen::map(rc::gen::tuple(rc::gen::inRange<std::uint64_t>(1, 5),
@@ -111,14 +111,14 @@ rc::Gen<counterexample> overlapping_finding() {
                                        rc::gen::element(verdict::violated, verdict::inconclusive)),
                         [](const auto& parts) {
                             const auto& [ordinal, date, text, status, message_of] = parts;
-                            auto made = finding(ordinal);
-                            made.provenance.found_at = date;
-                            made.provenance.seed = text;
-                            made.violation.explanation = date + text;
-                            made.trace_hash = date.size() + text[0];
-                            made.verdict = message_of;
-                            made.status = status;
-                            return made;
+                            auto entry = finding(ordinal);
+                            entry.provenance.found_at = date;
+                            entry.provenance.seed = text;
+                            entry.violation.explanation = date + text;
+                            entry.trace_hash = date.size() + text[0];
+                            entry.verdict = message_of;
+                            entry.status = status;
+                            return entry;
                         });
 }
 
@@ -136,8 +136,7 @@ void fill(const std::filesystem::path& file, const std::vector<counterexample>& 
 
 using order = std::array<std::size_t, 4>;
 
-// What the corpora named 0 to 3 are together when they are merged in this order, the last one
-// twice.
+// Merges the corpora named 0 to 3 in this order, the last one twice. Returns the result as text.
 std::string merged_in(const order& numbers, const scratch_directory& scratch) {
     {
         auto all = opened(scratch / "all");
@@ -166,7 +165,7 @@ TEST(merge, gives_one_corpus_in_all_orders) {
     }
 }
 
-RC_GTEST_PROP(merge, gives_one_corpus_in_whatever_order_and_however_often, ()) {
+RC_GTEST_PROP(merge, is_independent_of_order_and_repetition, ()) {
     const scratch_directory scratch;
     for (const std::string name : {"0", "1", "2", "3"}) {
         fill(scratch / name, *overlapping_findings());

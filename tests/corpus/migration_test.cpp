@@ -21,13 +21,13 @@ std::array<migration, 3> later_chain(const char* third) {
             {3, third}};
 }
 
-// A corpus as today's build leaves it: an old one, for the builds in these tests.
+// A corpus in the current schema, which is old for the later builds in these tests.
 std::filesystem::path old_corpus(const scratch_directory& scratch) {
     EXPECT_EQ(opened(scratch / "a").add(finding()), true);
     return scratch / "a";
 }
 
-TEST(migration, chain_ends_in_the_version_this_build_names) {
+TEST(migration, chain_ends_at_the_current_schema_version) {
     const auto chain = detail::store::corpus_migrations();
     int version = 0;
     for (const migration& link : chain) {
@@ -36,7 +36,7 @@ TEST(migration, chain_ends_in_the_version_this_build_names) {
     EXPECT_EQ(version, corpus_schema_version);
 }
 
-TEST(migration, takes_an_older_file_through_the_links_it_lacks) {
+TEST(migration, applies_the_missing_migrations_to_an_older_file) {
     const scratch_directory scratch;
     const auto path = old_corpus(scratch);
     const auto chain =
@@ -50,7 +50,7 @@ TEST(migration, takes_an_older_file_through_the_links_it_lacks) {
               path.string() + ": has schema version 3, and this build reads versions up to 1");
 }
 
-TEST(migration, makes_the_newest_schema_at_once_in_a_new_file) {
+TEST(migration, creates_the_newest_schema_in_a_new_file) {
     const scratch_directory scratch;
     const auto chain = later_chain("CREATE TABLE campaigns (name TEXT) STRICT");
     const auto file = open_corpus_file({.path = scratch / "a", .write = true, .schema = chain});
@@ -72,14 +72,14 @@ TEST(migration, that_fails_leaves_the_file_in_its_old_schema) {
     EXPECT_EQ(opened(path).list(), std::vector{finding()});
 }
 
-TEST(migration, that_fails_makes_no_file) {
+TEST(migration, that_fails_creates_no_file) {
     const scratch_directory scratch;
     const auto chain = later_chain("CREATE TABLE counterexamples (again TEXT)");
     EXPECT_FALSE(open_corpus_file({.path = scratch / "a", .write = true, .schema = chain}));
     EXPECT_TRUE(scratch.contents().empty());
 }
 
-TEST(migration, is_not_for_readers) {
+TEST(migration, is_refused_in_read_only_mode) {
     const scratch_directory scratch;
     const auto path = old_corpus(scratch);
     const auto before = scratch.contents();

@@ -19,7 +19,7 @@ using test::opened;
 using test::scratch_directory;
 using access = corpus::access;
 
-// A SQLite connection that is not ours: what another program does to a file.
+// A direct SQLite connection, to change a file as another program would.
 class foreign_connection {
    public:
     explicit foreign_connection(const fs::path& file) {
@@ -37,8 +37,8 @@ class foreign_connection {
     sqlite3* handle_ = nullptr;
 };
 
-// Whether open refuses the file with this code and message, for reading and for writing, and leaves
-// the directory as it was.
+// Expects that open refuses the file with this code and message, for reading and for writing, and
+// leaves the directory unchanged.
 void expect_refused(const scratch_directory& scratch, const fs::path& file, error_code code,
                     const std::string& message) {
     const auto before = scratch.contents();
@@ -51,7 +51,7 @@ void expect_refused(const scratch_directory& scratch, const fs::path& file, erro
     }
 }
 
-TEST(opening, makes_an_absent_corpus_only_for_writing) {
+TEST(opening, creates_a_missing_corpus_only_for_writing) {
     const scratch_directory scratch;
     const auto absent = corpus::open(scratch / "a", access::read);
     ASSERT_FALSE(absent);
@@ -62,7 +62,7 @@ TEST(opening, makes_an_absent_corpus_only_for_writing) {
     EXPECT_TRUE(corpus::open(scratch / "a", access::read));
 }
 
-TEST(opening, takes_an_empty_file_for_absent) {
+TEST(opening, treats_an_empty_file_as_missing) {
     const scratch_directory scratch;
     test::write_bytes(scratch / "a", "");
     EXPECT_EQ(corpus::open(scratch / "a", access::read).error().code, error_code::not_found);
@@ -70,7 +70,7 @@ TEST(opening, takes_an_empty_file_for_absent) {
     EXPECT_EQ(opened(scratch / "a").add(finding()), true);
 }
 
-TEST(opening, takes_a_database_without_tables_for_absent) {
+TEST(opening, treats_a_database_without_tables_as_missing) {
     const scratch_directory scratch;
     foreign_connection(scratch / "a").execute("CREATE TABLE t (x); DROP TABLE t; VACUUM");
     const auto before = scratch.contents();
@@ -101,7 +101,7 @@ TEST(opening, refuses_a_missing_directory) {
                    "the directory " + (scratch / "file").string() + " does not exist");
 }
 
-TEST(opening, refuses_what_is_no_file) {
+TEST(opening, refuses_a_path_that_is_not_a_regular_file) {
     const scratch_directory scratch;
     const scratch_directory inner;
     expect_refused(scratch, inner.path(), error_code::unavailable, "a directory, expected a file");
@@ -120,7 +120,7 @@ TEST(opening, follows_a_symbolic_link) {
     EXPECT_EQ(opened(scratch / "a", access::read).list()->size(), 2U);
 }
 
-TEST(opening, takes_every_path_as_a_path) {
+TEST(opening, does_not_interpret_paths_as_uris) {
     const scratch_directory scratch;
     for (const std::string name :
          {"file:a?mode=memory", "a?immutable=1#%20", "\xff z", ":memory:"}) {
@@ -132,7 +132,7 @@ TEST(opening, takes_every_path_as_a_path) {
               (scratch / "a\\nb").string() + ": no such corpus");
 }
 
-TEST(opening, refuses_what_is_no_database) {
+TEST(opening, refuses_a_file_that_is_not_a_database) {
     const scratch_directory scratch;
     for (const std::string& bytes :
          {std::string("x"), std::string(5'000, 'x'), std::string(10'000, '\0'),
@@ -153,7 +153,7 @@ TEST(opening, refuses_the_database_of_another_application) {
     }
 }
 
-TEST(opening, leaves_the_log_of_another_application_alone) {
+TEST(opening, does_not_change_the_log_of_another_application) {
     const scratch_directory scratch;
     foreign_connection user(scratch / "a");
     user.execute("PRAGMA journal_mode = WAL; CREATE TABLE t (x); INSERT INTO t VALUES (1)");
@@ -208,7 +208,7 @@ TEST(opening, keeps_the_locks_of_another_connection_in_the_process) {
     EXPECT_EQ(state, "locked");
 }
 
-TEST(opening, refuses_a_newer_schema_untouched) {
+TEST(opening, refuses_a_newer_schema_without_changing_it) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding()), true);
     foreign_connection(scratch / "a").execute("PRAGMA user_version = 7");
@@ -216,7 +216,7 @@ TEST(opening, refuses_a_newer_schema_untouched) {
                    "has schema version 7, and this build reads versions up to 1");
 }
 
-TEST(opening, refuses_a_corpus_that_lacks_what_its_schema_has) {
+TEST(opening, refuses_a_corpus_with_an_incomplete_schema) {
     const scratch_directory scratch;
     opened(scratch / "a");
     foreign_connection(scratch / "a")
@@ -229,7 +229,7 @@ TEST(opening, refuses_a_corpus_that_lacks_what_its_schema_has) {
                    "damaged: a corpus without a schema");
 }
 
-TEST(opening, runs_nothing_that_a_stranger_put_into_the_file) {
+TEST(opening, does_not_run_triggers_stored_in_the_file) {
     const scratch_directory scratch;
     opened(scratch / "a");
     foreign_connection(scratch / "a")
@@ -241,7 +241,7 @@ TEST(opening, runs_nothing_that_a_stranger_put_into_the_file) {
     EXPECT_EQ(store.list(), std::vector{finding()});
 }
 
-TEST(opening, tells_which_row_is_damaged) {
+TEST(opening, reports_which_row_is_damaged) {
     const scratch_directory scratch;
     const std::string place =
         (scratch / "a").string() + ": counterexample " + finding().id + " is damaged: ";
@@ -266,7 +266,7 @@ TEST(opening, tells_which_row_is_damaged) {
     }
 }
 
-TEST(opening, a_damaged_row_costs_one_row) {
+TEST(opening, a_damaged_row_does_not_affect_other_rows) {
     const scratch_directory scratch;
     ASSERT_EQ(opened(scratch / "a").add(finding()), true);
     ASSERT_EQ(opened(scratch / "a").add(finding(2)), true);
@@ -281,7 +281,7 @@ TEST(opening, a_damaged_row_costs_one_row) {
     EXPECT_EQ(store.list(), std::vector{finding(2)});
 }
 
-TEST(opening, waits_for_a_lock_no_longer_than_told) {
+TEST(opening, waits_for_a_lock_only_until_the_timeout) {
     const scratch_directory scratch;
     opened(scratch / "a");
     foreign_connection other(scratch / "a");
@@ -310,7 +310,7 @@ TEST(opening, fails_when_another_process_holds_the_whole_file) {
     }
 }
 
-TEST(opening, notices_that_the_file_was_taken_away) {
+TEST(opening, detects_that_the_file_was_deleted) {
     const scratch_directory scratch;
     auto store = opened(scratch / "a");
     fs::remove(scratch / "a");
@@ -320,7 +320,7 @@ TEST(opening, notices_that_the_file_was_taken_away) {
               (scratch / "a").string() + ": moved or deleted while it was open");
 }
 
-// What `work` says when it is run without the rights of root.
+// Runs `work` without root privileges and returns its result.
 std::string unprivileged(const std::function<std::string()>& work) {
     return in_child([&work] {
         const bool root = ::geteuid() == 0;
@@ -328,7 +328,7 @@ std::string unprivileged(const std::function<std::string()>& work) {
     });
 }
 
-TEST(opening, says_when_there_is_no_permission) {
+TEST(opening, reports_missing_permission) {
     const scratch_directory scratch;
     const auto file = scratch / "a";
     ASSERT_EQ(opened(file).add(finding()), true);
@@ -341,7 +341,7 @@ TEST(opening, says_when_there_is_no_permission) {
     EXPECT_EQ(open_to(access::write), file.string() + ": cannot be opened: Permission denied");
 }
 
-TEST(opening, reads_a_corpus_that_may_not_be_written) {
+TEST(opening, reads_a_read_only_corpus) {
     const scratch_directory scratch;
     const auto file = scratch / "a b%";  // a name that means something else in a URI
     ASSERT_EQ(opened(file).add(finding()), true);
@@ -362,7 +362,7 @@ TEST(opening, reads_a_corpus_that_may_not_be_written) {
     EXPECT_EQ(scratch.contents(), before);
 }
 
-TEST(opening, says_when_the_directory_may_not_be_written) {
+TEST(opening, reports_a_read_only_directory) {
     const scratch_directory scratch;
     ::chmod(scratch.path().c_str(), 0555);
     const auto file = scratch / "a";
