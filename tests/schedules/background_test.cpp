@@ -9,7 +9,7 @@ namespace background_test {
 
 using namespace partita;
 
-constexpr std::string_view story = R"(partita schedule 1
+constexpr std::string_view example_text = R"(partita schedule 1
 app kv
 n1 write x 1 &
 n2 write x "&"
@@ -18,12 +18,12 @@ n1 read "&" &
 check linearizable
 )";
 
-schedule story_schedule() {
-    schedule made;
-    made.application.name = "kv";
-    made.steps = {command{"n1", "write", {"x", "1"}, true}, command{"n2", "write", {"x", "&"}},
-                  await_step{}, command{"n1", "read", {"&"}, true}, check_step{"linearizable"}};
-    return made;
+schedule example_schedule() {
+    schedule example;
+    example.application.name = "kv";
+    example.steps = {command{"n1", "write", {"x", "1"}, true}, command{"n2", "write", {"x", "&"}},
+                     await_step{}, command{"n1", "read", {"&"}, true}, check_step{"linearizable"}};
+    return example;
 }
 
 std::string error_of(const std::string& line) {
@@ -32,22 +32,22 @@ std::string error_of(const std::string& line) {
 }
 
 TEST(background, a_mark_at_the_end_of_a_command_is_read_and_written) {
-    EXPECT_EQ(parse_schedule(story).value(), story_schedule());
-    EXPECT_EQ(to_text(story_schedule()), story);
+    EXPECT_EQ(parse_schedule(example_text).value(), example_schedule());
+    EXPECT_EQ(to_text(example_schedule()), example_text);
 }
 
-TEST(background, json_has_a_key_for_it_only_where_it_holds) {
-    const std::string json = to_json(story_schedule());
+TEST(background, json_has_the_key_only_for_background_commands) {
+    const std::string json = to_json(example_schedule());
     EXPECT_NE(json.find(R"({"command":{"arguments":["x","1"],"background":true,)"),
               std::string::npos)
         << json;
     EXPECT_NE(json.find(R"({"command":{"arguments":["x","&"],"name")"), std::string::npos) << json;
     EXPECT_NE(json.find(R"({"await":true},)"), std::string::npos) << json;
     EXPECT_NE(json.find(R"({"check":"linearizable"})"), std::string::npos) << json;
-    EXPECT_EQ(parse_schedule_json(json).value(), story_schedule());
+    EXPECT_EQ(parse_schedule_json(json).value(), example_schedule());
 }
 
-TEST(background, errors_say_where_and_what_was_expected) {
+TEST(background, errors_report_position_and_expected_input) {
     EXPECT_EQ(error_of("await n1"), "s:2:7: expected nothing after `await`");
     EXPECT_EQ(error_of("check"), "s:2:6: expected `check` and the name of one property");
     EXPECT_EQ(error_of("check a b"), "s:2:9: expected `check` and the name of one property");
@@ -64,14 +64,14 @@ TEST(background, errors_say_where_and_what_was_expected) {
               "s: $.steps[0].check: expected a string, found an array");
 }
 
-TEST(background, a_shrink_brings_forward_what_need_not_be_there) {
-    schedule failing = story_schedule();
+TEST(background, a_shrink_removes_unneeded_steps_and_keeps_background_marks) {
+    schedule failing = example_schedule();
     failing.steps.insert(failing.steps.begin(), command{"n1", "open", {}, true});
     // Fails when something is written in the background and read later.
-    const auto trial = [](const schedule& given) {
+    const auto trial = [](const schedule& candidate) {
         bool written = false;
         trial_report report;
-        for (const step& each : given.steps) {
+        for (const step& each : candidate.steps) {
             const auto* const found = std::get_if<command>(&each);
             if (found == nullptr) continue;
             if (found->name == "write" && found->background) written = true;

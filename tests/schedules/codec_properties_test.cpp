@@ -21,7 +21,7 @@ using partita::to_text;
 using partita::wait_step;
 
 /// Words that look like something else in the text form or in JSON.
-rc::Gen<std::string> trap() {
+rc::Gen<std::string> ambiguous_word() {
     return rc::gen::element<std::string>(
         "", " ", "app", "fault", "wait", "partita", "schedule", "n1", "n12", "n0", "n", "@", "@n1",
         "@\"", "#", "#1", "#0", "#01", "#x", "{", "}", "{}", "->", "=", "a=b", "=b", "a b", "\t",
@@ -44,9 +44,10 @@ rc::Gen<std::string> bytes() {
 }
 
 rc::Gen<std::string> word() {
-    return rc::gen::oneOf(
-        trap(), bytes(), rc::gen::element<std::string>("n1", "n2", "write", "commit", "x", "7"),
-        rc::gen::apply([](std::string a, const std::string& b) { return a + b; }, trap(), trap()));
+    return rc::gen::oneOf(ambiguous_word(), bytes(),
+                          rc::gen::element<std::string>("n1", "n2", "write", "commit", "x", "7"),
+                          rc::gen::apply([](std::string a, const std::string& b) { return a + b; },
+                                         ambiguous_word(), ambiguous_word()));
 }
 
 rc::Gen<std::vector<std::string>> words() {
@@ -104,7 +105,7 @@ std::string mutated(std::string text) {
                 text.erase(at, *rc::gen::inRange<std::size_t>(1, 10));
                 break;
             case 1:
-                text.insert(at, *rc::gen::oneOf(trap(), bytes()));
+                text.insert(at, *rc::gen::oneOf(ambiguous_word(), bytes()));
                 break;
             default:
                 text[at] = static_cast<char>(*rc::gen::inRange(0, 256));
@@ -113,15 +114,15 @@ std::string mutated(std::string text) {
     return text;
 }
 
-/// What holds of every input: an error is one line that names the source, and what is read can be
-/// written and is canonical from then on.
+/// Invariants for every input: an error is one line that names the source, and a parsed schedule is
+/// written in a canonical form that round-trips.
 void check_text(const std::string& text) {
     const auto parsed = parse_schedule(text, "s");
     if (!parsed) {
         RC_ASSERT(parsed.error().message.starts_with("s:"));
-        RC_ASSERT(
-            std::none_of(parsed.error().message.begin(), parsed.error().message.end(),
-                         [](char letter) { return static_cast<unsigned char>(letter) < ' '; }));
+        RC_ASSERT(std::none_of(
+            parsed.error().message.begin(), parsed.error().message.end(),
+            [](char character) { return static_cast<unsigned char>(character) < ' '; }));
         return;
     }
     const auto canonical = to_text(*parsed);
@@ -142,58 +143,58 @@ void check_json(const std::string& text) {
 }
 
 RC_GTEST_PROP(codec, any_schedule_survives_the_text_form, ()) {
-    const auto given = *any_schedule();
-    const auto text = to_text(given);
+    const auto input = *any_schedule();
+    const auto text = to_text(input);
     RC_LOG() << text;
     const auto parsed = parse_schedule(text);
     if (!parsed) {
         RC_FAIL(parsed.error().message);
     }
-    RC_ASSERT(*parsed == given);
+    RC_ASSERT(*parsed == input);
     RC_ASSERT(to_text(*parsed) == text);
 }
 
 RC_GTEST_PROP(codec, any_schedule_survives_json, ()) {
-    const auto given = *any_schedule();
-    const auto text = to_json(given);
+    const auto input = *any_schedule();
+    const auto text = to_json(input);
     RC_LOG() << text;
     const auto parsed = parse_schedule_json(text);
     if (!parsed) {
         RC_FAIL(parsed.error().message);
     }
-    RC_ASSERT(*parsed == given);
+    RC_ASSERT(*parsed == input);
     RC_ASSERT(to_json(*parsed) == text);
 }
 
-RC_GTEST_PROP(codec, both_forms_tell_the_same_schedules_apart, ()) {
+RC_GTEST_PROP(codec, both_forms_distinguish_the_same_schedules, ()) {
     const auto left = *any_schedule();
     const auto right = *rc::gen::oneOf(rc::gen::just(left), any_schedule());
     RC_ASSERT((to_text(left) == to_text(right)) == (left == right));
     RC_ASSERT((to_json(left) == to_json(right)) == (left == right));
 }
 
-RC_GTEST_PROP(codec, a_line_of_its_own_is_the_line_in_the_text, ()) {
-    auto given = *any_schedule();
+RC_GTEST_PROP(codec, a_step_or_deviation_prints_the_same_alone_and_in_a_schedule, ()) {
+    auto input = *any_schedule();
     std::string lines;
-    for (const auto& each : given.steps) {
+    for (const auto& each : input.steps) {
         lines += to_text(each) + '\n';
     }
-    for (const auto& each : given.deviations) {
+    for (const auto& each : input.deviations) {
         lines += to_text(each) + '\n';
     }
-    RC_ASSERT(to_text(given).ends_with('\n' + lines));
+    RC_ASSERT(to_text(input).ends_with('\n' + lines));
 }
 
 RC_GTEST_PROP(codec, steps_and_deviations_may_be_mixed_and_lines_may_end_in_crlf, ()) {
-    const auto given = *any_schedule();
-    const auto head = to_text(schedule{given.application, {}, {}});
+    const auto input = *any_schedule();
+    const auto head = to_text(schedule{input.application, {}, {}});
     auto text = head;
-    for (std::size_t index = 0; index < std::max(given.steps.size(), given.deviations.size());
+    for (std::size_t index = 0; index < std::max(input.steps.size(), input.deviations.size());
          ++index) {
-        text += index < given.deviations.size() ? to_text(given.deviations[index]) + "\r\n" : "";
-        text += index < given.steps.size() ? to_text(given.steps[index]) + "  # why\r\n" : "";
+        text += index < input.deviations.size() ? to_text(input.deviations[index]) + "\r\n" : "";
+        text += index < input.steps.size() ? to_text(input.steps[index]) + "  # why\r\n" : "";
     }
-    RC_ASSERT(parse_schedule(text).value() == given);
+    RC_ASSERT(parse_schedule(text).value() == input);
 }
 
 RC_GTEST_PROP(codec, random_bytes_never_crash_it, ()) { check_text("app x\n" + *bytes()); }

@@ -31,22 +31,22 @@ delay n1 -> n2 commit #2 by 3s
 )";
 
 schedule deck_schedule() {
-    schedule given;
-    given.application = {"kv", {{"nodes", "3"}}};
-    given.steps = {command{"", "join", {"n1", "n2"}},
+    schedule input;
+    input.application = {"kv", {{"nodes", "3"}}};
+    input.steps = {command{"", "join", {"n1", "n2"}},
                    command{"", "join", {"n1", "n3"}},
                    command{"n1", "write", {"x", "1"}},
                    fault_step{"partition", {"{", "n1", "}", "{", "n2", "n3", "}"}},
                    wait_step{2s},
                    command{"n1", "read", {"x"}},
                    fault_step{"resolve_all", {}}};
-    given.deviations = {{"omit", site_label("n1 -> n2 commit #1"), {}},
+    input.deviations = {{"omit", site_label("n1 -> n2 commit #1"), {}},
                         {"crash", site_label("n2 at receive n1 -> n2 commit #1"), {}},
                         {"delay", site_label("n1 -> n2 commit #2"), {"by", "3s"}}};
-    return given;
+    return input;
 }
 
-/// The one step or deviation of a line, parsed behind `app kv`.
+/// Parses `app kv` followed by one line with a step or a deviation.
 schedule of_line(const std::string& line) {
     const auto parsed = parse_schedule("app kv\n" + line);
     EXPECT_TRUE(parsed) << (parsed ? "" : parsed.error().message);
@@ -65,7 +65,7 @@ TEST(codec, reads_and_writes_the_language_of_the_deck) {
     EXPECT_EQ(to_text(deck_schedule()), deck);
 }
 
-TEST(codec, a_scenario_by_hand_needs_no_version_and_takes_blanks_comments_and_mixed_order) {
+TEST(codec, a_handwritten_schedule_needs_no_version_and_allows_blanks_comments_and_any_order) {
     const auto parsed = parse_schedule(
         "# what a partition does\n\n"
         "  app kv\tnodes=3   # three\r\n"
@@ -121,7 +121,7 @@ TEST(codec, after_a_node_no_name_is_a_keyword) {
     EXPECT_EQ(of_line("n12 n3 ->").steps.at(0), (step{command{"n12", "n3", {"->"}}}));
 }
 
-TEST(codec, a_node_of_another_name_is_written_behind_an_at) {
+TEST(codec, a_node_with_another_name_is_prefixed_with_an_at_sign) {
     EXPECT_EQ(to_text(step{command{"client", "read", {"x"}}}), "@client read x");
     EXPECT_EQ(to_text(step{command{"client 1", "read", {}}}), "@\"client 1\" read");
     EXPECT_EQ(of_line("@client read x").steps.at(0), (step{command{"client", "read", {"x"}}}));
@@ -130,7 +130,7 @@ TEST(codec, a_node_of_another_name_is_written_behind_an_at) {
     EXPECT_EQ(of_line("n1 mail @x").steps.at(0), (step{command{"n1", "mail", {"@x"}}}));
 }
 
-TEST(codec, braces_are_words_of_their_own_and_bare_when_they_pair) {
+TEST(codec, braces_are_separate_words_and_unquoted_when_balanced) {
     EXPECT_EQ(of_line("fault f {n1{}}").steps.at(0),
               (step{fault_step{"f", {"{", "n1", "{", "}", "}"}}}));
     EXPECT_EQ(to_text(step{fault_step{"f", {"{", "{", "}", "}"}}}), "fault f { { } }");
@@ -138,11 +138,11 @@ TEST(codec, braces_are_words_of_their_own_and_bare_when_they_pair) {
     EXPECT_EQ(of_line("fault f \"}\" \"{\"").steps.at(0), (step{fault_step{"f", {"}", "{"}}}));
 }
 
-TEST(codec, ordinals_behind_that_of_the_site_are_arguments) {
-    const deviation given{
+TEST(codec, ordinals_after_the_site_are_arguments) {
+    const deviation input{
         "reorder", site_label("n1 -> n2 commit #1"), {"after", "n1", "->", "n2", "commit", "#2"}};
-    EXPECT_EQ(to_text(given), "reorder n1 -> n2 commit #1 after n1 -> n2 commit #2");
-    EXPECT_EQ(of_line(to_text(given)).deviations.at(0), given);
+    EXPECT_EQ(to_text(input), "reorder n1 -> n2 commit #1 after n1 -> n2 commit #2");
+    EXPECT_EQ(of_line(to_text(input)).deviations.at(0), input);
     const deviation odd{"omit", site_label("n1 #7 x #1"), {"#02", "{"}};
     EXPECT_EQ(to_text(odd), "omit n1 \"#7\" x #1 \"#02\" \"{\"");
     EXPECT_EQ(of_line(to_text(odd)).deviations.at(0), odd);
@@ -253,7 +253,7 @@ TEST(codec, an_ordinal_is_a_number_from_1) {
     EXPECT_EQ(of_line("omit n1 -> n2 commit #18446744073709551615").deviations.size(), 1U);
 }
 
-TEST(codec, an_ordinal_stands_only_in_a_deviation_behind_its_action) {
+TEST(codec, an_ordinal_appears_only_in_a_deviation_after_its_action) {
     EXPECT_EQ(
         error_of_line("fault corrupt n1 #1"),
         "bad.schedule:2:18: only a deviation has an ordinal; write \"#1\" in quotes, or a blank "
@@ -272,7 +272,7 @@ TEST(codec, an_ordinal_stands_only_in_a_deviation_behind_its_action) {
               "bad.schedule:2:9: expected a non-empty site word without blanks, found \"\"");
 }
 
-TEST(codec, quotes_are_closed_and_escapes_known) {
+TEST(codec, rejects_bad_quotes_and_escapes) {
     EXPECT_EQ(error_of_line("n1 write \"x"),
               "bad.schedule:2:10: the quote that begins here is not closed on this line");
     EXPECT_EQ(error_of_line("n1 write \"x\\\""),
@@ -298,7 +298,7 @@ TEST(codec, braces_pair_up_on_their_line) {
               "bad.schedule:2:20: unmatched } (quote it to use it as a word)");
 }
 
-TEST(codec, bytes_that_are_no_text_stand_only_in_quotes) {
+TEST(codec, control_characters_and_invalid_utf8_must_be_quoted) {
     EXPECT_EQ(error_of_line(std::string("n1 w\0 x", 7)),
               "bad.schedule:2:5: control characters must be quoted, as \\xHH, found \"\\x00\"");
     EXPECT_EQ(error_of_line("n1 w\rx"),
@@ -310,7 +310,7 @@ TEST(codec, bytes_that_are_no_text_stand_only_in_quotes) {
               "\"\\xc3\"");
 }
 
-TEST(codec, a_directive_says_what_it_lacks) {
+TEST(codec, an_incomplete_directive_reports_the_missing_part) {
     EXPECT_EQ(error_of_line("n1"), "bad.schedule:2:3: expected a command after the node \"n1\"");
     EXPECT_EQ(error_of_line("@\"a b\""),
               "bad.schedule:2:7: expected a command after the node \"a b\"");
@@ -333,7 +333,7 @@ TEST(codec, a_long_word_is_cut_in_an_error_and_never_inside_a_character) {
                   std::string(39, 'x') + "...\"");
 }
 
-TEST(codec, every_bound_is_an_error_that_names_it) {
+TEST(codec, exceeding_a_bound_is_an_error_that_names_it) {
     const partita::parse_bounds bounds{
         .bytes_max = 64, .steps_max = 2, .deviations_max = 1, .words_max = 4};
     const auto error_within = [&](std::string_view text) {

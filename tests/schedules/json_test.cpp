@@ -34,7 +34,7 @@ std::string error_of(std::string_view json) {
 }
 
 /// The golden document with one part of it replaced.
-std::string with(std::string_view part, std::string_view replacement) {
+std::string golden_with(std::string_view part, std::string_view replacement) {
     std::string json = golden;
     const auto at = json.find(part);
     EXPECT_NE(at, std::string::npos) << part;
@@ -42,7 +42,7 @@ std::string with(std::string_view part, std::string_view replacement) {
 }
 
 std::string error_with(std::string_view part, std::string_view replacement) {
-    return error_of(with(part, replacement));
+    return error_of(golden_with(part, replacement));
 }
 
 std::string argument_round_trip(const std::string& word) {
@@ -64,7 +64,7 @@ TEST(json, blanks_and_the_order_of_keys_do_not_matter_on_reading) {
     EXPECT_EQ(*parsed, (schedule{{"kv", {}}, {}, {}}));
 }
 
-TEST(json, bytes_that_are_no_utf8_become_private_use_characters_and_come_back) {
+TEST(json, invalid_utf8_bytes_are_encoded_as_private_use_characters) {
     EXPECT_EQ(argument_round_trip("caf\xc3\xa9"), "caf\xc3\xa9");
     EXPECT_EQ(argument_round_trip("\x80"), "\xee\xbe\x80");  // U+EF80
     EXPECT_EQ(argument_round_trip("\xff"), "\xee\xbf\xbf");  // U+EFFF
@@ -81,7 +81,7 @@ TEST(json, a_schedule_names_its_version) {
               "bad.json: $: the key \"partita_schedule\" is missing");
 }
 
-TEST(json, a_newer_version_is_unsupported_whatever_else_it_holds) {
+TEST(json, a_newer_version_is_unsupported_regardless_of_its_content) {
     const auto newer = parse_schedule_json(R"({"partita_schedule":2,"novelty":[]})", "new.json");
     ASSERT_FALSE(newer);
     EXPECT_EQ(newer.error().code, error_code::unsupported);
@@ -124,7 +124,7 @@ TEST(json, wrong_types_are_errors_that_name_their_path) {
               "bad.json: $.deviations[0]: expected an object, found 1");
 }
 
-TEST(json, a_step_is_one_of_five) {
+TEST(json, a_step_has_one_of_five_keys) {
     const std::string expected =
         "bad.json: $.steps[2]: expected one key, \"command\", \"fault\", \"wait_ns\", \"await\" or "
         "\"check\", found ";
@@ -146,8 +146,9 @@ TEST(json, a_wait_is_an_integer_in_range) {
     EXPECT_EQ(
         error_with("2000000000", "18446744073709551616"),
         "bad.json: $.steps[2].wait_ns: expected a 64-bit integer, found \"18446744073709551616\"");
-    EXPECT_EQ(parse_schedule_json(with("2000000000", "9223372036854775807")).value().steps.at(2),
-              partita::step{wait_step{std::chrono::nanoseconds::max()}});
+    EXPECT_EQ(
+        parse_schedule_json(golden_with("2000000000", "9223372036854775807")).value().steps.at(2),
+        partita::step{wait_step{std::chrono::nanoseconds::max()}});
 }
 
 TEST(json, a_site_is_a_canonical_label) {
@@ -192,7 +193,7 @@ TEST(json, syntax_errors_name_line_and_column) {
     }
 }
 
-TEST(json, depth_and_size_bombs_are_refused_on_the_way) {
+TEST(json, excessive_depth_and_size_are_refused_while_parsing) {
     EXPECT_EQ(error_of(std::string(1'000'000, '[')),
               "bad.json: $[0][0][0][0][0][0]: nested deeper than a schedule is");
     std::string nested;
@@ -211,9 +212,10 @@ TEST(json, depth_and_size_bombs_are_refused_on_the_way) {
         .bytes_max = 500, .steps_max = 2, .deviations_max = 1, .words_max = 4};
     EXPECT_EQ(parse_schedule_json(golden, "s", wider).error().message,
               "s: $.steps: more than 2 elements");
-    EXPECT_EQ(
-        parse_schedule_json(with("[\"x\",", "[1,2,3,4,"), "s", {.words_max = 4}).error().message,
-        "s: $.steps[0].command.arguments: more than 4 elements");
+    EXPECT_EQ(parse_schedule_json(golden_with("[\"x\",", "[1,2,3,4,"), "s", {.words_max = 4})
+                  .error()
+                  .message,
+              "s: $.steps[0].command.arguments: more than 4 elements");
     EXPECT_EQ(error_within(std::string(501, ' ')), "s:1:1: more than 500 bytes");
 }
 

@@ -20,7 +20,7 @@ using partita::test::replay;
 
 const violation lost{"atomic", "ok but not delivered", "n2 has nothing"};
 
-schedule with(const std::string& lines) {
+schedule schedule_of(const std::string& lines) {
     const auto parsed = parse_schedule("app kv\n" + lines);
     EXPECT_TRUE(parsed) << (parsed ? "" : parsed.error().message);
     return parsed.value_or(schedule{});
@@ -32,11 +32,11 @@ struct program {
     std::string culprit;
     mutable std::vector<std::string> tried = {};
 
-    trial_report operator()(const schedule& given) const {
-        tried.push_back(to_text(given));
+    trial_report operator()(const schedule& candidate) const {
+        tried.push_back(to_text(candidate));
         trial_report report;
         report.sites = sites;
-        for (const auto& each : given.deviations) {
+        for (const auto& each : candidate.deviations) {
             const bool met = sites.contains(each.site.text());
             report.met.push_back(met);
             if (met && to_text(each) == culprit) {
@@ -50,7 +50,7 @@ struct program {
 
 TEST(replay, is_exact_when_every_deviation_meets_its_site) {
     const program now{{"n1 -> n2 commit #1"}, "omit n1 -> n2 commit #1"};
-    const auto stored = with("omit n1 -> n2 commit #1");
+    const auto stored = schedule_of("omit n1 -> n2 commit #1");
     const auto outcome = replay(stored, lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::exact);
     EXPECT_EQ(outcome.replayed, stored);
@@ -60,14 +60,14 @@ TEST(replay, is_exact_when_every_deviation_meets_its_site) {
 }
 
 TEST(replay, of_a_schedule_without_deviations_is_exact) {
-    const auto outcome = replay(with("n1 write x 1"), std::nullopt, program{});
+    const auto outcome = replay(schedule_of("n1 write x 1"), std::nullopt, program{});
     EXPECT_EQ(outcome.fit, replay_fit::exact);
     EXPECT_EQ(outcome.trials, 1U);
 }
 
 TEST(replay, of_a_fixed_bug_is_exact_and_holds) {
     const program now{{"n1 -> n2 commit #1"}, "nothing"};
-    const auto outcome = replay(with("omit n1 -> n2 commit #1"), lost, now);
+    const auto outcome = replay(schedule_of("omit n1 -> n2 commit #1"), lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::exact);
     EXPECT_EQ(outcome.report.verdict, verdict::holds);
 }
@@ -75,55 +75,55 @@ TEST(replay, of_a_fixed_bug_is_exact_and_holds) {
 TEST(replay, moves_a_deviation_to_the_nearest_ordinal_that_exists) {
     const program now{{"n1 -> n2 commit #1", "n1 -> n2 commit #2", "n1 -> n2 prepare #4"},
                       "omit n1 -> n2 commit #2"};
-    const auto outcome = replay(with("omit n1 -> n2 commit #4"), lost, now);
+    const auto outcome = replay(schedule_of("omit n1 -> n2 commit #4"), lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
-    EXPECT_EQ(outcome.replayed, with("omit n1 -> n2 commit #2"));
+    EXPECT_EQ(outcome.replayed, schedule_of("omit n1 -> n2 commit #2"));
     EXPECT_EQ(outcome.edits, std::vector<std::string>{
                                  "moved omit n1 -> n2 commit #4 to #2 (no fourth one any more)"});
     EXPECT_EQ(outcome.report.verdict, verdict::violated);
     EXPECT_EQ(outcome.trials, 2U);
 }
 
-TEST(replay, of_two_ordinals_equally_near_takes_the_smaller) {
+TEST(replay, prefers_the_smaller_of_two_equally_near_ordinals) {
     const program now{{"a #13", "a #11"}, ""};
-    EXPECT_EQ(replay(with("omit a #12"), std::nullopt, now).edits,
+    EXPECT_EQ(replay(schedule_of("omit a #12"), std::nullopt, now).edits,
               std::vector<std::string>{"moved omit a #12 to #11 (no 12th one any more)"});
     const program later{{"a #25", "a #19"}, ""};
-    EXPECT_EQ(replay(with("omit a #22"), std::nullopt, later).edits,
+    EXPECT_EQ(replay(schedule_of("omit a #22"), std::nullopt, later).edits,
               std::vector<std::string>{"moved omit a #22 to #19 (no 22nd one any more)"});
 }
 
-TEST(replay, does_not_move_a_deviation_to_a_site_that_carries_another) {
+TEST(replay, does_not_move_a_deviation_to_an_occupied_site) {
     const program now{{"a #1", "a #2"}, ""};
-    const auto outcome = replay(with("omit a #2\nomit a #3 by 2s"), std::nullopt, now);
-    EXPECT_EQ(outcome.replayed, with("omit a #2\nomit a #1 by 2s"));
+    const auto outcome = replay(schedule_of("omit a #2\nomit a #3 by 2s"), std::nullopt, now);
+    EXPECT_EQ(outcome.replayed, schedule_of("omit a #2\nomit a #1 by 2s"));
     EXPECT_EQ(outcome.edits,
               std::vector<std::string>{"moved omit a #3 by 2s to #1 (no third one any more)"});
 }
 
-TEST(replay, leaves_out_a_deviation_that_has_no_place) {
+TEST(replay, drops_a_deviation_whose_site_does_not_exist) {
     const program now{{"n1 -> n2 commit #1"}, "omit n1 -> n2 commit #1"};
-    const auto outcome =
-        replay(with("crash n2 at receive n1 -> n2 prepare #1\nomit n1 -> n2 commit #1"), lost, now);
+    const auto outcome = replay(
+        schedule_of("crash n2 at receive n1 -> n2 prepare #1\nomit n1 -> n2 commit #1"), lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
-    EXPECT_EQ(outcome.replayed, with("omit n1 -> n2 commit #1"));
+    EXPECT_EQ(outcome.replayed, schedule_of("omit n1 -> n2 commit #1"));
     EXPECT_EQ(outcome.edits,
               std::vector<std::string>{
                   "left out crash n2 at receive n1 -> n2 prepare #1 (site not met)"});
 }
 
-TEST(replay, leaves_out_what_a_move_does_not_mend) {
+TEST(replay, drops_a_deviation_when_moving_it_does_not_help) {
     struct : program {
-        trial_report operator()(const schedule& given) const {
-            auto report = program::operator()(given);
-            const bool fails = given.deviations.size() == 1 && report.met[0];
+        trial_report operator()(const schedule& candidate) const {
+            auto report = program::operator()(candidate);
+            const bool fails = candidate.deviations.size() == 1 && report.met[0];
             report.verdict = fails ? verdict::violated : verdict::holds;
             report.violation = fails ? std::optional{lost} : std::nullopt;
             return report;
         }
     } now;
     now.sites = {"a #1", "b #1"};
-    const auto outcome = replay(with("omit a #2\nomit b #1"), lost, now);
+    const auto outcome = replay(schedule_of("omit a #2\nomit b #1"), lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
     EXPECT_EQ(outcome.edits, std::vector<std::string>{"left out omit a #2 (site not met)"});
     EXPECT_EQ(outcome.trials, 3U);
@@ -132,21 +132,21 @@ TEST(replay, leaves_out_what_a_move_does_not_mend) {
 TEST(replay, finds_a_message_type_under_its_new_name) {
     const program now{{"n1 -> n2 prepare #1", "n1 -> n2 decide #1", "n1 -> n3 decide #1"},
                       "omit n1 -> n3 decide #1"};
-    const auto stored = with("omit n1 -> n2 commit #1\nomit n1 -> n3 commit #2");
+    const auto stored = schedule_of("omit n1 -> n2 commit #1\nomit n1 -> n3 commit #2");
     const auto outcome = replay(stored, lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
-    EXPECT_EQ(outcome.replayed, with("omit n1 -> n2 decide #1\nomit n1 -> n3 decide #1"));
+    EXPECT_EQ(outcome.replayed, schedule_of("omit n1 -> n2 decide #1\nomit n1 -> n3 decide #1"));
     EXPECT_EQ(outcome.edits,
               (std::vector<std::string>{
                   "took omit n1 -> n2 commit #1 to be about n1 -> n2 decide #1 (another name)",
                   "took omit n1 -> n3 commit #2 to be about n1 -> n3 decide #1 (another name)"}));
-    // Without a failure to reproduce, any name would do.
+    // Without a failure to reproduce, a renaming cannot be verified.
     EXPECT_EQ(replay(stored, std::nullopt, now).fit, replay_fit::stale);
 }
 
 TEST(replay, is_stale_when_no_repair_reproduces_the_failure) {
     const program now{{"a #1", "b #1"}, "nothing"};
-    const auto stored = with("omit a #2\nomit b #1\nomit c #1");
+    const auto stored = schedule_of("omit a #2\nomit b #1\nomit c #1");
     const auto outcome = replay(stored, lost, now);
     EXPECT_EQ(outcome.fit, replay_fit::stale);
     EXPECT_EQ(outcome.replayed, stored);
@@ -155,25 +155,26 @@ TEST(replay, is_stale_when_no_repair_reproduces_the_failure) {
     EXPECT_EQ(outcome.report.met, (std::vector<bool>{false, true, false}));
 }
 
-TEST(replay, another_failure_is_no_reproduction) {
+TEST(replay, a_different_failure_is_not_a_reproduction) {
     const program now{{"a #1"}, "omit a #1"};
-    EXPECT_EQ(replay(with("omit a #2"), lost, now).fit, replay_fit::repaired);
-    EXPECT_EQ(replay(with("omit a #2"), violation{"atomic", "hang", ""}, now).fit,
+    EXPECT_EQ(replay(schedule_of("omit a #2"), lost, now).fit, replay_fit::repaired);
+    EXPECT_EQ(replay(schedule_of("omit a #2"), violation{"atomic", "hang", ""}, now).fit,
               replay_fit::stale);
 }
 
-TEST(replay, without_an_expected_failure_something_of_the_deviations_must_be_left) {
+TEST(replay, without_an_expected_failure_at_least_one_deviation_must_remain) {
     const program now{{"a #1"}, ""};
-    EXPECT_EQ(replay(with("omit b #1"), std::nullopt, now).fit, replay_fit::stale);
-    EXPECT_EQ(replay(with("omit b #1\nomit a #1"), std::nullopt, now).fit, replay_fit::repaired);
+    EXPECT_EQ(replay(schedule_of("omit b #1"), std::nullopt, now).fit, replay_fit::stale);
+    EXPECT_EQ(replay(schedule_of("omit b #1\nomit a #1"), std::nullopt, now).fit,
+              replay_fit::repaired);
 }
 
-TEST(replay, prefers_one_edit_that_mends_two_deviations) {
+TEST(replay, prefers_one_edit_that_fixes_two_deviations) {
     // Omitting a #1 prevents b; moving a's deviation away brings b's sites back.
-    const auto now = [](const schedule& given) {
+    const auto now = [](const schedule& candidate) {
         trial_report report;
         std::set<std::string> carried;
-        for (const auto& each : given.deviations) {
+        for (const auto& each : candidate.deviations) {
             carried.insert(each.site.text());
         }
         report.sites = {"a #1"};
@@ -183,14 +184,14 @@ TEST(replay, prefers_one_edit_that_mends_two_deviations) {
                 report.sites.push_back(label);
             }
         }
-        for (const auto& each : given.deviations) {
+        for (const auto& each : candidate.deviations) {
             report.met.push_back(report.sites.contains(each.site.text()));
         }
         return report;
     };
-    const auto outcome = replay(with("omit b #1\nomit c #1\nomit a #3"), std::nullopt, now);
+    const auto outcome = replay(schedule_of("omit b #1\nomit c #1\nomit a #3"), std::nullopt, now);
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
-    EXPECT_EQ(outcome.replayed, with("omit b #1\nomit c #1\nomit a #1"));
+    EXPECT_EQ(outcome.replayed, schedule_of("omit b #1\nomit c #1\nomit a #1"));
     EXPECT_EQ(outcome.edits.size(), 1U);
 }
 
@@ -228,9 +229,9 @@ label_list numbered(std::initializer_list<std::string> stems, int count) {
 }
 
 TEST(replay, finds_the_failure_at_a_neighbouring_ordinal_when_the_trace_has_changed) {
-    const edited_program now{numbered({"n1 -> n2 copy"}, 2), with("omit n1 -> n2 copy #2")};
+    const edited_program now{numbered({"n1 -> n2 copy"}, 2), schedule_of("omit n1 -> n2 copy #2")};
     const auto outcome =
-        replay(with("omit n1 -> n2 copy #1"), lost, now, stored_with_another_trace);
+        replay(schedule_of("omit n1 -> n2 copy #1"), lost, now, stored_with_another_trace);
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
     EXPECT_EQ(outcome.replayed, now.failing);
     EXPECT_EQ(outcome.report.verdict, verdict::violated);
@@ -258,8 +259,10 @@ TEST(replay, finds_all_deviations_that_were_shifted) {
         {"hold a #1 until b #2", "hold a #2 until b #3"},
     };
     for (const auto& [stored, failing] : edits) {
-        const edited_program now{numbered({"a", "b", "c", "n2 at receive a"}, 6), with(failing)};
-        const auto outcome = replay(with(stored), lost, std::cref(now), stored_with_another_trace);
+        const edited_program now{numbered({"a", "b", "c", "n2 at receive a"}, 6),
+                                 schedule_of(failing)};
+        const auto outcome =
+            replay(schedule_of(stored), lost, std::cref(now), stored_with_another_trace);
         EXPECT_EQ(outcome.fit, replay_fit::repaired) << failing;
         EXPECT_EQ(to_text(outcome.replayed), to_text(now.failing));
         EXPECT_LE(now.trials, 100U) << failing;
@@ -267,43 +270,44 @@ TEST(replay, finds_all_deviations_that_were_shifted) {
 }
 
 TEST(replay, names_the_message_that_an_argument_was_moved_to) {
-    const edited_program now{numbered({"a", "b"}, 2), with("hold a #1 until b #2")};
-    EXPECT_EQ(replay(with("hold a #1 until b #1"), lost, now, stored_with_another_trace).edits,
-              std::vector<std::string>{"moved hold a #1 until b #1 to hold a #1 until b #2 (no "
-                                       "failure as stored)"});
+    const edited_program now{numbered({"a", "b"}, 2), schedule_of("hold a #1 until b #2")};
+    EXPECT_EQ(
+        replay(schedule_of("hold a #1 until b #1"), lost, now, stored_with_another_trace).edits,
+        std::vector<std::string>{"moved hold a #1 until b #1 to hold a #1 until b #2 (no "
+                                 "failure as stored)"});
 }
 
-TEST(replay, of_a_fixed_bug_says_how_many_neighbours_it_tried) {
-    const edited_program now{numbered({"a"}, 3), with("nothing else #1")};
-    const auto outcome = replay(with("omit a #1"), lost, now, stored_with_another_trace);
+TEST(replay, of_a_fixed_bug_reports_the_number_of_neighbours_tried) {
+    const edited_program now{numbered({"a"}, 3), schedule_of("nothing else #1")};
+    const auto outcome = replay(schedule_of("omit a #1"), lost, now, stored_with_another_trace);
     EXPECT_EQ(outcome.fit, replay_fit::exact);
     EXPECT_EQ(outcome.report.verdict, verdict::holds);
-    EXPECT_EQ(outcome.replayed, with("omit a #1"));
+    EXPECT_EQ(outcome.replayed, schedule_of("omit a #1"));
     EXPECT_EQ(outcome.neighbours, 2U);
     EXPECT_EQ(outcome.trials, 4U) << "one found that there is no a #4";
 }
 
 TEST(replay, tries_no_neighbours_without_a_change_or_a_failure_to_reproduce) {
-    const edited_program now{numbered({"a"}, 2), with("omit a #2")};
-    const auto stored = with("omit a #1");
+    const edited_program now{numbered({"a"}, 2), schedule_of("omit a #2")};
+    const auto stored = schedule_of("omit a #1");
     EXPECT_EQ(replay(stored, lost, now, {.trace_hash = 2}).trials, 1U) << "the same trace";
     EXPECT_EQ(replay(stored, lost, now).trials, 1U) << "an unknown trace";
     EXPECT_EQ(replay(stored, std::nullopt, now, stored_with_another_trace).trials, 1U);
 }
 
 TEST(replay, tries_a_bounded_number_of_neighbours) {
-    const edited_program now{numbered({"a", "b", "c"}, 50), with("nothing else #1")};
-    const auto stored = with("omit a #20\nomit b #20\nomit c #20");
+    const edited_program now{numbered({"a", "b", "c"}, 50), schedule_of("nothing else #1")};
+    const auto stored = schedule_of("omit a #20\nomit b #20\nomit c #20");
     const auto outcome = replay(stored, lost, now, stored_with_another_trace);
     EXPECT_EQ(outcome.fit, replay_fit::exact);
     EXPECT_EQ(outcome.neighbours, 100U);
     EXPECT_EQ(outcome.trials, 101U);
 }
 
-TEST(replay, honours_its_bound_of_trials_and_says_so) {
+TEST(replay, stops_at_its_trial_bound_and_reports_it) {
     const program now{{"a #1"}, "nothing"};
-    const auto outcome =
-        replay(with("omit a #2\nomit b #1\nomit c #1"), lost, std::cref(now), {.trials_max = 2});
+    const auto outcome = replay(schedule_of("omit a #2\nomit b #1\nomit c #1"), lost,
+                                std::cref(now), {.trials_max = 2});
     EXPECT_EQ(outcome.fit, replay_fit::stale);
     EXPECT_EQ(outcome.trials, 2U);
     EXPECT_EQ(outcome.edits.back(), "gave up after 2 trials");
@@ -316,9 +320,9 @@ TEST(replay, many_missing_deviations_are_repaired_in_few_trials) {
     for (int index = 0; index < 40; ++index) {
         lines += "omit gone" + std::to_string(index) + " #1\n";
     }
-    const auto outcome = replay(with(lines), lost, now, {.trials_max = 60});
+    const auto outcome = replay(schedule_of(lines), lost, now, {.trials_max = 60});
     EXPECT_EQ(outcome.fit, replay_fit::repaired);
-    EXPECT_EQ(outcome.replayed, with("omit z #1"));
+    EXPECT_EQ(outcome.replayed, schedule_of("omit z #1"));
     EXPECT_EQ(outcome.edits.size(), 40U);
 }
 

@@ -1,4 +1,4 @@
-// Bounds, and what a certificate says about them.
+// Search bounds, and how a certificate reports them.
 
 #include <array>
 #include <functional>
@@ -39,7 +39,7 @@ trial_report independent_sites(std::uint64_t count, std::size_t failing_size,
     return report;
 }
 
-TEST(exhaust_bounds, stop_after_the_most_trials) {
+TEST(exhaust_bounds, stop_at_trials_max) {
     commit_runner trials(protocol::two_phase, 4);
     const certificate found = exhaust_static(trials, {}, {.trials_max = 1'000});
     EXPECT_EQ(found.trials, 1'000u);
@@ -78,7 +78,7 @@ TEST(exhaust_bounds, limit_the_decisions_of_a_schedule) {
     }
 }
 
-TEST(exhaust_bounds, leave_a_certificate_of_what_was_completed) {
+TEST(exhaust_bounds, leave_a_certificate_of_the_completed_levels) {
     commit_runner trials(protocol::two_phase, 4);
     const auto levels = [](const certificate& found) {
         return std::pair(found.deviations_completed, found.deviations_next);
@@ -109,7 +109,7 @@ TEST(exhaust_bounds, may_be_a_progress_function_that_ends_the_search) {
     }
 }
 
-TEST(exhaust_bounds, are_all_told_when_several_cut) {
+TEST(exhaust_bounds, are_all_reported_when_several_apply) {
     commit_runner trials(protocol::two_phase, 4);
     const certificate found = exhaust_static(trials, {}, {.decisions_max = 3, .trials_max = 10});
     EXPECT_EQ(found.bound, "stopped after 10 trials, at most 3 deviations a schedule");
@@ -177,7 +177,7 @@ TEST(exhaust_bounds, keep_fewer_failing_sets_but_count_them_all) {
     EXPECT_TRUE(found.complete);
 }
 
-TEST(exhaust, hands_over_every_failing_trial_fewest_decisions_first) {
+TEST(exhaust, reports_every_failing_trial_fewest_decisions_first) {
     commit_runner trials(protocol::two_phase, 4);
     std::vector<std::size_t> sizes;
     const certificate found = exhaust_dynamic(trials, {}, {}, {}, [&](const failing_trial& trial) {
@@ -193,7 +193,7 @@ TEST(exhaust, hands_over_every_failing_trial_fewest_decisions_first) {
     EXPECT_EQ(sizes, expected);
 }
 
-TEST(exhaust, tells_how_far_it_is) {
+TEST(exhaust, reports_progress) {
     commit_runner trials(protocol::two_phase, 4);
     progress last;
     const auto listen = [&last](const progress& now) {
@@ -220,7 +220,7 @@ TEST(exhaust, tells_how_far_it_is) {
     EXPECT_EQ(last.decisions, 6u);
 }
 
-TEST(exhaust, finds_the_undisturbed_run_alone_minimal_when_it_fails) {
+TEST(exhaust, a_failing_undisturbed_run_is_the_only_minimal_failure) {
     const auto search_all_of = [](const auto& search, const exhaust_options& options) {
         decision_runner trials(
             [](const decision_set& set) { return independent_sites(4, 0, set); });
@@ -255,7 +255,7 @@ TEST(exhaust, finds_9880_minimal_among_101270_failing) {
     EXPECT_EQ(found.minimal_by_decisions, (counts{0, 0, 0, 9'880, 0}));
 }
 
-TEST(exhaust_static, counts_a_trace_once_however_often_it_comes) {
+TEST(exhaust_static, counts_a_repeated_trace_once) {
     std::uint64_t trial = 0;
     decision_runner trials([&trial](const decision_set& set) {
         trial_report report = independent_sites(set.empty() ? 14 : 0, 200, set);
@@ -285,7 +285,7 @@ TEST(exhaust_static, takes_one_alternative_of_a_site_or_none) {
     EXPECT_EQ(found.executions, 1u);
 }
 
-TEST(exhaust_static, counts_more_schedules_than_64_bits_hold_as_the_most_they_hold) {
+TEST(exhaust_static, saturates_the_schedule_count_at_64_bits) {
     decision_runner trials(
         [](const decision_set& set) { return independent_sites(100, 200, set); });
     const certificate found = exhaust_static(trials, {}, {.trials_max = 500});
@@ -336,7 +336,7 @@ TEST(exhaust_static, weighs_sites_with_several_alternatives_without_overflow) {
     EXPECT_EQ(found.schedules, UINT64_MAX);
 }
 
-TEST(exhaust_static, takes_an_offer_made_twice_once) {
+TEST(exhaust_static, ignores_duplicate_offers) {
     decision_runner trials([](const decision_set& set) {
         trial_report report;
         report.met.assign(set.size(), true);
@@ -352,7 +352,7 @@ TEST(exhaust_static, refuses_a_reduction_that_would_miscount) {
         report.met.assign(set.size(), true);
         report.offers = {at_site(1, 1), at_site(2, 1), at_site(2, 2)};
         if (!set.empty()) {
-            report.offers = {at_site(2, 2)};  // of site 2 only one alternative is left
+            report.offers = {at_site(2, 2)};  // site 2 has only one alternative left
         }
         if (set.size() > 1 || (set.size() == 1 && set[0].site.value == 2)) {
             report.offers.clear();
@@ -363,7 +363,7 @@ TEST(exhaust_static, refuses_a_reduction_that_would_miscount) {
     EXPECT_THROW((void)exhaust_static(trials, {}, {.reduce = true}), trial_diverged);
 }
 
-TEST(exhaust_dynamic, refuses_a_trial_that_does_not_meet_what_was_offered) {
+TEST(exhaust_dynamic, refuses_a_trial_that_misses_an_offered_site) {
     decision_runner trials([](const decision_set& set) {
         trial_report report = independent_sites(3, 9, set);
         if (set.size() > 1) report.met.back() = false;
@@ -373,12 +373,13 @@ TEST(exhaust_dynamic, refuses_a_trial_that_does_not_meet_what_was_offered) {
     EXPECT_NO_THROW((void)exhaust_dynamic(trials, {}, {.decisions_max = 1}));
 }
 
-TEST(exhaust_sampled, says_how_many_executions_there_are_about) {
-    // 4,096 of them, which no 1,000 trials could count.
+TEST(exhaust_sampled, estimates_the_number_of_executions) {
+    // There are 4,096 executions, more than the sample can count.
     const auto run_with = [](std::size_t batch) {
         function_runner trials(
-            [](const trial_request& asked) {
-                return independent_sites(12, 3, {asked.decisions.begin(), asked.decisions.end()});
+            [](const trial_request& request) {
+                return independent_sites(12, 3,
+                                         {request.decisions.begin(), request.decisions.end()});
             },
             batch);
         return exhaust_sampled(trials, {}, {.trials_max = 2'000});

@@ -112,7 +112,7 @@ TEST(exhaust_static, counts_the_same_of_3_nodes_when_reduced) {
     }
 }
 
-TEST(exhaust_static, needs_one_trial_an_execution_when_reduced) {
+TEST(exhaust_static, needs_one_trial_per_execution_when_reduced) {
     const certificate two = run_static(protocol::two_phase, 4, true);
     EXPECT_EQ(numbers_of(two), (four_numbers{4'096, 53, 56, 3}));
     EXPECT_EQ(two.trials, 53u);
@@ -145,9 +145,9 @@ TEST(exhaust_dynamic, finds_367_failing_of_1431_executions_of_3pc) {
     EXPECT_EQ(found.minimal_by_decisions, (counts{0, 0, 15, 0, 0, 0, 0}));
 }
 
-/// The abort to one participant is lost, and what kept the coordinator from committing is a
-/// precommit to another or anyone's precommit_ack: the one commits alone after the caller received
-/// `error`.
+/// The abort to one participant is lost. The coordinator aborted because a precommit to another
+/// participant, or any precommit_ack, was lost. The first participant then commits alone after the
+/// caller received `error`.
 TEST(exhaust_dynamic, names_the_15_minimal_failures_of_3pc) {
     std::set<std::set<std::string>> expected;
     for (int left_alone = 2; left_alone <= 4; ++left_alone) {

@@ -1,5 +1,5 @@
-// The searches against brute force, on random protocols: which messages are sent, and in which
-// order, depends on what became of the others.
+// Compares the searches with brute force on random protocols. Which messages are sent, and in which
+// order, depends on what happened to the other messages.
 
 #include <algorithm>
 #include <array>
@@ -28,7 +28,7 @@ std::uint64_t scramble(std::uint64_t bits) {
     return bits ^ (bits >> 31);
 }
 
-/// A message is sent once its conditions hold, each saying what became of another message.
+/// A message is sent once its conditions hold. Each condition is about the fate of another message.
 struct message {
     struct condition {
         std::size_t other = 0;
@@ -49,42 +49,42 @@ struct random_protocol {
     }
 };
 
-std::ostream& operator<<(std::ostream& out, const random_protocol& made) {
-    return out << "seed " << made.seed << ", " << made.messages.size() << " messages";
+std::ostream& operator<<(std::ostream& out, const random_protocol& protocol) {
+    return out << "seed " << protocol.seed << ", " << protocol.messages.size() << " messages";
 }
 
 random_protocol make_protocol(std::uint64_t seed, std::size_t messages, bool with_alternatives) {
-    random_protocol made;
-    made.seed = seed;
+    random_protocol protocol;
+    protocol.seed = seed;
     std::uint64_t state = seed;
     const auto draw = [&state](std::uint64_t below) { return (state = scramble(state)) % below; };
-    made.failing_of_256 = draw(120);
-    made.traces = draw(3) == 0 ? 6 : 1'000'000;
-    made.messages.resize(messages);
+    protocol.failing_of_256 = draw(120);
+    protocol.traces = draw(3) == 0 ? 6 : 1'000'000;
+    protocol.messages.resize(messages);
     for (std::size_t number = 0; number < messages; ++number) {
-        message& built = made.messages[number];
+        message& built = protocol.messages[number];
         built.alternatives = with_alternatives ? 1 + static_cast<std::uint32_t>(draw(2)) : 1;
         for (std::uint64_t left = number == 0 ? 0 : draw(3); left > 0; --left) {
             const std::array<std::uint32_t, 4> fates{delivered, delivered, 1, not_sent};
             built.conditions.push_back({draw(number), fates[draw(4)]});
         }
     }
-    return made;
+    return protocol;
 }
 
-trial_report run(const random_protocol& made, const decision_set& decisions) {
+trial_report run(const random_protocol& protocol, const decision_set& decisions) {
     trial_report report;
-    std::vector<std::uint32_t> fates(made.messages.size(), not_sent);
-    std::vector<std::size_t> order(made.messages.size());
+    std::vector<std::uint32_t> fates(protocol.messages.size(), not_sent);
+    std::vector<std::size_t> order(protocol.messages.size());
     std::uint64_t trace = 0;
     const auto sends = [&](std::size_t number) {
-        const auto& conditions = made.messages[number].conditions;
+        const auto& conditions = protocol.messages[number].conditions;
         return fates[number] == not_sent &&
                std::all_of(conditions.begin(), conditions.end(),
                            [&](const auto& needed) { return fates[needed.other] == needed.fate; });
     };
     const auto send = [&](std::size_t number) {
-        const site_id site = made.site(number);
+        const site_id site = protocol.site(number);
         fates[number] = delivered;
         for (const decision& taken : decisions) {
             fates[number] =
@@ -96,41 +96,42 @@ trial_report run(const random_protocol& made, const decision_set& decisions) {
             report.offers.clear();
             return;
         }
-        for (std::uint32_t number_of = 1; number_of <= made.messages[number].alternatives;
+        for (std::uint32_t number_of = 1; number_of <= protocol.messages[number].alternatives;
              ++number_of) {
             report.offers.push_back({site, action_id{number_of}});
         }
     };
     for (bool more = true; more;) {
         more = false;
-        for (std::size_t number = 0; number < made.messages.size(); ++number) {
-            // What became of the first message decides in which order the others are looked at.
+        for (std::size_t number = 0; number < protocol.messages.size(); ++number) {
+            // The fate of the first message determines the order in which the others are checked.
             const std::size_t looked_at =
-                fates[0] == delivered || number == 0 ? number : made.messages.size() - number;
+                fates[0] == delivered || number == 0 ? number : protocol.messages.size() - number;
             if (sends(looked_at)) {
                 send(looked_at);
                 more = true;
             }
         }
     }
-    std::uint64_t ending = scramble(made.seed);
+    std::uint64_t ending = scramble(protocol.seed);
     for (const std::uint32_t fate : fates) {
         ending = scramble(ending ^ fate);
     }
     const std::uint64_t drawn = ending % 256;
-    report.verdict = drawn < made.failing_of_256 ? verdict::violated
-                     : drawn > 250               ? verdict::inconclusive
-                                                 : verdict::holds;
-    report.trace_hash = trace % made.traces;
+    report.verdict = drawn < protocol.failing_of_256 ? verdict::violated
+                     : drawn > 250                   ? verdict::inconclusive
+                                                     : verdict::holds;
+    report.trace_hash = trace % protocol.traces;
     report.met.resize(decisions.size());
     return report;
 }
 
-decision_runner runner_of(const random_protocol& made, std::size_t batch = 16) {
-    return decision_runner([&made](const decision_set& set) { return run(made, set); }, batch);
+decision_runner runner_of(const random_protocol& protocol, std::size_t batch = 16) {
+    return decision_runner([&protocol](const decision_set& set) { return run(protocol, set); },
+                           batch);
 }
 
-/// What a certificate must say, counted the slow way.
+/// The expected contents of a certificate, computed by brute force.
 struct expectation {
     std::set<std::uint64_t> traces;
     std::vector<std::uint64_t> by_decisions;
@@ -183,12 +184,12 @@ void require_equal(const certificate& found, const expectation& expected) {
 }
 
 /// Every choice of one alternative or none at each site of the undisturbed run.
-void add_powerset(const random_protocol& made, const std::vector<decision>& offers,
+void add_powerset(const random_protocol& protocol, const std::vector<decision>& offers,
                   std::size_t from, std::size_t size_max, decision_set& chosen,
                   expectation& expected) {
     if (from == offers.size()) {
         if (chosen.size() <= size_max) {
-            expected.add(chosen, run(made, chosen));
+            expected.add(chosen, run(protocol, chosen));
         }
         return;
     }
@@ -196,30 +197,31 @@ void add_powerset(const random_protocol& made, const std::vector<decision>& offe
         std::find_if(offers.begin() + static_cast<std::ptrdiff_t>(from), offers.end(),
                      [&](const decision& offered) { return offered.site != offers[from].site; });
     const auto next = static_cast<std::size_t>(next_site - offers.begin());
-    add_powerset(made, offers, next, size_max, chosen, expected);
+    add_powerset(protocol, offers, next, size_max, chosen, expected);
     for (std::size_t taken = from; taken < next; ++taken) {
         chosen.push_back(offers[taken]);
-        add_powerset(made, offers, next, size_max, chosen, expected);
+        add_powerset(protocol, offers, next, size_max, chosen, expected);
         chosen.pop_back();
     }
 }
 
-expectation powerset_of(const random_protocol& made, std::size_t size_max = SIZE_MAX) {
+expectation powerset_of(const random_protocol& protocol, std::size_t size_max = SIZE_MAX) {
     expectation expected;
     decision_set chosen;
-    add_powerset(made, run(made, {}).offers, 0, size_max, chosen, expected);
+    add_powerset(protocol, run(protocol, {}).offers, 0, size_max, chosen, expected);
     expected.find_minimal();
     return expected;
 }
 
 /// Every execution, depth first.
-void add_executions(const random_protocol& made, const decision_set& set, expectation& expected) {
-    const trial_report report = run(made, set);
+void add_executions(const random_protocol& protocol, const decision_set& set,
+                    expectation& expected) {
+    const trial_report report = run(protocol, set);
     expected.add(set, report);
     for (const decision& offered : report.offers) {
         decision_set larger = set;
         larger.push_back(offered);
-        add_executions(made, larger, expected);
+        add_executions(protocol, larger, expected);
     }
 }
 
@@ -227,9 +229,9 @@ random_protocol any_protocol(std::size_t messages_max) {
     const auto seed = *rc::gen::arbitrary<std::uint64_t>();
     const auto messages = *rc::gen::inRange<std::size_t>(1, messages_max + 1);
     const auto with_alternatives = *rc::gen::arbitrary<bool>();
-    random_protocol made = make_protocol(seed, messages, with_alternatives);
-    RC_LOG() << made;
-    return made;
+    random_protocol protocol = make_protocol(seed, messages, with_alternatives);
+    RC_LOG() << protocol;
+    return protocol;
 }
 
 /// As if all parts had been one search. `executions` cannot be derived from sums.
@@ -255,14 +257,14 @@ certificate sum_of(const std::vector<certificate>& parts) {
 }
 
 RC_GTEST_PROP(exhaust_dynamic, is_the_sum_of_its_parts, ()) {
-    const random_protocol made = any_protocol(7);
+    const random_protocol protocol = any_protocol(7);
     const auto decisions_max = *rc::gen::inRange<std::uint32_t>(0, 9);
     const auto count = *rc::gen::inRange<std::uint32_t>(2, 6);
-    decision_runner trials = runner_of(made);
+    decision_runner trials = runner_of(protocol);
     const certificate whole = exhaust_dynamic(trials, {}, {.decisions_max = decisions_max});
     std::vector<certificate> parts;
     for (std::uint32_t index = 0; index < count; ++index) {
-        decision_runner own = runner_of(made);
+        decision_runner own = runner_of(protocol);
         parts.push_back(
             exhaust_dynamic(own, {}, {.decisions_max = decisions_max, .part = {index, count}}));
     }
@@ -280,10 +282,10 @@ RC_GTEST_PROP(exhaust_dynamic, is_the_sum_of_its_parts, ()) {
 }
 
 RC_GTEST_PROP(exhaust_static, runs_the_powerset_of_the_undisturbed_run, ()) {
-    const random_protocol made = any_protocol(8);
-    decision_runner trials = runner_of(made);
+    const random_protocol protocol = any_protocol(8);
+    decision_runner trials = runner_of(protocol);
     const certificate found = exhaust_static(trials, {});
-    const expectation expected = powerset_of(made);
+    const expectation expected = powerset_of(protocol);
     require_equal(found, expected);
     RC_ASSERT(found.trials == found.schedules);
     RC_ASSERT(found.trials == trials.ran.size());
@@ -292,14 +294,14 @@ RC_GTEST_PROP(exhaust_static, runs_the_powerset_of_the_undisturbed_run, ()) {
 }
 
 RC_GTEST_PROP(exhaust_static, counts_the_same_when_reduced, ()) {
-    const random_protocol made = any_protocol(8);
+    const random_protocol protocol = any_protocol(8);
     const auto decisions_max = *rc::gen::inRange<std::uint32_t>(0, 10);
-    decision_runner trials = runner_of(made);
+    decision_runner trials = runner_of(protocol);
     const certificate reduced =
         exhaust_static(trials, {}, {.decisions_max = decisions_max, .reduce = true});
-    decision_runner all = runner_of(made);
+    decision_runner all = runner_of(protocol);
     const certificate whole = exhaust_static(all, {}, {.decisions_max = decisions_max});
-    require_equal(reduced, powerset_of(made, decisions_max));
+    require_equal(reduced, powerset_of(protocol, decisions_max));
     RC_ASSERT(reduced.schedules == whole.schedules);
     RC_ASSERT(reduced.minimal_by_decisions == whole.minimal_by_decisions);
     RC_ASSERT(reduced.complete == whole.complete);
@@ -309,11 +311,11 @@ RC_GTEST_PROP(exhaust_static, counts_the_same_when_reduced, ()) {
 }
 
 RC_GTEST_PROP(exhaust_dynamic, runs_every_execution_once, ()) {
-    const random_protocol made = any_protocol(9);
-    decision_runner trials = runner_of(made);
+    const random_protocol protocol = any_protocol(9);
+    decision_runner trials = runner_of(protocol);
     const certificate found = exhaust_dynamic(trials, {});
     expectation expected;
-    add_executions(made, {}, expected);
+    add_executions(protocol, {}, expected);
     expected.find_minimal();
     require_equal(found, expected);
     RC_ASSERT(found.trials == trials.ran.size());
@@ -325,31 +327,31 @@ RC_GTEST_PROP(exhaust_dynamic, runs_every_execution_once, ()) {
     RC_ASSERT(sets.size() == trials.ran.size());
 }
 
-/// What any decisions at all lead to, met or not, is among the executions that the search ran.
+/// Any set of decisions, met or not, leads to an execution that the search ran.
 RC_GTEST_PROP(exhaust_dynamic, misses_no_execution, ()) {
-    random_protocol made = any_protocol(8);
-    made.traces = UINT64_MAX;
+    random_protocol protocol = any_protocol(8);
+    protocol.traces = UINT64_MAX;
     std::set<std::uint64_t> traces;
-    decision_runner trials = runner_of(made);
+    decision_runner trials = runner_of(protocol);
     (void)exhaust_dynamic(trials, {});
     for (const decision_set& set : trials.ran) {
-        traces.insert(run(made, set).trace_hash);
+        traces.insert(run(protocol, set).trace_hash);
     }
     decision_set drawn;
-    for (std::size_t number = 0; number < made.messages.size(); ++number) {
+    for (std::size_t number = 0; number < protocol.messages.size(); ++number) {
         const auto alternative =
-            *rc::gen::inRange<std::uint32_t>(0, made.messages[number].alternatives + 1);
+            *rc::gen::inRange<std::uint32_t>(0, protocol.messages[number].alternatives + 1);
         if (alternative != 0) {
-            drawn.push_back({made.site(number), action_id{alternative}});
+            drawn.push_back({protocol.site(number), action_id{alternative}});
         }
     }
-    RC_ASSERT(traces.contains(run(made, drawn).trace_hash));
+    RC_ASSERT(traces.contains(run(protocol, drawn).trace_hash));
 }
 
 RC_GTEST_PROP(exhaust_static, runs_fewest_decisions_first, ()) {
-    const random_protocol made = any_protocol(7);
-    decision_runner trials = runner_of(made);
-    const auto offers = run(made, {}).offers;
+    const random_protocol protocol = any_protocol(7);
+    decision_runner trials = runner_of(protocol);
+    const auto offers = run(protocol, {}).offers;
     std::map<decision, std::size_t> place;
     for (const decision& offered : offers) {
         place.emplace(offered, place.size());
@@ -367,9 +369,9 @@ RC_GTEST_PROP(exhaust_static, runs_fewest_decisions_first, ()) {
         [&key](const auto& left, const auto& right) { return key(left) < key(right); }));
 }
 
-/// How many sets a runner takes at once, and so how parallel it is, changes nothing.
+/// The batch size of a runner, and therefore its parallelism, does not affect the result.
 RC_GTEST_PROP(exhaust, does_not_depend_on_the_batch_size, ()) {
-    const random_protocol made = any_protocol(8);
+    const random_protocol protocol = any_protocol(8);
     const exhaust_options options{.decisions_max = *rc::gen::inRange<std::uint32_t>(0, 10),
                                   .trials_max = *rc::gen::inRange<std::uint64_t>(0, 400),
                                   .stop_at_first = *rc::gen::arbitrary<bool>(),
@@ -378,8 +380,8 @@ RC_GTEST_PROP(exhaust, does_not_depend_on_the_batch_size, ()) {
     for (const auto search : {exhaust_static, exhaust_dynamic}) {
         std::vector<decision_set> failing_one;
         std::vector<decision_set> failing_many;
-        decision_runner one = runner_of(made, 1);
-        decision_runner many = runner_of(made, batch);
+        decision_runner one = runner_of(protocol, 1);
+        decision_runner many = runner_of(protocol, batch);
         const certificate by_one = search(one, {}, options, {}, [&](const failing_trial& trial) {
             failing_one.push_back(trial.decisions);
         });
@@ -400,11 +402,11 @@ RC_GTEST_PROP(exhaust, does_not_depend_on_the_batch_size, ()) {
     }
 }
 
-/// Incomplete means that something was left to try: with one trial or decision more there is more.
+/// A search is incomplete exactly if a higher bound on trials or decisions would explore more.
 RC_GTEST_PROP(exhaust, is_complete_exactly_when_nothing_was_left_out, ()) {
-    const random_protocol made = any_protocol(7);
+    const random_protocol protocol = any_protocol(7);
     for (const auto search : {exhaust_static, exhaust_dynamic}) {
-        decision_runner trials = runner_of(made);
+        decision_runner trials = runner_of(protocol);
         const certificate whole = search(trials, {}, {}, {}, {});
         RC_ASSERT(whole.complete);
         const auto trials_max = *rc::gen::inRange<std::uint64_t>(0, whole.trials + 3);

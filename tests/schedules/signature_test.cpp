@@ -14,15 +14,15 @@ using partita::signature_of;
 using partita::skeleton;
 using partita::violation;
 
-schedule with(const std::string& lines) {
+schedule schedule_of(const std::string& lines) {
     const auto parsed = partita::parse_schedule("app kv\n" + lines);
     EXPECT_TRUE(parsed) << (parsed ? "" : parsed.error().message);
     return parsed.value_or(schedule{});
 }
 
-std::string skeleton_of(const std::string& lines) { return skeleton(with(lines)); }
+std::string skeleton_of(const std::string& lines) { return skeleton(schedule_of(lines)); }
 
-TEST(signature, skeleton_letters_nodes_and_leaves_out_ordinals_and_durations) {
+TEST(signature, skeleton_replaces_nodes_with_letters_and_omits_ordinals_and_durations) {
     EXPECT_EQ(skeleton_of(""), "");
     EXPECT_EQ(skeleton_of("omit n1 -> n2 commit #3"), "omit a -> b commit");
     EXPECT_EQ(skeleton_of("delay n2 -> n1 commit #1 by 3s"), "delay a -> b commit by");
@@ -32,7 +32,7 @@ TEST(signature, skeleton_letters_nodes_and_leaves_out_ordinals_and_durations) {
               "reorder a -> b commit after c -> b commit");
 }
 
-TEST(signature, skeleton_knows_fault_steps_and_ignores_the_workload) {
+TEST(signature, skeleton_includes_fault_steps_and_ignores_the_workload) {
     EXPECT_EQ(skeleton_of("n1 write x 1\nwait 2s\nfault partition { n1 } { n2 n3 }\nn1 read x"),
               "fault partition { a } { b c }");
     EXPECT_EQ(skeleton_of("fault resolve_all\nomit n1 -> n2 x #1"),
@@ -46,7 +46,7 @@ TEST(signature, skeleton_is_a_sorted_multiset) {
               "crash a at start; omit b -> a prepare");
 }
 
-TEST(signature, skeleton_does_not_depend_on_which_node_is_called_what) {
+TEST(signature, skeleton_does_not_depend_on_node_names) {
     EXPECT_EQ(skeleton_of("omit n2 -> n1 commit #1\nomit n1 -> n3 prepare #1"),
               skeleton_of("omit n1 -> n2 commit #1\nomit n2 -> n3 prepare #1"));
     EXPECT_EQ(skeleton_of("omit n1 -> n2 commit #1\nomit n2 -> n3 commit #1"),
@@ -65,7 +65,7 @@ TEST(signature, skeleton_does_not_depend_on_the_order_within_a_partition) {
               skeleton_of("fault partition { n2 } { n1 n3 }\nomit n1 -> n3 commit #1"));
 }
 
-TEST(signature, past_the_letter_z_come_two) {
+TEST(signature, uses_two_letters_after_z) {
     std::string lines = "fault isolate";
     for (int node = 1; node <= 28; ++node) {
         lines += " n" + std::to_string(node);
@@ -73,7 +73,7 @@ TEST(signature, past_the_letter_z_come_two) {
     EXPECT_TRUE(skeleton_of(lines).ends_with(" y z aa ab"));
 }
 
-TEST(signature, many_like_faults_do_not_take_for_ever) {
+TEST(signature, handles_many_similar_faults_quickly) {
     std::string lines;
     for (int node = 2; node <= 200; ++node) {
         lines += "omit n1 -> n" + std::to_string(node) + " commit #1\n";
@@ -85,9 +85,9 @@ TEST(signature, many_like_faults_do_not_take_for_ever) {
 }
 
 TEST(signature, is_sixteen_digits_over_property_kind_and_skeleton) {
-    const auto first = with("omit n1 -> n2 commit #1");
-    const auto same = with("n1 write x 1\nomit n2 -> n3 commit #4");
-    const auto other = with("omit n1 -> n2 prepare #1");
+    const auto first = schedule_of("omit n1 -> n2 commit #1");
+    const auto same = schedule_of("n1 write x 1\nomit n2 -> n3 commit #4");
+    const auto other = schedule_of("omit n1 -> n2 prepare #1");
     const violation failure{"atomic", "ok but not delivered", "n2 has nothing"};
     const auto signature = signature_of(first, failure);
     EXPECT_EQ(signature, "638c1932c4d382ad");
@@ -97,14 +97,14 @@ TEST(signature, is_sixteen_digits_over_property_kind_and_skeleton) {
     EXPECT_NE(signature_of(first, {"atomic", "hang", ""}), signature);
 }
 
-TEST(signature, tells_applications_and_their_variants_apart_but_not_their_size) {
+TEST(signature, distinguishes_applications_and_variants_but_not_sizes) {
     const violation failure{"no failures", "exception", ""};
-    const auto of = [&](const std::string& application) {
+    const auto signature_for = [&](const std::string& application) {
         return signature_of(*partita::parse_schedule("app " + application + "\n"), failure);
     };
-    EXPECT_NE(of("kv"), of("crdt"));
-    EXPECT_NE(of("crdt bug=one"), of("crdt bug=other"));
-    EXPECT_EQ(of("kv nodes=3 seed=1"), of("kv nodes=5 latency=2ms seed=7"));
+    EXPECT_NE(signature_for("kv"), signature_for("crdt"));
+    EXPECT_NE(signature_for("crdt bug=one"), signature_for("crdt bug=other"));
+    EXPECT_EQ(signature_for("kv nodes=3 seed=1"), signature_for("kv nodes=5 latency=2ms seed=7"));
 }
 
 RC_GTEST_PROP(signature, skeleton_survives_a_renaming_of_nodes_and_any_order_of_deviations, ()) {

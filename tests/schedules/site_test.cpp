@@ -11,7 +11,7 @@ using partita::site_hasher;
 using partita::site_id_of;
 using partita::site_label;
 
-TEST(site, identity_is_that_of_its_words) {
+TEST(site, identity_is_derived_from_the_words) {
     EXPECT_EQ(site_hasher{}.word("n1").word("->").word("n2").word("commit").ordinal(1).id(),
               site_id_of("n1 -> n2 commit #1"));
     EXPECT_EQ(site_hasher{}.hashed(site_hasher::hash_of("n1")).id(), site_hasher{}.word("n1").id());
@@ -51,21 +51,21 @@ TEST(schedule, canonical_sorts_by_site_then_action_and_drops_repetitions) {
     const deviation omit{"omit", site_label("a #1"), {}};
     const deviation delay{"delay", site_label("b #1"), {"by", "3s"}};
     const deviation longer{"delay", site_label("b #1"), {"by", "4s"}};
-    partita::schedule given;
-    given.steps = {partita::command{"n1", "b", {}}, partita::command{"n1", "a", {}}};
-    given.deviations = {longer, crash, omit, delay, crash, omit};
-    const auto sorted = canonical(given);
+    partita::schedule input;
+    input.steps = {partita::command{"n1", "b", {}}, partita::command{"n1", "a", {}}};
+    input.deviations = {longer, crash, omit, delay, crash, omit};
+    const auto sorted = canonical(input);
     EXPECT_EQ(sorted.deviations, (std::vector{omit, crash, delay, longer}));
-    EXPECT_EQ(sorted.steps, given.steps) << "steps are a sequence, not a set";
+    EXPECT_EQ(sorted.steps, input.steps) << "steps are a sequence, not a set";
 }
 
 TEST(schedule, fault_count_counts_deviations_and_fault_steps_only) {
-    partita::schedule given;
-    EXPECT_EQ(fault_count(given), 0U);
-    given.steps = {partita::command{"n1", "write", {}}, partita::fault_step{"partition", {}},
+    partita::schedule input;
+    EXPECT_EQ(fault_count(input), 0U);
+    input.steps = {partita::command{"n1", "write", {}}, partita::fault_step{"partition", {}},
                    partita::wait_step{}};
-    given.deviations = {deviation{"omit", site_label("a #1"), {}}};
-    EXPECT_EQ(fault_count(given), 2U);
+    input.deviations = {deviation{"omit", site_label("a #1"), {}}};
+    EXPECT_EQ(fault_count(input), 2U);
 }
 
 RC_GTEST_PROP(site, label_and_identity_agree_on_blanks, (const std::vector<std::string>& words)) {

@@ -1,6 +1,6 @@
 // The numbers that Filibuster's repository records (lasp-lang/partisan, Makefile: 2PC passed 7,
-// failed 1; CTP 11 and 1; 3PC 25 and 1), which rest on a defect of its causality check, and those
-// without it.
+// failed 1; CTP 11 and 1; 3PC 25 and 1). They depend on a defect in its causality check. Also the
+// numbers without that defect.
 
 #include <set>
 #include <string>
@@ -16,10 +16,10 @@ namespace partita::worklist_golden_test {
 using oracle::commit_runner;
 using oracle::protocol;
 
-/// The descriptions say what the files annotations/partisan-annotations-* and
-/// analysis/partisan-causality-* there say, the causality in the order of those files: it ends with
-/// `prepare`, which makes that the only entry the original enforces. A precondition of three is one
-/// of three remote participants.
+/// These descriptions match the files annotations/partisan-annotations-* and
+/// analysis/partisan-causality-* in that repository. The causality has the order of those files. It
+/// ends with `prepare`, so the original enforces only that entry. A precondition of 3 stands for
+/// the three remote participants.
 worklist_protocol lampson_2pc() {
     return {.annotations = {{"prepared", {{"prepare", 1}}},
                             {"commit", {{"prepared", 3}}},
@@ -113,7 +113,7 @@ TEST(exhaust_worklist, runs_fewer_sets_when_every_cause_is_checked) {
     EXPECT_EQ(search(protocol::three_phase, 4, skeen_3pc(), false), (recorded{12, 1, 262'133}));
 }
 
-/// Three nodes cannot be what the repository ran: the annotations ask for three votes.
+/// The repository cannot have used three nodes: the annotations require three votes.
 TEST(exhaust_worklist, gives_other_numbers_for_three_nodes) {
     EXPECT_EQ(search(protocol::two_phase, 3, lampson_2pc(), true), (recorded{5, 1, 252}));
     EXPECT_EQ(search(protocol::cooperative, 3, bernstein_ctp(), true), (recorded{7, 1, 252}));

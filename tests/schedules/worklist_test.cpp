@@ -1,4 +1,4 @@
-// The parts of Filibuster's search that the commitment protocols do not show.
+// The parts of Filibuster's search that the commit protocols do not exercise.
 
 #include <algorithm>
 #include <functional>
@@ -41,7 +41,7 @@ struct numbered_trial {
     std::uint64_t trace_hash = 0;
 };
 
-/// An application given as a function from the numbers omitted; keeps what it was run with.
+/// Runs an application given as a function of the omitted numbers, and records its inputs.
 class numbered_runner final : public runner {
    public:
     using application = std::function<numbered_trial(const numbers&)>;
@@ -50,11 +50,11 @@ class numbered_runner final : public runner {
     void run(std::span<const trial_request> requests, const sink& done) override {
         for (std::size_t index = 0; index < requests.size(); ++index) {
             ran.push_back(numbers_of(requests[index].decisions));
-            const numbered_trial told = trial_(ran.back());
+            const numbered_trial current = trial_(ran.back());
             trial_report report;
-            report.verdict = told.verdict;
-            report.trace_hash = told.trace_hash;
-            for (const line& each : told.lines) {
+            report.verdict = current.verdict;
+            report.trace_hash = current.trace_hash;
+            for (const line& each : current.lines) {
                 report.sites.push_back(each.label());
                 numbers_[site_id_of(each.label())] = each.number;
             }
@@ -79,10 +79,10 @@ class numbered_runner final : public runner {
 
 /// Heartbeats are background.
 certificate search(runner& trials, worklist_protocol described = {},
-                   const worklist_options& options = {}, const progress_function& tell = {},
+                   const worklist_options& options = {}, const progress_function& on_progress = {},
                    const failing_function& failing = {}) {
     described.background = {"beat"};
-    return exhaust_worklist(trials, {}, described, options, tell, failing);
+    return exhaust_worklist(trials, {}, described, options, on_progress, failing);
 }
 
 /// n1 pings n2, which answers; n2 also beats.
@@ -104,7 +104,7 @@ numbered_trial ping_pong(const numbers& omitted) {
     return trial;
 }
 
-TEST(exhaust_worklist, considers_all_sets_counting_with_the_last_message_lowest) {
+TEST(exhaust_worklist, enumerates_all_sets_with_the_last_message_as_the_lowest_bit) {
     numbered_runner trials(ping_pong);
     const certificate found = search(trials);
     // Without annotations there are no classes; background is not omitted for its own sake. The two
@@ -145,7 +145,7 @@ TEST(exhaust_worklist, enforces_only_the_last_cause_as_the_original_did) {
     EXPECT_EQ(trials_run(first, true), 8u);
 }
 
-TEST(exhaust_worklist, runs_one_set_a_class_or_all_of_them) {
+TEST(exhaust_worklist, runs_one_set_per_class_unless_pruning_is_off) {
     const worklist_protocol described{
         .annotations = {{"pong", {{"ping", 1}}}, {"end", {{"pong", 2}}}}, .causality = {}};
     numbered_runner pruned(ping_pong);
@@ -171,7 +171,7 @@ numbered_trial retries(const numbers& omitted) {
     return trial;
 }
 
-TEST(exhaust_worklist, goes_on_with_traces_that_show_new_types) {
+TEST(exhaust_worklist, continues_with_traces_that_show_new_types) {
     numbered_runner trials(retries);
     const certificate found = search(trials);
     // The first trace: nothing, and a. The trace with b: a, and a with b. The trace with c: the
@@ -193,15 +193,15 @@ numbered_trial returns_to_an_earlier_type(const numbers& omitted) {
     return trial;
 }
 
-TEST(exhaust_worklist, takes_a_type_received_at_last_for_a_new_one) {
+TEST(exhaust_worklist, treats_the_first_receipt_of_a_type_as_new) {
     numbered_runner trials(returns_to_an_earlier_type);
     (void)search(trials);
-    // The trace with c shows b sent and lost; that which follows the loss of c shows it received.
+    // In the trace with c, b is sent and lost. In the trace after c is lost, b is received.
     EXPECT_EQ(trials.ran, (std::vector<numbers>{
                               {}, {1}, {1}, {1, 2}, {1, 2}, {1, 2, 3}, {1, 2, 3}, {1, 2, 3, 4}}));
 }
 
-TEST(exhaust_worklist, decides_anew_which_background_is_lost_with_each_trace) {
+TEST(exhaust_worklist, recomputes_lost_background_messages_for_each_trace) {
     numbered_runner trials([](const numbers& omitted) {
         numbered_trial trial;
         trial.lines = {{1, "n1>n2 first"}, {2, "n1>n2 beat"}};
@@ -211,7 +211,7 @@ TEST(exhaust_worklist, decides_anew_which_background_is_lost_with_each_trace) {
         return trial;
     });
     (void)search(trials);
-    // In the first trace n1 sends nothing after what is lost; in the second it does.
+    // In the first trace n1 sends nothing after the lost message; in the second it does.
     EXPECT_EQ(trials.ran, (std::vector<numbers>{{}, {1, 2}, {1}, {1, 2, 3}}));
 }
 
@@ -230,7 +230,7 @@ TEST(exhaust_worklist, lists_minimal_failures_fewest_omissions_first) {
     EXPECT_EQ(trials.numbers_of(found.minimal_failing[1].decisions), (numbers{2, 3}));
 }
 
-TEST(exhaust_worklist, tells_which_bound_stopped_it) {
+TEST(exhaust_worklist, reports_which_bound_stopped_it) {
     const auto retried = [](const worklist_options& options) {
         numbered_runner trials(retries);
         return search(trials, {}, options);
@@ -242,7 +242,7 @@ TEST(exhaust_worklist, tells_which_bound_stopped_it) {
     EXPECT_FALSE(retried({.trials_max = 5}).complete);
     EXPECT_TRUE(retried({.trials_max = 6, .sets_max = 6}).complete);
     EXPECT_EQ(retried({.trials_max = 6}).bound, "");
-    EXPECT_TRUE(retried({.stop_at_first = true}).complete);  // the last of all fails
+    EXPECT_TRUE(retried({.stop_at_first = true}).complete);  // only the last trial fails
 
     commit_runner trials(protocol::two_phase, 4);
     const certificate found = search(trials, {}, {.stop_at_first = true});
@@ -250,20 +250,21 @@ TEST(exhaust_worklist, tells_which_bound_stopped_it) {
     EXPECT_EQ(found.bound, "stopped at the first failing trial");
 }
 
-TEST(exhaust_worklist, hands_over_failing_trials_and_progress) {
+TEST(exhaust_worklist, reports_failing_trials_and_progress) {
     numbered_runner trials(ping_pong);
     std::vector<std::size_t> failing;
-    std::uint64_t told = 0;
+    std::uint64_t progress_calls = 0;
     (void)search(
-        trials, {}, {}, [&told](const progress& now) { EXPECT_EQ(now.trials, ++told); },
+        trials, {}, {},
+        [&progress_calls](const progress& now) { EXPECT_EQ(now.trials, ++progress_calls); },
         [&failing](const failing_trial& trial) { failing.push_back(trial.decisions.size()); });
-    EXPECT_EQ(told, 8u);
+    EXPECT_EQ(progress_calls, 8u);
     EXPECT_EQ(failing, (std::vector<std::size_t>{2, 4, 3, 5}));
 }
 
-/// With nothing to prune by, the first trace's sets are the static powerset; the sets of the later
-/// traces come on top.
-TEST(exhaust_worklist, counts_the_powerset_when_told_nothing) {
+/// Without annotations nothing is pruned: the sets of the first trace are the static powerset, and
+/// later traces add more.
+TEST(exhaust_worklist, counts_the_powerset_without_annotations) {
     commit_runner trials(protocol::two_phase, 4);
     const certificate found = search(trials);
     EXPECT_EQ(found.pruned, 0u);
