@@ -35,12 +35,12 @@ bool weak_by_definition(const register_relations& relations) {
 }
 bool memory_by_definition(const register_relations& relations) {
     for (std::int64_t process = 0; process < 4; ++process) {
-        std::vector<std::size_t> seen;
+        std::vector<std::size_t> visible;
         for (const std::size_t at : relations.real) {
             if (relations.writes(at) || relations.history[at].process == process)
-                seen.push_back(at);
+                visible.push_back(at);
         }
-        if (!sequence_exists(relations, seen, [](std::size_t) { return true; })) return false;
+        if (!sequence_exists(relations, visible, [](std::size_t) { return true; })) return false;
     }
     return true;
 }
@@ -82,7 +82,7 @@ constexpr std::array levels{causal_level::weak, causal_level::memory, causal_lev
 void expect_as_defined(std::size_t length, std::size_t processes, std::size_t histories) {
     dice roll(length * 31 + processes);
     std::array<std::size_t, 3> hold{};
-    for (std::size_t made = 0; made < histories; ++made) {
+    for (std::size_t round = 0; round < histories; ++round) {
         const client_history history =
             register_history(register_steps(std::ref(roll), length), processes);
         for (std::size_t level = 0; level < levels.size(); ++level) {
@@ -97,11 +97,11 @@ void expect_as_defined(std::size_t length, std::size_t processes, std::size_t hi
     }
 }
 
-TEST(causal_checker, decides_as_the_definitions_do_on_short_histories) {
+TEST(causal_checker, agrees_with_the_definitions_on_short_histories) {
     expect_as_defined(6, 2, 3'000);
     expect_as_defined(6, 3, 3'000);
 }
-TEST(causal_checker, decides_as_the_definitions_do_on_longer_histories) {
+TEST(causal_checker, agrees_with_the_definitions_on_longer_histories) {
     expect_as_defined(8, 2, 1'500);
     expect_as_defined(9, 3, 1'500);
 }
@@ -110,7 +110,7 @@ client_history any_history() {
     return register_history(register_steps(any_below, any_below(10)), 3);
 }
 
-TEST(causal_checker, decides_as_the_definitions_do) {
+TEST(causal_checker, agrees_with_the_definitions) {
     expect_always([] {
         const client_history history = any_history();
         for (const causal_level level : levels) {
@@ -119,7 +119,7 @@ TEST(causal_checker, decides_as_the_definitions_do) {
     });
 }
 
-TEST(causal_checker, does_not_mind_what_processes_keys_and_values_are_called) {
+TEST(causal_checker, does_not_depend_on_the_names_of_processes_keys_and_values) {
     expect_always([] {
         const client_history history = any_history();
         client_history renamed = history;
@@ -140,7 +140,7 @@ TEST(causal_checker, does_not_mind_what_processes_keys_and_values_are_called) {
 
 // The examples of Bouajjani et al., POPL 2017, figure 3.
 
-TEST(causal_checker, lets_memories_disagree_for_ever_but_not_converge) {
+TEST(causal_checker, permanent_disagreement_is_causal_memory_but_not_convergence) {
     history_writer history;
     history.write(0, "x", 1).write(1, "x", 2).read(0, "x", 2).read(1, "x", 1);
     EXPECT_TRUE(is_causal(history, causal_level::weak));
@@ -148,7 +148,7 @@ TEST(causal_checker, lets_memories_disagree_for_ever_but_not_converge) {
     EXPECT_FALSE(is_causal(history, causal_level::convergence));
 }
 
-TEST(causal_checker, knows_convergence_that_is_no_memory) {
+TEST(causal_checker, distinguishes_convergence_from_causal_memory) {
     history_writer history;
     history.write(0, "z", 1).write(0, "x", 1).write(0, "y", 1);
     history.write(1, "x", 2).read(1, "z", nothing).read(1, "y", 1).read(1, "x", 2);
@@ -158,7 +158,7 @@ TEST(causal_checker, knows_convergence_that_is_no_memory) {
     EXPECT_EQ(found.evidence.front(), 4U);
 }
 
-TEST(causal_checker, knows_what_is_only_weakly_causal) {
+TEST(causal_checker, recognises_a_history_that_is_only_weakly_causal) {
     history_writer history;
     history.write(0, "x", 1).write(1, "x", 2).read(1, "x", 1).read(1, "x", 2);
     EXPECT_TRUE(is_causal(history, causal_level::weak));
@@ -166,7 +166,7 @@ TEST(causal_checker, knows_what_is_only_weakly_causal) {
     EXPECT_EQ(check(history, causal_level::convergence).kind, "no order of writes");
 }
 
-TEST(causal_checker, finds_a_read_of_what_its_process_knows_to_be_overwritten) {
+TEST(causal_checker, finds_a_read_of_a_causally_overwritten_value) {
     history_writer history;
     history.write(0, "x", 1).read(1, "x", 1).write(1, "x", 2).write(1, "y", 3);
     history.read(2, "y", 3).read(2, "x", 1);
@@ -177,7 +177,7 @@ TEST(causal_checker, finds_a_read_of_what_its_process_knows_to_be_overwritten) {
     }
 }
 
-TEST(causal_checker, says_in_words_why_a_read_is_impossible) {
+TEST(causal_checker, explains_why_a_read_is_impossible) {
     history_writer history;
     history.write(0, "x", 1).read(1, "x", 1).write(1, "x", 2).read(2, "x", 2).read(2, "x", 1);
     EXPECT_EQ(check(history, causal_level::memory).explanation,
@@ -190,7 +190,7 @@ TEST(causal_checker, says_in_words_why_a_read_is_impossible) {
               "this order");
 }
 
-TEST(causal_checker, says_in_words_why_no_order_explains_a_process) {
+TEST(causal_checker, explains_why_no_write_order_fits_a_process) {
     history_writer history;
     history.write(0, "x", 1).write(1, "x", 2).read(2, "x", 1).read(2, "x", 2).read(2, "x", 1);
     const check_outcome found = check(history, causal_level::memory);
@@ -209,7 +209,7 @@ TEST(causal_checker, finds_effects_that_come_before_their_causes) {
     EXPECT_EQ(check(history, causal_level::weak).kind, "causal cycle");
 }
 
-TEST(causal_checker, finds_reads_out_of_thin_air) {
+TEST(causal_checker, finds_reads_of_failed_or_missing_writes) {
     history_writer history;
     history.write(0, "x", 1, response_kind::fail).read(1, "x", 1);
     EXPECT_EQ(check(history, causal_level::memory).kind, "read of a failed write");
@@ -230,14 +230,14 @@ TEST(causal_checker, lets_an_unanswered_write_happen_late_or_never) {
         << "it came after the first in its process";
 }
 
-TEST(causal_checker, takes_put_and_get_too) {
+TEST(causal_checker, accepts_put_and_get) {
     history_writer history;
     history.add(0, "put", value("x"), value(1), nothing)
         .add(0, "get", value("x"), nothing, nothing);
     EXPECT_FALSE(is_causal(history, causal_level::weak));
 }
 
-TEST(causal_checker, refuses_what_it_cannot_read_by_line) {
+TEST(causal_checker, rejects_invalid_operations_with_their_line) {
     history_writer twice;
     twice.write(0, "x", 1).write(1, "y", 1).write(1, "x", 1);
     EXPECT_EQ(refusal(twice),
@@ -261,13 +261,13 @@ client_history replicated(std::size_t seed, bool in_causal_order) {
     struct update {
         std::size_t key;
         std::int64_t written;
-        std::array<std::size_t, replicas> after;  // how many of each replica's it follows
+        std::array<std::size_t, replicas> after;  // the number of preceding updates per replica
     };
     std::array<std::vector<update>, replicas> log;
     std::array<std::array<std::size_t, replicas>, replicas> applied{};
     std::array<std::array<std::int64_t, 3>, replicas> store{};
     constexpr std::array<const char*, 3> keys{"x", "y", "z"};
-    history_writer made;
+    history_writer writer;
     for (std::int64_t step = 1; step <= 1'000; ++step) {
         const std::size_t at = roll(replicas);
         const std::size_t from = roll(replicas);
@@ -276,10 +276,10 @@ client_history replicated(std::size_t seed, bool in_causal_order) {
             log[at].push_back({key, step, applied[at]});
             ++applied[at][at];
             store[at][key] = step;
-            made.write(static_cast<std::int64_t>(at), keys[key], step);
+            writer.write(static_cast<std::int64_t>(at), keys[key], step);
         } else if (roll.chance(30)) {
-            made.read(static_cast<std::int64_t>(at), keys[key],
-                      store[at][key] == 0 ? nothing : value(store[at][key]));
+            writer.read(static_cast<std::int64_t>(at), keys[key],
+                        store[at][key] == 0 ? nothing : value(store[at][key]));
         } else if (from != at && applied[at][from] < log[from].size()) {
             const update& next = log[from][applied[at][from]];
             bool ready = true;
@@ -291,7 +291,7 @@ client_history replicated(std::size_t seed, bool in_causal_order) {
             ++applied[at][from];
         }
     }
-    return made.done();
+    return writer.done();
 }
 
 TEST(causal_checker, accepts_replicas_that_apply_writes_in_causal_order) {
@@ -300,7 +300,7 @@ TEST(causal_checker, accepts_replicas_that_apply_writes_in_causal_order) {
         EXPECT_EQ(found.verdict, verdict::holds) << found.explanation;
     }
 }
-TEST(causal_checker, catches_replicas_that_apply_them_in_any_order) {
+TEST(causal_checker, rejects_replicas_that_apply_writes_in_any_order) {
     std::size_t caught = 0;
     for (std::size_t seed = 0; seed < 30; ++seed) {
         caught += is_causal(replicated(seed, false), causal_level::memory) ? 0U : 1U;
@@ -308,7 +308,7 @@ TEST(causal_checker, catches_replicas_that_apply_them_in_any_order) {
     EXPECT_GE(caught, 25U);
 }
 
-TEST(causal_checker, gives_up_at_its_bounds) {
+TEST(causal_checker, is_inconclusive_at_its_bounds) {
     const client_history history = replicated(1, true);
     const auto few = check_causal(history, causal_level::memory, {.steps_max = 1'000});
     EXPECT_EQ(few->verdict, verdict::inconclusive);
@@ -318,11 +318,11 @@ TEST(causal_checker, gives_up_at_its_bounds) {
     EXPECT_EQ(little->kind, "memory bound");
 }
 
-TEST(causal_checker, holds_of_no_history_at_all) {
+TEST(causal_checker, holds_for_an_empty_history) {
     EXPECT_TRUE(is_causal({}, causal_level::memory));
 }
 
-TEST(causal_checker, is_found_by_its_name_like_all_others) {
+TEST(causal_checker, is_registered_by_name_like_all_checkers) {
     const auto named = [](const char* model, const char* consistency) {
         const auto& all = history_checkers();
         return std::count_if(all.begin(), all.end(), [&](const history_checker& each) {
@@ -348,7 +348,7 @@ TEST(causal_checker, is_found_by_its_name_like_all_others) {
     EXPECT_EQ(named("unique-ids", "unique"), 1);
 }
 
-TEST(causal_checker, is_strict_about_what_it_reads_like_all_others) {
+TEST(causal_checker, rejects_unknown_functions_like_all_checkers) {
     const client_history strange =
         history_writer().add(0, "dance", nothing, nothing, nothing).done();
     for (const history_checker& each : history_checkers()) {

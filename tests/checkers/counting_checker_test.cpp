@@ -43,7 +43,7 @@ check_outcome check_sum(const client_history& history, freshness fresh = freshne
 
 // Sets.
 
-TEST(set_checker, accepts_what_arrives_late_and_stays) {
+TEST(set_checker, accepts_elements_that_appear_late) {
     counting_writer history;
     history.add(0, 1).add(0, 2).read(1, numbers({1})).read(1, numbers({1, 2}));
     EXPECT_EQ(check_elements(history).verdict, verdict::holds);
@@ -60,14 +60,14 @@ TEST(set_checker, finds_an_acknowledged_element_that_never_appears) {
               "`process 1 read : ok [1]` (line 3) lacks 2, which `process 0 add 2 : ok` (line 2) "
               "had added before it began, and no later read returned it");
 }
-TEST(set_checker, finds_an_element_that_was_seen_and_went) {
+TEST(set_checker, finds_an_element_that_disappears_after_a_read) {
     counting_writer history;
     history.add(0, 1, response_kind::unknown).read(1, numbers({1})).read(2, numbers({}));
     const check_outcome found = check_elements(history);
     EXPECT_EQ(found.kind, "lost element");
     EXPECT_EQ(found.evidence, (std::vector<std::size_t>{2, 1}));
 }
-TEST(set_checker, does_not_call_lost_what_a_concurrent_read_still_had) {
+TEST(set_checker, does_not_report_a_loss_if_a_concurrent_read_has_the_element) {
     counting_writer history;
     history.add(0, 1).read(1, numbers({1})).during(20, 60).read(2, numbers({})).during(30, 40);
     EXPECT_EQ(check_elements(history).verdict, verdict::holds);
@@ -81,7 +81,7 @@ TEST(set_checker, lets_an_unknown_add_appear_or_not) {
     late.read(1, numbers({2, 1}));
     EXPECT_EQ(check_elements(late, freshness::immediate).verdict, verdict::holds);
 }
-TEST(set_checker, finds_elements_that_nobody_added) {
+TEST(set_checker, finds_elements_that_were_never_added) {
     counting_writer history;
     history.add(0, 1, response_kind::fail).read(1, numbers({1}));
     const check_outcome found = check_elements(history);
@@ -92,12 +92,12 @@ TEST(set_checker, finds_elements_that_nobody_added) {
     EXPECT_EQ(check_elements(early).kind, "unexpected element");
     EXPECT_EQ(check_elements(counting_writer().read(1, numbers({1}))).kind, "unexpected element");
 }
-TEST(set_checker, finds_elements_that_are_there_twice) {
+TEST(set_checker, finds_duplicate_elements) {
     counting_writer history;
     history.add(0, 1).read(1, numbers({1, 1}));
     EXPECT_EQ(check_elements(history).kind, "duplicate element");
 }
-TEST(set_checker, says_nothing_of_what_nobody_read) {
+TEST(set_checker, is_inconclusive_without_a_final_read) {
     counting_writer history;
     history.read(1, numbers({})).add(0, 1);
     const check_outcome found = check_elements(history);
@@ -115,7 +115,7 @@ TEST(set_checker, keeps_sets_with_different_keys_apart) {
 struct counting_step {
     std::size_t kind = 0;
     std::size_t amount = 0;
-    std::size_t seen = 0;
+    std::size_t observed = 0;
     std::size_t length = 0;
 };
 /// `below(n)` gives a number below n.
@@ -125,35 +125,35 @@ std::vector<counting_step> random_steps(const std::function<std::size_t(std::siz
     for (counting_step& each : steps) {
         each.kind = below(256);
         each.amount = below(256);
-        each.seen = below(256);
+        each.observed = below(256);
         each.length = below(256);
     }
     return steps;
 }
 client_history set_history(const std::vector<counting_step>& steps) {
-    counting_writer made;
-    // Most reads find what was added.
+    counting_writer writer;
+    // Most reads return elements that were added.
     const std::size_t early = steps.empty() ? 0 : steps[0].length / 8;
     for (std::int64_t element = 0; element < 3; ++element) {
-        if ((early >> element & 1) != 0) made.add(99, element, response_kind::unknown);
+        if ((early >> element & 1) != 0) writer.add(99, element, response_kind::unknown);
     }
     for (std::size_t at = 0; at < steps.size(); ++at) {
         const counting_step& each = steps[at];
         if (each.kind % 2 == 0) {
-            made.add(static_cast<std::int64_t>(at), each.amount % 3,
-                     each.kind % 8 == 0 ? response_kind::unknown : response_kind::ok);
+            writer.add(static_cast<std::int64_t>(at), each.amount % 3,
+                       each.kind % 8 == 0 ? response_kind::unknown : response_kind::ok);
         } else {
             std::vector<std::int64_t> list;
             for (std::int64_t element = 0; element < 3; ++element) {
-                if ((each.seen >> element & 1) != 0) list.push_back(element);
+                if ((each.observed >> element & 1) != 0) list.push_back(element);
             }
-            made.read(static_cast<std::int64_t>(at), numbers(list));
+            writer.read(static_cast<std::int64_t>(at), numbers(list));
         }
         const std::uint64_t begin = 50 + 10 * at;
-        const bool unknown = made.done().back().outcome == response_kind::unknown;
-        made.during(begin, unknown ? client_operation::never : begin + 5 + 7 * (each.length % 8));
+        const bool unknown = writer.done().back().outcome == response_kind::unknown;
+        writer.during(begin, unknown ? client_operation::never : begin + 5 + 7 * (each.length % 8));
     }
-    return made.done();
+    return writer.done();
 }
 
 /// The definition, pair by pair.
@@ -165,11 +165,11 @@ std::string set_by_definition(const client_history& history, bool immediate) {
     bool lost = false;
     bool stale = false;
     for (std::int64_t element = 0; element < 3; ++element) {
-        std::uint64_t known = client_operation::never;
+        std::uint64_t known_since = client_operation::never;
         for (const client_operation& each : history) {
             const bool adds = each.function == "add" && each.argument == value(element);
-            const bool tells = adds || (each.function == "read" && has(each, element));
-            if (tells) known = std::min(known, each.responded);
+            const bool reveals = adds || (each.function == "read" && has(each, element));
+            if (reveals) known_since = std::min(known_since, each.responded);
             if (each.function != "read" || !has(each, element)) continue;
             if (std::none_of(history.begin(), history.end(), [&](const client_operation& add) {
                     return add.function == "add" && add.argument == value(element) &&
@@ -179,7 +179,8 @@ std::string set_by_definition(const client_history& history, bool immediate) {
             }
         }
         for (const client_operation& read : history) {
-            if (read.function != "read" || has(read, element) || read.invoked <= known) continue;
+            if (read.function != "read" || has(read, element) || read.invoked <= known_since)
+                continue;
             stale = true;
             lost = lost ||
                    std::all_of(history.begin(), history.end(), [&](const client_operation& other) {
@@ -193,46 +194,46 @@ std::string set_by_definition(const client_history& history, bool immediate) {
 }
 
 void expect_set_as_defined(const client_history& history, freshness fresh,
-                           std::map<std::string, std::size_t>& seen) {
+                           std::map<std::string, std::size_t>& kind_counts) {
     const check_outcome found = check_elements(history, fresh);
     const std::string expected = set_by_definition(history, fresh == freshness::immediate);
-    ++seen[expected];
+    ++kind_counts[expected];
     EXPECT_EQ(found.verdict == verdict::violated, !expected.empty()) << expected << found.kind;
-    // Of findings about two elements either may come first.
+    // If two elements have findings, either may be reported first.
     if (expected == "unexpected element") {
         EXPECT_EQ(found.kind, expected);
     }
 }
 
-TEST(set_checker, decides_as_the_definition_does) {
+TEST(set_checker, agrees_with_the_definition) {
     expect_always([] {
-        std::map<std::string, std::size_t> seen;
+        std::map<std::string, std::size_t> kind_counts;
         const client_history history = set_history(random_steps(any_below, any_below(20)));
-        expect_set_as_defined(history, freshness::eventual, seen);
-        expect_set_as_defined(history, freshness::immediate, seen);
+        expect_set_as_defined(history, freshness::eventual, kind_counts);
+        expect_set_as_defined(history, freshness::immediate, kind_counts);
         RC_ASSERT(!testing::Test::HasFailure());
     });
 }
 
-TEST(set_checker, decides_as_the_definition_does_on_many_histories) {
+TEST(set_checker, agrees_with_the_definition_on_many_histories) {
     dice roll(1);
-    std::map<std::string, std::size_t> seen;
-    for (std::size_t made = 0; made < 5'000; ++made) {
+    std::map<std::string, std::size_t> kind_counts;
+    for (std::size_t round = 0; round < 5'000; ++round) {
         const client_history history = set_history(random_steps(std::ref(roll), 2 + roll(8)));
-        expect_set_as_defined(history, freshness::eventual, seen);
-        expect_set_as_defined(history, freshness::immediate, seen);
+        expect_set_as_defined(history, freshness::eventual, kind_counts);
+        expect_set_as_defined(history, freshness::immediate, kind_counts);
     }
     for (const char* kind : {"", "unexpected element", "lost element", "stale read"}) {
-        EXPECT_GT(seen[kind], 100U) << kind;
+        EXPECT_GT(kind_counts[kind], 100U) << kind;
     }
 }
 
-TEST(set_checker, gives_up_at_its_bounds) {
+TEST(set_checker, is_inconclusive_at_its_bounds) {
     counting_writer history;
     history.add(0, 1).add(0, 2).read(1, numbers({1, 2}));
     EXPECT_EQ(check_set(history, freshness::eventual, {.steps_max = 1})->kind, "step bound");
 }
-TEST(set_checker, refuses_what_it_cannot_read_by_line) {
+TEST(set_checker, rejects_invalid_operations_with_their_line) {
     const auto refusal = [](const client_history& history) {
         return check_set(history, freshness::eventual).error().message;
     };
@@ -251,7 +252,7 @@ client_history generated(const std::vector<std::int64_t>& ids) {
     for (const std::int64_t id : ids) history.add(0, "generate", nothing, nothing, value(id));
     return history.done();
 }
-TEST(unique_ids_checker, finds_an_identifier_given_twice) {
+TEST(unique_ids_checker, finds_a_duplicate_identifier) {
     EXPECT_EQ(check_unique_ids(generated({3, 1, 2}))->verdict, verdict::holds);
     const auto found = check_unique_ids(generated({3, 1, 3}));
     EXPECT_EQ(found->kind, "duplicate identifier");
@@ -268,14 +269,14 @@ TEST(unique_ids_checker, agrees_with_a_set) {
         RC_ASSERT((check_unique_ids(generated(ids))->verdict == verdict::holds) == unique);
     });
 }
-TEST(unique_ids_checker, tells_a_number_from_a_text_and_lists_apart) {
+TEST(unique_ids_checker, distinguishes_numbers_strings_and_lists) {
     history_writer history;
     history.add(0, "generate", nothing, nothing, value(1));
     history.add(0, "generate", nothing, nothing, value("1"));
     history.add(0, "generate", nothing, nothing, numbers({1}));
     EXPECT_EQ(check_unique_ids(history)->verdict, verdict::holds);
 }
-TEST(unique_ids_checker, leaves_out_what_was_not_answered_and_refuses_nothing_as_an_answer) {
+TEST(unique_ids_checker, ignores_unanswered_calls_and_rejects_a_null_result) {
     history_writer history;
     history.add(0, "generate", nothing, nothing, nothing, response_kind::unknown);
     EXPECT_EQ(check_unique_ids(history)->verdict, verdict::holds);
@@ -300,23 +301,23 @@ TEST(counter_checker, finds_a_final_value_that_lacks_an_add) {
               "`process 2 read : ok 2` (line 3) began after all adds, the acknowledged of which "
               "are 5 together");
 }
-TEST(counter_checker, finds_a_sum_that_never_was) {
+TEST(counter_checker, finds_an_impossible_sum) {
     counting_writer history;
     history.add(0, 2).read(1, value(3)).add(0, 5).read(1, value(7));
     const check_outcome found = check_sum(history);
     EXPECT_EQ(found.kind, "read out of bounds");
     EXPECT_EQ(found.evidence, (std::vector<std::size_t>{1}));
 }
-TEST(counter_checker, counts_unknown_adds_or_not_but_never_in_part) {
-    for (const std::int64_t seen : {10, 11, 14, 15}) {
+TEST(counter_checker, counts_an_unknown_add_fully_or_not_at_all) {
+    for (const std::int64_t observed : {10, 11, 14, 15}) {
         counting_writer history;
         history.add(0, 10).add(1, 4, response_kind::unknown).add(2, 1, response_kind::unknown);
-        EXPECT_EQ(check_sum(history.read(3, value(seen))).verdict, verdict::holds);
+        EXPECT_EQ(check_sum(history.read(3, value(observed))).verdict, verdict::holds);
     }
-    for (const std::int64_t seen : {9, 12, 13, 16}) {
+    for (const std::int64_t observed : {9, 12, 13, 16}) {
         counting_writer history;
         history.add(0, 10).add(1, 4, response_kind::unknown).add(2, 1, response_kind::unknown);
-        EXPECT_EQ(check_sum(history.read(3, value(seen))).verdict, verdict::violated);
+        EXPECT_EQ(check_sum(history.read(3, value(observed))).verdict, verdict::violated);
     }
 }
 TEST(counter_checker, leaves_out_failed_adds) {
@@ -335,28 +336,29 @@ TEST(counter_checker, bounds_the_choices_of_unknown_adds) {
     history.read(99, value(std::int64_t{1} << 40));
     EXPECT_EQ(check_sum(history).verdict, verdict::violated);
 }
-TEST(counter_checker, says_nothing_of_what_nobody_read) {
+TEST(counter_checker, is_inconclusive_without_a_final_read) {
     EXPECT_EQ(check_sum(counting_writer().add(0, 1)).kind, "never read");
 }
 
 client_history counter_history(const std::vector<counting_step>& steps) {
-    counting_writer made;
+    counting_writer writer;
     for (std::size_t at = 0; at < steps.size(); ++at) {
         const counting_step& each = steps[at];
         const auto process = static_cast<std::int64_t>(at);
         if (each.kind % 2 == 0) {
-            made.add(process, each.amount % 7 - 3,
-                     each.kind % 8 == 0 ? response_kind::unknown : response_kind::ok);
+            writer.add(process, each.amount % 7 - 3,
+                       each.kind % 8 == 0 ? response_kind::unknown : response_kind::ok);
         } else {
-            made.read(process, value(each.seen % 9 - 4));
+            writer.read(process, value(each.observed % 9 - 4));
         }
         const std::uint64_t begin = 10 * at;
-        const bool unknown = made.done().back().outcome == response_kind::unknown;
-        made.during(begin, unknown ? client_operation::never : begin + 5 + 7 * (each.length % 8));
+        const bool unknown = writer.done().back().outcome == response_kind::unknown;
+        writer.during(begin, unknown ? client_operation::never : begin + 5 + 7 * (each.length % 8));
     }
-    return made.done();
+    return writer.done();
 }
-/// Each read between the sums of the adds it must and can have seen, choice by choice.
+/// Checks by enumeration that each read lies between the sums of the adds it must and may have
+/// seen.
 bool sums_by_definition(const client_history& history, bool immediate) {
     for (const client_operation& read : history) {
         if (read.function != "read") continue;
@@ -387,7 +389,7 @@ bool sums_by_definition(const client_history& history, bool immediate) {
     }
     return true;
 }
-TEST(counter_checker, decides_as_the_definition_does) {
+TEST(counter_checker, agrees_with_the_definition) {
     expect_always([] {
         const client_history history = counter_history(random_steps(any_below, any_below(13)));
         for (const freshness fresh : {freshness::eventual, freshness::immediate}) {
@@ -397,10 +399,10 @@ TEST(counter_checker, decides_as_the_definition_does) {
     });
 }
 
-TEST(counter_checker, decides_as_the_definition_does_on_many_histories) {
+TEST(counter_checker, agrees_with_the_definition_on_many_histories) {
     dice roll(2);
     std::size_t violated = 0;
-    for (std::size_t made = 0; made < 5'000; ++made) {
+    for (std::size_t round = 0; round < 5'000; ++round) {
         const client_history history = counter_history(random_steps(std::ref(roll), 2 + roll(8)));
         for (const freshness fresh : {freshness::eventual, freshness::immediate}) {
             const bool expected = sums_by_definition(history, fresh == freshness::immediate);
@@ -412,7 +414,7 @@ TEST(counter_checker, decides_as_the_definition_does_on_many_histories) {
     EXPECT_LT(violated, 9'500U);
 }
 
-TEST(counter_checker, refuses_what_it_cannot_read_by_line) {
+TEST(counter_checker, rejects_invalid_operations_with_their_line) {
     const auto refusal = [](const client_history& history, counter_rules rules = {}) {
         return check_counter(history, rules).error().message;
     };

@@ -1,4 +1,4 @@
-// Histories from outside: what both forms mean, and what is refused where.
+// Parsing external histories: the meaning of both forms, and errors with their positions.
 
 #include <limits>
 #include <string>
@@ -24,7 +24,7 @@ result<client_history> read_edn(std::string_view bytes, history_options options 
     return parse_history(bytes, "h", options);
 }
 
-/// Of a text in the form that it looks like.
+/// Parses a text in its detected form.
 client_history read(std::string_view bytes, history_options options = {}) {
     options.form = form_of(bytes);
     const auto found = parse_history(bytes, "h", options);
@@ -43,7 +43,7 @@ std::string edn_refusal(std::string_view bytes, const history_options& options =
     return refusal(read_edn(bytes, options));
 }
 
-/// The value of a read that an invocation gives it, which any value can be.
+/// The argument of the first operation, which can be any value.
 history_value argument(std::string_view bytes) {
     const client_history history = read(bytes);
     return history.empty() ? value("no operation") : history.front().argument;
@@ -61,7 +61,7 @@ history_options keyed() {
     return options;
 }
 
-/// Lines do not count.
+/// Clears the line numbers, so that comparisons ignore them.
 client_history without_lines(client_history history) {
     for (client_operation& each : history) each.line = each.response_line = 0;
     return history;
@@ -112,7 +112,7 @@ TEST(history_codec, a_vector_or_a_list_of_maps_is_a_history) {
     EXPECT_EQ(read("(" + std::string(jepsen_edn) + ") ; the end"), expected);
 }
 
-TEST(history_codec, a_result_beside_the_value_is_what_came_back) {
+TEST(history_codec, a_result_field_holds_the_returned_value) {
     const client_history json =
         read(R"({"process":0,"type":"invoke","f":"cas","value":[1,2]})"
              "\n"
@@ -124,7 +124,7 @@ TEST(history_codec, a_result_beside_the_value_is_what_came_back) {
               json);
 }
 
-TEST(history_codec, a_transaction_gives_back_its_value_though_it_repeats_the_argument) {
+TEST(history_codec, a_transaction_has_a_result_even_if_it_equals_the_argument) {
     const client_history history = read(
         "{:process 0 :type :invoke :f :txn :value [[:append :x 1]]}"
         "{:process 0 :type :ok :f :txn :value [[:append :x 1]]}");
@@ -154,13 +154,13 @@ TEST(history_codec, keyed_values_are_pairs) {
         value("x"));
 }
 
-TEST(history_codec, a_key_may_stand_beside_the_value) {
+TEST(history_codec, a_key_may_be_a_separate_field) {
     const auto expected = value("x");
     EXPECT_EQ(read("{:process 0 :type :invoke :f :read :key :x}").front().key, expected);
     EXPECT_EQ(read(R"({"process":0,"type":"invoke","f":"read","key":"x"})").front().key, expected);
 }
 
-TEST(history_codec, values_of_edn_are_those_of_json) {
+TEST(history_codec, edn_and_json_values_are_equivalent) {
     const history_value three = list({value(1), value(2), value(3)});
     EXPECT_EQ(edn_argument("nil"), history_value());
     EXPECT_EQ(edn_argument("true"), history_value{true});
@@ -180,7 +180,7 @@ TEST(history_codec, values_of_edn_are_those_of_json) {
     EXPECT_EQ(json_argument("9223372036854775807"), edn_argument("9223372036854775807"));
 }
 
-TEST(history_codec, texts_have_escapes) {
+TEST(history_codec, decodes_string_escapes) {
     const auto expected = value("\" \\ \n \t \r \b \f \xc3\xa9 \xe2\x82\xac / #_ ;");
     EXPECT_EQ(json_argument(R"("\" \\ \n \t \r \b \f \u00e9 \u20ac \/ #_ ;")"), expected);
     EXPECT_EQ(edn_argument(R"("\" \\ \n \t \r \b \f \u00e9 \u20AC / #_ ;")"), expected);
@@ -189,7 +189,7 @@ TEST(history_codec, texts_have_escapes) {
     EXPECT_EQ(edn_argument(R"("\u0000")"), value(std::string(1, '\0')));
 }
 
-TEST(history_codec, nothing_in_a_file_is_an_empty_history) {
+TEST(history_codec, an_empty_file_is_an_empty_history) {
     for (const char* bytes : {"", "\n", "\r\n\r\n", "  \t\n", "\n\n\n"}) {
         EXPECT_EQ(read_json(bytes)->size(), 0U) << bytes;
         EXPECT_EQ(read_edn(bytes)->size(), 0U) << bytes;
@@ -199,22 +199,22 @@ TEST(history_codec, nothing_in_a_file_is_an_empty_history) {
     }
 }
 
-TEST(history_codec, line_ends_and_empty_lines_change_only_the_numbers_of_lines) {
-    for (const std::string given : {jepsen_json, jepsen_edn}) {
+TEST(history_codec, line_ends_and_empty_lines_change_only_line_numbers) {
+    for (const std::string input : {jepsen_json, jepsen_edn}) {
         std::string other;
-        for (const char letter : given)
-            other += letter == '\n' ? "\r\n \r\n" : std::string(1, letter);
-        const client_history one = read(given);
+        for (const char character : input)
+            other += character == '\n' ? "\r\n \r\n" : std::string(1, character);
+        const client_history one = read(input);
         const client_history two = read(other);
         ASSERT_EQ(two.size(), one.size());
         EXPECT_EQ(without_lines(two), without_lines(one));
         EXPECT_EQ(two[1].line, 2 * one[1].line - 1);
-        EXPECT_EQ(read(given.substr(0, given.size() - 1)), one) << "no end of the last line";
-        EXPECT_EQ(read("\xef\xbb\xbf" + given), one) << "a byte order mark";
+        EXPECT_EQ(read(input.substr(0, input.size() - 1)), one) << "no end of the last line";
+        EXPECT_EQ(read("\xef\xbb\xbf" + input), one) << "a byte order mark";
     }
 }
 
-TEST(history_codec, an_event_of_edn_may_take_many_lines_and_many_may_be_on_one) {
+TEST(history_codec, edn_events_may_span_or_share_lines) {
     const client_history history = read(
         "; a comment\n{:process 0,\n :type :invoke\n :f :read}{:process 1 :type :invoke :f :read}"
         "\n\n{:process 0 :type :ok :f :read}");
@@ -224,7 +224,7 @@ TEST(history_codec, an_event_of_edn_may_take_many_lines_and_many_may_be_on_one) 
     EXPECT_EQ(history[1].line, 4U);
 }
 
-TEST(history_codec, who_is_no_client_may_say_anything) {
+TEST(history_codec, events_of_non_clients_may_contain_any_value) {
     for (const char* value : {"1.5", R"({"a":[{"b":1e3}]})", R"([{"a":1},2])",
                               "18446744073709551615", "123456789012345678901234567890"}) {
         const std::string before = R"({"process":"nemesis","type":"info","f":"kill","value":)";
@@ -239,7 +239,7 @@ TEST(history_codec, who_is_no_client_may_say_anything) {
     }
 }
 
-TEST(history_codec, the_first_letters_tell_the_form) {
+TEST(history_codec, detects_the_form_from_the_first_characters) {
     for (const char* bytes : {"{:type 1", " \n{ :a", "[{:a", "({,:a", "#jepsen.history.Op{:a",
                               "; c", "[#op {:a", "#_1"}) {
         EXPECT_EQ(form_of(bytes), history_form::edn) << bytes;
@@ -249,7 +249,7 @@ TEST(history_codec, the_first_letters_tell_the_form) {
     }
 }
 
-// ---- what is refused ----
+// ---- errors ----
 
 /// A good first line in both forms.
 const std::string json_begin = R"({"process":0,"type":"invoke","f":"read"})"
@@ -265,7 +265,7 @@ std::string edn_value(const std::string& value) {
     return edn_refusal(edn_begin + "{:process 1 :type :invoke :f :write :value " + value + "}");
 }
 
-TEST(history_codec, an_event_says_who_what_and_how_it_ended) {
+TEST(history_codec, an_event_needs_a_valid_process_type_and_function) {
     const auto check = [](const std::string& json, const std::string& edn, const std::string& why) {
         EXPECT_EQ(json_refusal(json_begin + json), "h:2: " + why);
         EXPECT_EQ(edn_refusal(edn_begin + edn), "h:2: " + why);
@@ -293,7 +293,7 @@ TEST(history_codec, an_event_says_who_what_and_how_it_ended) {
           "value: given twice");
 }
 
-TEST(history_codec, events_of_one_process_take_turns) {
+TEST(history_codec, invocations_and_responses_of_a_process_must_alternate) {
     const auto check = [](const std::string& json, const std::string& edn, const std::string& why) {
         EXPECT_EQ(json_refusal(json_begin + json), "h:2: " + why);
         EXPECT_EQ(edn_refusal(edn_begin + edn), "h:2: " + why);
@@ -334,7 +334,7 @@ TEST(history_codec, equal_numbers_and_equal_maps_are_equal_values) {
     EXPECT_EQ(edn_argument("{:a 2 :b 1}"), json_argument(R"({"b":1,"a":2})"));
 }
 
-TEST(history_codec, keyed_values_that_are_no_pairs_are_refused) {
+TEST(history_codec, keyed_values_that_are_not_pairs_are_refused) {
     const std::string why = "h:1: value: expected [key, value], found ";
     EXPECT_EQ(edn_refusal("{:process 1 :type :invoke :f :read :value 5}", keyed()), why + "5");
     EXPECT_EQ(
@@ -342,7 +342,7 @@ TEST(history_codec, keyed_values_that_are_no_pairs_are_refused) {
         why + R"(["x",1,2])");
 }
 
-TEST(history_codec, what_is_not_json_is_refused_with_its_line) {
+TEST(history_codec, invalid_json_is_refused_with_its_line) {
     EXPECT_EQ(json_refusal(json_begin + "\n{\"process\":1,"), "h:3: not JSON at column 14");
     EXPECT_EQ(json_refusal("{\"process\":1,\n" + json_begin),
               "h:2: not JSON at column 1, in the event of line 1");
@@ -356,7 +356,7 @@ TEST(history_codec, what_is_not_json_is_refused_with_its_line) {
     }
 }
 
-TEST(history_codec, what_is_not_edn_is_refused_with_its_line) {
+TEST(history_codec, invalid_edn_is_refused_with_its_line) {
     const auto refused = [](const std::string& bytes) { return edn_refusal(edn_begin + bytes); };
     using namespace std::string_literals;
     EXPECT_EQ(refused("5"), "h:2: expected a map such as {:process 0, :type :invoke, ...}");
@@ -390,7 +390,7 @@ TEST(history_codec, what_is_not_edn_is_refused_with_its_line) {
               "h:2: \\ in a string: expected one of n, t, r, b, f, u, \" and \\ after it");
 }
 
-TEST(history_codec, no_more_is_read_than_the_bounds_say) {
+TEST(history_codec, input_beyond_the_bounds_is_refused) {
     history_options options;
     options.bounds = {200, 100, 3};
     const std::string begin = R"({"process":1,"type":"invoke","f":"f","value":)";

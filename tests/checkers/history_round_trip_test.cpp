@@ -25,10 +25,10 @@ std::string any_text() {
     constexpr std::array pieces{"a",  "key", "x-1", "\"", "\\",       "\n",
                                 "\t", "\r",  "\b",  "\f", "\xc3\xa9", "\xf0\x9f\x98\x80",
                                 " ",  ";",   "#_",  ",",  ":",        "\x01"};
-    std::string made;
+    std::string output;
     for (std::size_t left = any_below(4); left > 0; --left)
-        made += pieces[any_below(pieces.size())];
-    return made;
+        output += pieces[any_below(pieces.size())];
+    return output;
 }
 
 std::int64_t any_number() {
@@ -50,11 +50,11 @@ history_value any_value(std::size_t depth = 0) {
         case 3:
             return value(any_text());
         default: {
-            history_values made;
+            history_values elements;
             for (std::size_t left = any_below(4); left > 0; --left) {
-                made.push_back(any_value(depth + 1));
+                elements.push_back(any_value(depth + 1));
             }
-            return list(std::move(made));
+            return list(std::move(elements));
         }
     }
 }
@@ -68,7 +68,7 @@ struct written_event {
     std::optional<history_value> result;
 };
 
-/// Operations of up to four processes and the events that tell of them.
+/// Operations of up to four processes, and their events.
 struct any_history {
     bool keyed = any_chance(30);
     client_history operations;
@@ -91,29 +91,31 @@ struct any_history {
 
     void invoke(std::size_t process) {
         constexpr std::array functions{"read", "cas", "txn", "a \"function\""};
-        client_operation& made = operations.emplace_back();
-        made.process = static_cast<std::int64_t>(process);
-        made.function = functions[any_below(functions.size())];
-        if (keyed || any_chance(30)) made.key = any_chance(50) ? value(3) : value("k" + any_text());
-        made.argument = any_value();
-        made.invoked = events.size() + 1;
-        events.push_back({operations.size() - 1, false, "invoke", made.argument, {}});
+        client_operation& current = operations.emplace_back();
+        current.process = static_cast<std::int64_t>(process);
+        current.function = functions[any_below(functions.size())];
+        if (keyed || any_chance(30))
+            current.key = any_chance(50) ? value(3) : value("k" + any_text());
+        current.argument = any_value();
+        current.invoked = events.size() + 1;
+        events.push_back({operations.size() - 1, false, "invoke", current.argument, {}});
     }
 
     void respond(std::size_t index) {
-        client_operation& made = operations[index];
-        const bool transaction = made.function == "txn";
-        written_event event{index, true, "info", made.argument, {}};
+        client_operation& current = operations[index];
+        const bool transaction = current.function == "txn";
+        written_event event{index, true, "info", current.argument, {}};
         if (any_chance(80)) {
-            made.outcome = any_chance(70) ? response_kind::ok : response_kind::fail;
-            made.responded = events.size() + 1;
-            event.type = std::string(to_text(made.outcome));
-            if (made.outcome == response_kind::ok) made.result = any_value();
-            if (made.outcome == response_kind::fail && transaction) made.result = made.argument;
-            if (!transaction && (any_chance(30) || made.result == made.argument)) {
-                event.result = made.result;
+            current.outcome = any_chance(70) ? response_kind::ok : response_kind::fail;
+            current.responded = events.size() + 1;
+            event.type = std::string(to_text(current.outcome));
+            if (current.outcome == response_kind::ok) current.result = any_value();
+            if (current.outcome == response_kind::fail && transaction)
+                current.result = current.argument;
+            if (!transaction && (any_chance(30) || current.result == current.argument)) {
+                event.result = current.result;
             } else {
-                event.value = made.result;
+                event.value = current.result;
             }
         }
         events.push_back(std::move(event));
@@ -123,28 +125,28 @@ struct any_history {
 using value_writer = std::function<std::string(const history_value&)>;
 
 std::string escaped(const std::string& plain) {
-    std::string made = "\"";
-    for (const char letter : plain) {
-        constexpr std::string_view letters = "\n\t\r\b\f\"\\";
+    std::string current = "\"";
+    for (const char character : plain) {
+        constexpr std::string_view special = "\n\t\r\b\f\"\\";
         constexpr std::string_view names = "ntrbf\"\\";
-        const auto at = letters.find(letter);
+        const auto at = special.find(character);
         if (at != std::string_view::npos) {
-            made += {'\\', names[at]};
-        } else if (letter == '\x01' || (letter == 'a' && any_chance(20))) {
-            made += letter == 'a' ? "\\u0061" : "\\u0001";
+            current += {'\\', names[at]};
+        } else if (character == '\x01' || (character == 'a' && any_chance(20))) {
+            current += character == 'a' ? "\\u0061" : "\\u0001";
         } else {
-            made += letter;
+            current += character;
         }
     }
-    return made + "\"";
+    return current + "\"";
 }
 
 std::string between(const history_values& values, const char* begin, const char* comma,
                     const char* end, const value_writer& write) {
-    std::string made = begin;
+    std::string output = begin;
     for (std::size_t at = 0; at < values.size(); ++at)
-        made += (at == 0 ? "" : comma) + write(values[at]);
-    return made + end;
+        output += (at == 0 ? "" : comma) + write(values[at]);
+    return output + end;
 }
 
 std::string in_json(const history_value& value) {
@@ -198,34 +200,35 @@ std::vector<entry> entries_of(const any_history& history, const written_event& e
 std::string written(any_history& history,
                     const std::function<std::string(const std::vector<entry>&)>& write,
                     const std::vector<std::string>& noise) {
-    std::string made;
+    std::string output;
     for (const written_event& event : history.events) {
-        if (any_chance(20)) made += noise[any_below(noise.size())] + "\n";
-        const auto line = static_cast<std::size_t>(std::count(made.begin(), made.end(), '\n')) + 1;
+        if (any_chance(20)) output += noise[any_below(noise.size())] + "\n";
+        const auto line =
+            static_cast<std::size_t>(std::count(output.begin(), output.end(), '\n')) + 1;
         client_operation& operation = history.operations[event.operation];
         (event.responds ? operation.response_line : operation.line) = line;
-        made += write(entries_of(history, event)) + (any_chance(20) ? "\r\n" : "\n");
+        output += write(entries_of(history, event)) + (any_chance(20) ? "\r\n" : "\n");
     }
-    if (!made.empty() && any_chance(30)) made.pop_back();
-    return made;
+    if (!output.empty() && any_chance(30)) output.pop_back();
+    return output;
 }
 
 std::string json_event(const std::vector<entry>& entries) {
-    std::string made = "{";
+    std::string output = "{";
     for (const entry& each : entries) {
-        made += (made.size() > 1 ? ", \"" : "\"") + std::string(each.name) +
-                "\": " + in_json(each.value);
+        output += (output.size() > 1 ? ", \"" : "\"") + std::string(each.name) +
+                  "\": " + in_json(each.value);
     }
-    return made + "}";
+    return output + "}";
 }
 
 std::string edn_event(const std::vector<entry>& entries) {
-    std::string made = "{";
+    std::string output = "{";
     for (const entry& each : entries) {
-        made +=
+        output +=
             (any_chance(80) ? " :" : "\n, :") + std::string(each.name) + " " + in_edn(each.value);
     }
-    return made + "}";
+    return output + "}";
 }
 
 void expect_read_back(const any_history& history, const std::string& bytes, history_form form) {
@@ -259,7 +262,7 @@ TEST(history_round_trip, any_history_is_read_as_it_was_written_in_edn) {
     });
 }
 
-TEST(history_round_trip, no_cut_and_no_change_of_a_byte_does_more_than_refuse) {
+TEST(history_round_trip, truncated_or_corrupted_input_is_parsed_or_refused) {
     expect_always([] {
         any_history history;
         std::string bytes =

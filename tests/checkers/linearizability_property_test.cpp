@@ -75,15 +75,14 @@ void expect_right(const oracle::model& judge, kept_order order, const client_his
     RC_ASSERT(history[found.evidence.front()].responded == found.prefix_end);
 }
 
-/// The evidence alone keeps the history from having an order: forgetting every other response does
-/// not help.
+/// Expects that the evidence alone has no order, even with all other responses removed.
 void expect_enough_evidence(const oracle::model& judge, kept_order order,
                             const client_history& history) {
     const check_outcome found = check(judge, order, history);
     if (found.verdict == verdict::holds) return;
     client_history relaxed =
         order == kept_order::real_time ? oracle::prefix(history, found.prefix_end) : history;
-    client_history kept;
+    client_history reduced;
     for (client_operation each : relaxed) {
         const auto is_it = [&](std::size_t index) {
             return history[index].invoked == each.invoked;
@@ -94,21 +93,21 @@ void expect_enough_evidence(const oracle::model& judge, kept_order order,
             each.responded = client_operation::never;
             each.result = {};
         }
-        kept.push_back(each);
+        reduced.push_back(each);
     }
     RC_LOG() << text_of(history) << found.explanation << "\n";
-    // A refused operation that is left out could yet succeed when it is of unknown outcome.
-    for (std::size_t i = kept.size(); i-- > 0;) {
-        const auto of_given = std::find_if(history.begin(), history.end(), [&](const auto& each) {
-            return each.invoked == kept[i].invoked;
+    // A refused operation outside the evidence could succeed if its outcome were unknown.
+    for (std::size_t i = reduced.size(); i-- > 0;) {
+        const auto original = std::find_if(history.begin(), history.end(), [&](const auto& each) {
+            return each.invoked == reduced[i].invoked;
         });
-        const bool refused = of_given->result == value(false) ||
-                             (oracle::takes(of_given->function) && of_given->result.nothing());
-        if (kept[i].outcome == response_kind::unknown && refused) {
-            kept.erase(kept.begin() + static_cast<std::ptrdiff_t>(i));
+        const bool refused = original->result == value(false) ||
+                             (oracle::takes(original->function) && original->result.nothing());
+        if (reduced[i].outcome == response_kind::unknown && refused) {
+            reduced.erase(reduced.begin() + static_cast<std::ptrdiff_t>(i));
         }
     }
-    RC_ASSERT(!oracle::has_order(judge, kept, order));
+    RC_ASSERT(!oracle::has_order(judge, reduced, order));
 }
 
 class order_search : public testing::TestWithParam<std::size_t> {
@@ -147,14 +146,14 @@ TEST_P(order_search, agrees_with_every_permutation_on_thousands_of_histories) {
     }
 }
 
-TEST_P(order_search, shows_evidence_that_is_enough) {
+TEST_P(order_search, gives_sufficient_evidence) {
     expect_always([&] {
         const kept_order order = orders[any_below(orders.size())];
         expect_enough_evidence(judge(), order, any_history(judge()));
     });
 }
 
-TEST_P(order_search, finds_the_same_with_any_reductions) {
+TEST_P(order_search, gives_the_same_verdict_with_any_reductions) {
     for (std::uint64_t seed = 0; seed < 60; ++seed) {
         oracle::shape options;
         options.operations = 7;
@@ -178,8 +177,8 @@ TEST_P(order_search, finds_the_same_with_any_reductions) {
     }
 }
 
-/// Longer than permutations allow: the plain search judges.
-TEST_P(order_search, finds_the_same_in_longer_histories) {
+/// These histories are too long for permutations, so the unreduced search is the reference.
+TEST_P(order_search, gives_the_same_verdict_on_longer_histories) {
     for (std::uint64_t seed = 0; seed < 120; ++seed) {
         oracle::shape options;
         options.operations = 24;
@@ -201,14 +200,14 @@ TEST_P(order_search, finds_the_same_in_longer_histories) {
     }
 }
 
-TEST_P(order_search, sees_both_verdicts_in_the_histories_of_these_tests) {
-    std::array<int, 2> seen{};
+TEST_P(order_search, generated_histories_cover_both_verdicts) {
+    std::array<int, 2> verdict_counts{};
     for (std::uint64_t seed = 0; seed < 300; ++seed) {
         const client_history history = oracle::make_history(judge(), {}, seed);
-        ++seen[oracle::has_order(judge(), history, kept_order::real_time) ? 1 : 0];
+        ++verdict_counts[oracle::has_order(judge(), history, kept_order::real_time) ? 1 : 0];
     }
-    EXPECT_GT(seen[0], 20);
-    EXPECT_GT(seen[1], 20);
+    EXPECT_GT(verdict_counts[0], 20);
+    EXPECT_GT(verdict_counts[1], 20);
 }
 
 client_history renamed(client_history history) {
@@ -231,7 +230,7 @@ TEST_P(order_search, does_not_depend_on_the_names_of_processes_and_keys) {
     });
 }
 
-/// Two calls in a row, or two responses, at each other's place: the same operations are concurrent.
+/// Swaps two adjacent calls or two adjacent responses. The same operations remain concurrent.
 client_history swapped(client_history history, std::uint64_t position) {
     std::array<client_operation*, 2> calls{};
     std::array<std::uint64_t*, 2> responded{};
@@ -261,7 +260,7 @@ TEST_P(order_search, does_not_depend_on_the_order_of_neighbouring_calls_or_respo
     });
 }
 
-TEST_P(order_search, calls_sequential_whatever_is_linearizable) {
+TEST_P(order_search, every_linearizable_history_is_sequentially_consistent) {
     expect_always([&] {
         const client_history history = any_history(judge());
         if (check(judge(), kept_order::real_time, history).verdict == verdict::holds) {
@@ -270,23 +269,23 @@ TEST_P(order_search, calls_sequential_whatever_is_linearizable) {
     });
 }
 
-/// What a hurried author may say of a model that is not so. The comparison with the oracle has to
-/// find it out: it is what the stock models are tested by.
-enum class slip {
+/// False claims that an author may make about a model. The comparison with the oracle must detect
+/// them, because it is what tests the stock models.
+enum class model_mistake {
     none,
-    unknown_swaps_read_only,  ///< one of unknown outcome may miss, but need not
-    writes_read_only,         ///< not even those of what is there already
+    unknown_swaps_read_only,  ///< a swap of unknown outcome may miss, but may also succeed
+    writes_read_only,         ///< false even for a write of the current value
     writes_unobserved,
     divided_by_process,
 };
 
-/// A model of the oracle's as a user would write it, with a slip. It does not say either that it
-/// looks at processes.
+/// One of the oracle's models as a user would write it, with a mistake. It also does not declare
+/// that it depends on processes.
 struct suspect_model {
     using state = history_value;
 
     const oracle::model* judge;
-    slip said = slip::none;
+    model_mistake mistake = model_mistake::none;
 
     [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& now, const client_operation& next) const {
@@ -296,24 +295,25 @@ struct suspect_model {
         return changed;
     }
     [[nodiscard]] history_value partition(const client_operation& each) const {
-        return said == slip::divided_by_process ? value(each.process) : each.key;
+        return mistake == model_mistake::divided_by_process ? value(each.process) : each.key;
     }
     [[nodiscard]] bool read_only(const client_operation& each) const {
         const bool swap = each.function == "cas";
-        if (said == slip::writes_read_only) return !swap;
-        const bool unsure = said == slip::unknown_swaps_read_only && swap && each.result.nothing();
+        if (mistake == model_mistake::writes_read_only) return !swap;
+        const bool unsure =
+            mistake == model_mistake::unknown_swaps_read_only && swap && each.result.nothing();
         return each.function == "read" || unsure;
     }
     [[nodiscard]] std::vector<observation<state>> observe(
         const std::vector<client_operation>& all) const {
-        std::vector<observation<state>> seen(all.size());
-        if (said != slip::writes_unobserved) return seen;
+        std::vector<observation<state>> observations(all.size());
+        if (mistake != model_mistake::writes_unobserved) return observations;
         for (std::size_t i = 0; i < all.size(); ++i) {
-            seen[i].leads_anywhere = false;
+            observations[i].leads_anywhere = false;
             const bool read = all[i].function == "read" && all[i].outcome == response_kind::ok;
-            if (read) seen[i].before = all[i].result;
+            if (read) observations[i].before = all[i].result;
         }
-        return seen;
+        return observations;
     }
 };
 
@@ -336,23 +336,24 @@ int disagreements(const suspect_model& suspect, kept_order order) {
     return wrong;
 }
 
-TEST(order_oracle, finds_nothing_against_an_honest_model) {
+TEST(order_oracle, agrees_with_a_correct_model) {
     for (const kept_order order : orders) {
         EXPECT_EQ(disagreements({&oracle::models()[1]}, order), 0);
     }
 }
 
-TEST(order_oracle, finds_out_a_model_that_says_something_false) {
+TEST(order_oracle, detects_a_model_with_a_false_claim) {
     for (const kept_order order : orders) {
-        for (const slip said : {slip::unknown_swaps_read_only, slip::writes_read_only,
-                                slip::writes_unobserved, slip::divided_by_process}) {
-            EXPECT_GT(disagreements({&oracle::models()[1], said}, order), 0);
+        for (const model_mistake mistake :
+             {model_mistake::unknown_swaps_read_only, model_mistake::writes_read_only,
+              model_mistake::writes_unobserved, model_mistake::divided_by_process}) {
+            EXPECT_GT(disagreements({&oracle::models()[1], mistake}, order), 0);
         }
     }
 }
 
 /// Equal acquires of two processes are not equal.
-TEST(order_oracle, finds_out_a_lock_that_looks_at_processes_unannounced) {
+TEST(order_oracle, detects_a_lock_with_an_undeclared_dependency_on_processes) {
     EXPECT_GT(disagreements({&oracle::models()[6]}, kept_order::real_time), 0);
 }
 

@@ -11,11 +11,11 @@ namespace partita::linearizability_test {
 using test::value;
 using indices = std::vector<std::size_t>;
 
-/// Writes histories down: one line an event, as a file would have it.
-class story {
+/// Builds a history with one line per event, as in a file.
+class history_builder {
    public:
-    story& call(std::int64_t process, std::string function, history_value key = {},
-                history_value argument = {}) {
+    history_builder& call(std::int64_t process, std::string function, history_value key = {},
+                          history_value argument = {}) {
         client_operation each;
         each.process = process;
         each.function = std::move(function);
@@ -23,27 +23,27 @@ class story {
         each.argument = std::move(argument);
         each.invoked = ++line_;
         each.line = line_;
-        open_[process] = told_.size();
-        told_.push_back(each);
+        open_[process] = operations_.size();
+        operations_.push_back(each);
         return *this;
     }
-    story& ok(std::int64_t process, history_value result = {}) {
-        client_operation& each = told_[open_.at(process)];
+    history_builder& ok(std::int64_t process, history_value result = {}) {
+        client_operation& each = operations_[open_.at(process)];
         each.outcome = response_kind::ok;
         each.responded = ++line_;
         each.response_line = line_;
         each.result = std::move(result);
         return *this;
     }
-    story& does(std::int64_t process, const std::string& function, history_value key = {},
-                history_value argument = {}, history_value result = {}) {
+    history_builder& does(std::int64_t process, const std::string& function, history_value key = {},
+                          history_value argument = {}, history_value result = {}) {
         return call(process, function, std::move(key), std::move(argument))
             .ok(process, std::move(result));
     }
-    [[nodiscard]] const client_history& told() const { return told_; }
+    [[nodiscard]] const client_history& operations() const { return operations_; }
 
    private:
-    client_history told_;
+    client_history operations_;
     std::map<std::int64_t, std::size_t> open_;
     std::size_t line_ = 0;
 };
@@ -70,17 +70,17 @@ history_value pair_of(std::int64_t from, std::int64_t to) {
     return {history_values{value(from), value(to)}};
 }
 
-TEST(linearizability, of_nothing_holds) {
+TEST(linearizability, of_an_empty_history_holds) {
     EXPECT_EQ(linearizable("register", {}).verdict, verdict::holds);
     EXPECT_EQ(sequential("register", {}).verdict, verdict::holds);
 }
 
 TEST(linearizability, names_a_read_of_an_overwritten_value) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).does(2, "write", value("x"), value(2));
-    told.does(4, "read", value("y")).does(3, "read", value("x"), {}, value(1));
-    told.does(3, "read", value("x"), {}, value(2));
-    const check_outcome found = linearizable("register", told.told());
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).does(2, "write", value("x"), value(2));
+    builder.does(4, "read", value("y")).does(3, "read", value("x"), {}, value(1));
+    builder.does(3, "read", value("x"), {}, value(2));
+    const check_outcome found = linearizable("register", builder.operations());
     EXPECT_EQ(found.verdict, verdict::violated);
     EXPECT_EQ(found.kind, "no linearization");
     EXPECT_EQ(found.prefix_end, 8U);
@@ -91,28 +91,28 @@ TEST(linearizability, names_a_read_of_an_overwritten_value) {
               " (lines 3 and 4).");
 }
 
-TEST(linearizability, lists_the_values_that_a_read_could_have_given) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).call(1, "write", value("x"), value(2));
-    told.call(2, "write", value("x"), value(3)).ok(1).ok(2);
-    told.does(3, "read", value("x"), {}, value(1));
-    const check_outcome found = linearizable("register", told.told());
+TEST(linearizability, lists_the_values_that_a_read_could_have_returned) {
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).call(1, "write", value("x"), value(2));
+    builder.call(2, "write", value("x"), value(3)).ok(1).ok(2);
+    builder.does(3, "read", value("x"), {}, value(1));
+    const check_outcome found = linearizable("register", builder.operations());
     EXPECT_NE(found.explanation.find("but at that point x can only be 2 or 3."), std::string::npos)
         << found.explanation;
 }
 
-TEST(linearizability, names_a_value_that_nobody_wrote) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).does(3, "read", value("x"), {}, value(4));
-    EXPECT_EQ(linearizable("register", told.told()).explanation,
+TEST(linearizability, names_a_value_that_was_never_written) {
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).does(3, "read", value("x"), {}, value(4));
+    EXPECT_EQ(linearizable("register", builder.operations()).explanation,
               "process 3 read x = 4 (lines 3 and 4), but nothing up to then could have made x 4.");
 }
 
-TEST(linearizability, names_a_value_that_came_and_went) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).call(1, "write", value("x"), value(2));
-    told.does(3, "read", value("x"), {}, value(2)).does(3, "read", value("x"), {}, value(1));
-    EXPECT_EQ(linearizable("register", told.told()).explanation,
+TEST(linearizability, names_an_old_value_read_after_a_newer_one) {
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).call(1, "write", value("x"), value(2));
+    builder.does(3, "read", value("x"), {}, value(2)).does(3, "read", value("x"), {}, value(1));
+    EXPECT_EQ(linearizable("register", builder.operations()).explanation,
               "process 3 read x = 1 (lines 6 and 7), but at that point x can only be 2."
               " That follows from process 1 write x 1 (lines 1 and 2), process 1 write x 2 (line "
               "3) and process 3 read x = 2"
@@ -120,20 +120,20 @@ TEST(linearizability, names_a_value_that_came_and_went) {
 }
 
 TEST(linearizability, names_a_swap_that_should_have_been_refused) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).call(1, "cas", value("x"), pair_of(1, 2));
-    told.call(2, "cas", value("x"), pair_of(1, 3)).ok(2, value(true)).ok(1);
-    EXPECT_EQ(linearizable("cas-register", told.told()).explanation,
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).call(1, "cas", value("x"), pair_of(1, 2));
+    builder.call(2, "cas", value("x"), pair_of(1, 3)).ok(2, value(true)).ok(1);
+    EXPECT_EQ(linearizable("cas-register", builder.operations()).explanation,
               "process 1 cas x [1,2] (lines 3 and 6), but at that point x can only be 3."
               " That follows from process 1 write x 1 (lines 1 and 2) and process 2 cas x [1,3] = "
               "true (lines 4 and 5).");
 }
 
-TEST(linearizability, names_what_was_lost_from_a_queue) {
-    story told;
-    told.does(1, "enqueue", {}, value(1)).does(1, "enqueue", {}, value(2));
-    told.does(2, "dequeue", {}, {}, value(2));
-    const check_outcome found = linearizable("queue", told.told());
+TEST(linearizability, names_an_element_lost_from_a_queue) {
+    history_builder builder;
+    builder.does(1, "enqueue", {}, value(1)).does(1, "enqueue", {}, value(2));
+    builder.does(2, "dequeue", {}, {}, value(2));
+    const check_outcome found = linearizable("queue", builder.operations());
     EXPECT_EQ(
         found.explanation,
         "process 2 dequeue = 2 (lines 5 and 6), but at that point the queue can only be [1,2]."
@@ -142,66 +142,66 @@ TEST(linearizability, names_what_was_lost_from_a_queue) {
 }
 
 TEST(linearizability, names_a_lock_held_twice) {
-    story told;
-    told.does(1, "acquire", value("l")).call(1, "release", value("l"));
-    told.does(2, "acquire", value("l")).does(3, "acquire", value("l"), {}, value(true));
-    EXPECT_EQ(linearizable("lock", told.told()).explanation,
+    history_builder builder;
+    builder.does(1, "acquire", value("l")).call(1, "release", value("l"));
+    builder.does(2, "acquire", value("l")).does(3, "acquire", value("l"), {}, value(true));
+    EXPECT_EQ(linearizable("lock", builder.operations()).explanation,
               "process 3 acquire l = true (lines 6 and 7), but at that point l can only be held by"
               " process 2."
               " That follows from process 2 acquire l (lines 4 and 5).");
 }
 
 TEST(linearizability, names_a_lost_append) {
-    story told;
-    told.does(1, "append", value("x"), value("a")).does(2, "append", value("x"), value("b"));
-    told.does(1, "get", value("x"), {}, value("b"));
-    EXPECT_EQ(linearizable("kv", told.told()).explanation,
+    history_builder builder;
+    builder.does(1, "append", value("x"), value("a")).does(2, "append", value("x"), value("b"));
+    builder.does(1, "get", value("x"), {}, value("b"));
+    EXPECT_EQ(linearizable("kv", builder.operations()).explanation,
               "process 1 get x = \"b\" (lines 5 and 6), but at that point x can only be \"ab\"."
               " That follows from process 1 append x \"a\" (lines 1 and 2) and process 2 append x "
               "\"b\" (lines 3 and 4).");
 }
 
 TEST(linearizability, names_a_wrong_sum) {
-    story told;
-    told.does(1, "add", {}, value(2)).call(2, "add", {}, value(3));
-    told.does(1, "read", {}, {}, value(3));
+    history_builder builder;
+    builder.does(1, "add", {}, value(2)).call(2, "add", {}, value(3));
+    builder.does(1, "read", {}, {}, value(3));
     EXPECT_EQ(
-        linearizable("counter", told.told()).explanation,
+        linearizable("counter", builder.operations()).explanation,
         "process 1 read = 3 (lines 4 and 5), but at that point the counter can only be 2 or 5."
         " That follows from process 1 add 2 (lines 1 and 2) and process 2 add 3 (line 3).");
 }
 
 TEST(linearizability, names_an_element_that_is_missing) {
-    story told;
-    told.does(1, "add", {}, value(2)).does(1, "add", {}, value(3));
-    told.does(1, "read", {}, {}, {history_values{value(3)}});
+    history_builder builder;
+    builder.does(1, "add", {}, value(2)).does(1, "add", {}, value(3));
+    builder.does(1, "read", {}, {}, {history_values{value(3)}});
     EXPECT_EQ(
-        linearizable("set", told.told()).explanation,
+        linearizable("set", builder.operations()).explanation,
         "process 1 read = [3] (lines 5 and 6), but at that point the set can only be [2,3]."
         " That follows from process 1 add 2 (lines 1 and 2) and process 1 add 3 (lines 3 and 4).");
-    story asked;
-    asked.does(1, "add", {}, value(2)).does(1, "contains", {}, value(2), value(false));
-    EXPECT_EQ(linearizable("set", asked.told()).explanation,
+    history_builder membership;
+    membership.does(1, "add", {}, value(2)).does(1, "contains", {}, value(2), value(false));
+    EXPECT_EQ(linearizable("set", membership.operations()).explanation,
               "process 1 contains 2 = false (lines 3 and 4), but at that point the set can only be"
               " [2]."
               " That follows from process 1 add 2 (lines 1 and 2).");
 }
 
-TEST(sequential_consistency, lets_a_read_be_late) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).does(2, "read", value("x"));
-    EXPECT_EQ(linearizable("register", told.told()).verdict, verdict::violated);
-    const check_outcome found = sequential("register", told.told());
+TEST(sequential_consistency, allows_a_stale_read) {
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).does(2, "read", value("x"));
+    EXPECT_EQ(linearizable("register", builder.operations()).verdict, verdict::violated);
+    const check_outcome found = sequential("register", builder.operations());
     EXPECT_EQ(found.verdict, verdict::holds);
     EXPECT_EQ(found.witness, (indices{1, 0}));
 }
 
 /// Dekker's test: each of x and y alone is sequentially consistent.
-TEST(sequential_consistency, is_of_the_whole_store) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).does(2, "write", value("y"), value(1));
-    told.does(1, "read", value("y")).does(2, "read", value("x"));
-    const check_outcome found = sequential("register", told.told());
+TEST(sequential_consistency, applies_to_the_whole_store) {
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).does(2, "write", value("y"), value(1));
+    builder.does(1, "read", value("y")).does(2, "read", value("x"));
+    const check_outcome found = sequential("register", builder.operations());
     EXPECT_EQ(found.kind, "no sequential order");
     EXPECT_EQ(found.prefix_end, client_operation::never);
     EXPECT_EQ(found.evidence, (indices{3, 0, 1, 2}));
@@ -212,42 +212,46 @@ TEST(sequential_consistency, is_of_the_whole_store) {
               " and 4) and process 1 read y = null (lines 5 and 6).");
 }
 
-TEST(linearizability, leaves_out_what_failed_and_lets_the_unknown_happen_late) {
-    story told;
-    told.does(1, "write", value("x"), value(1)).call(2, "write", value("x"), value(2));
-    told.does(3, "read", value("x"), {}, value(1)).does(3, "read", value("x"), {}, value(2));
-    client_history history = told.told();
+TEST(linearizability, ignores_failed_operations_and_lets_unknown_ones_happen_late) {
+    history_builder builder;
+    builder.does(1, "write", value("x"), value(1)).call(2, "write", value("x"), value(2));
+    builder.does(3, "read", value("x"), {}, value(1)).does(3, "read", value("x"), {}, value(2));
+    client_history history = builder.operations();
     EXPECT_EQ(linearizable("register", history).verdict, verdict::holds);
     history[1].outcome = response_kind::fail;
     EXPECT_EQ(linearizable("register", history).verdict, verdict::violated);
 }
 
-/// A program may say when it gave an operation up; that is no response.
-TEST(linearizability, takes_no_heed_of_when_an_unknown_outcome_was_noticed) {
-    story told;
-    told.call(1, "write", value("x"), value(1)).ok(1).does(2, "read", value("x"));
-    told.does(2, "read", value("x"), {}, value(1));
-    client_history history = told.told();
+/// A program may record when it abandoned an operation; that is not a response.
+TEST(linearizability, ignores_the_response_time_of_an_unknown_outcome) {
+    history_builder builder;
+    builder.call(1, "write", value("x"), value(1)).ok(1).does(2, "read", value("x"));
+    builder.does(2, "read", value("x"), {}, value(1));
+    client_history history = builder.operations();
     history[0].outcome = response_kind::unknown;
     EXPECT_EQ(linearizable("register", history).verdict, verdict::holds);
 }
 
-TEST(linearizability, refuses_what_the_model_cannot_read) {
-    EXPECT_EQ(error_of("register", story().does(1, "cas", {}, pair_of(1, 2)).told()),
-              "line 1: unknown function cas; expected read or write");
-    EXPECT_EQ(error_of("cas-register", story().does(1, "read").does(1, "cas").told()),
-              "line 3: cas of null; expected [from, to]");
-    EXPECT_EQ(error_of("counter", story().does(1, "read", {}, {}, value("1")).told()),
-              "line 1: read returned \"1\"; expected a number");
-    EXPECT_EQ(error_of("kv", story().does(1, "append", {}, value(1)).told()),
+TEST(linearizability, rejects_operations_outside_the_model) {
+    EXPECT_EQ(
+        error_of("register", history_builder().does(1, "cas", {}, pair_of(1, 2)).operations()),
+        "line 1: unknown function cas; expected read or write");
+    EXPECT_EQ(
+        error_of("cas-register", history_builder().does(1, "read").does(1, "cas").operations()),
+        "line 3: cas of null; expected [from, to]");
+    EXPECT_EQ(
+        error_of("counter", history_builder().does(1, "read", {}, {}, value("1")).operations()),
+        "line 1: read returned \"1\"; expected a number");
+    EXPECT_EQ(error_of("kv", history_builder().does(1, "append", {}, value(1)).operations()),
               "line 1: append of 1; expected a string");
-    EXPECT_EQ(error_of("set", story().does(1, "contains", {}, value(1)).told()),
+    EXPECT_EQ(error_of("set", history_builder().does(1, "contains", {}, value(1)).operations()),
               "line 1: contains returned null; expected true or false");
-    EXPECT_EQ(error_of("fenced-lock", story().does(1, "acquire", {}, {}, value(true)).told()),
+    EXPECT_EQ(error_of("fenced-lock",
+                       history_builder().does(1, "acquire", {}, {}, value(true)).operations()),
               "line 1: acquire returned true; expected a fence: a whole number");
-    EXPECT_EQ(error_of("queue", story().does(1, "enqueue").told()),
+    EXPECT_EQ(error_of("queue", history_builder().does(1, "enqueue").operations()),
               "line 1: enqueue of null; expected a value");
-    client_history unwritten = story().does(1, "push").told();
+    client_history unwritten = history_builder().does(1, "push").operations();
     unwritten[0].line = 0;
     EXPECT_EQ(error_of("queue", unwritten),
               "operation 0: unknown function push; expected enqueue or dequeue");
@@ -256,13 +260,13 @@ TEST(linearizability, refuses_what_the_model_cannot_read) {
 
 /// `count` concurrent writes of distinct values, and reads that no order of them explains.
 client_history hard(std::int64_t count) {
-    story told;
-    for (std::int64_t i = 0; i < count; ++i) told.call(i, "add", {}, value(i * i + 1));
-    told.does(count, "read", {}, {}, value(-1));
-    return told.told();
+    history_builder builder;
+    for (std::int64_t i = 0; i < count; ++i) builder.call(i, "add", {}, value(i * i + 1));
+    builder.does(count, "read", {}, {}, value(-1));
+    return builder.operations();
 }
 
-TEST(linearizability, gives_up_at_a_bound) {
+TEST(linearizability, is_inconclusive_at_a_bound) {
     const check_outcome steps = linearizable("counter", hard(24), {.steps_max = 10'000});
     EXPECT_EQ(steps.verdict, verdict::inconclusive);
     EXPECT_EQ(steps.kind, "step bound");
@@ -273,27 +277,32 @@ TEST(linearizability, gives_up_at_a_bound) {
     EXPECT_EQ(memory.kind, "memory bound");
 }
 
-/// As clients leave them behind when nodes are killed: any subset may have happened at any time.
-TEST(linearizability, does_not_try_writes_of_unknown_outcome_that_nobody_saw) {
-    story told;
-    for (int each = 0; each < 16; ++each) told.call(100 + each, "write", {}, value(1'000 + each));
+/// Clients leave such writes when nodes are killed: any subset may have happened at any time.
+TEST(linearizability, does_not_try_unobserved_writes_of_unknown_outcome) {
+    history_builder builder;
+    for (int each = 0; each < 16; ++each)
+        builder.call(100 + each, "write", {}, value(1'000 + each));
     for (int each = 0; each < 8; ++each) {
-        told.call(1, "write", {}, value(each)).call(2, "write", {}, value(100 + each)).ok(1).ok(2);
+        builder.call(1, "write", {}, value(each))
+            .call(2, "write", {}, value(100 + each))
+            .ok(1)
+            .ok(2);
     }
-    told.does(3, "read").call(4, "write");
-    const check_outcome found = linearizable("register", told.told(), {.steps_max = 10'000});
+    builder.does(3, "read").call(4, "write");
+    const check_outcome found =
+        linearizable("register", builder.operations(), {.steps_max = 10'000});
     EXPECT_EQ(found.verdict, verdict::violated);
     EXPECT_EQ(found.prefix_end, 50U);
 }
 
-TEST(linearizability, lets_a_write_that_nobody_saw_be_why_a_swap_was_refused) {
-    story told;
-    told.does(1, "write", {}, value(1)).call(2, "write", {}, value(2));
-    told.does(3, "cas", {}, pair_of(1, 3), value(false));
-    EXPECT_EQ(linearizable("cas-register", told.told()).verdict, verdict::holds);
+TEST(linearizability, lets_an_unobserved_write_explain_a_refused_swap) {
+    history_builder builder;
+    builder.does(1, "write", {}, value(1)).call(2, "write", {}, value(2));
+    builder.does(3, "cas", {}, pair_of(1, 3), value(false));
+    EXPECT_EQ(linearizable("cas-register", builder.operations()).verdict, verdict::holds);
 }
 
-TEST(linearizability, finds_a_bad_part_beside_one_that_takes_for_ever) {
+TEST(linearizability, finds_a_violation_in_one_partition_although_another_is_intractable) {
     client_history history = hard(24);
     for (client_operation& each : history) each.key = value("hard");
     client_operation wrong;
@@ -309,12 +318,12 @@ TEST(linearizability, finds_a_bad_part_beside_one_that_takes_for_ever) {
     EXPECT_EQ(found.evidence, (indices{history.size() - 1}));
 }
 
-TEST(linearizability, shows_the_first_of_several_bad_parts) {
-    story told;
+TEST(linearizability, reports_the_first_of_several_violating_partitions) {
+    history_builder builder;
     for (const char* key : {"c", "a", "b"}) {
-        told.does(1, "write", value(key), value(1)).does(1, "read", value(key), {}, value(2));
+        builder.does(1, "write", value(key), value(1)).does(1, "read", value(key), {}, value(2));
     }
-    EXPECT_EQ(linearizable("register", told.told()).prefix_end, 4U);
+    EXPECT_EQ(linearizable("register", builder.operations()).prefix_end, 4U);
 }
 
 TEST(linearizability, of_10000_operations_on_50_keys_is_found) {
@@ -354,18 +363,18 @@ class stack {
     history_values values_;
 };
 
-TEST(model_by_example, is_the_users_own_class) {
-    story told;
-    told.does(1, "push", {}, value(1)).does(1, "push", {}, value(2));
-    told.does(2, "pop", {}, {}, value(2));
+TEST(model_by_example, uses_a_class_of_the_user_as_the_model) {
+    history_builder builder;
+    builder.does(1, "push", {}, value(1)).does(1, "push", {}, value(2));
+    builder.does(2, "pop", {}, {}, value(2));
     const model_by_example<stack> model;
-    const check_outcome good = check_linearizable(model, told.told());
+    const check_outcome good = check_linearizable(model, builder.operations());
     EXPECT_EQ(good.verdict, verdict::holds);
-    EXPECT_TRUE(replays(model, told.told(), kept_order::real_time, good.witness));
-    EXPECT_FALSE(replays(model, told.told(), kept_order::real_time, {0, 2, 1}));
-    EXPECT_FALSE(replays(model, told.told(), kept_order::real_time, {0, 1}));
-    told.does(2, "pop", {}, {}, value(2));
-    EXPECT_EQ(check_linearizable(model, told.told()).explanation,
+    EXPECT_TRUE(replays(model, builder.operations(), kept_order::real_time, good.witness));
+    EXPECT_FALSE(replays(model, builder.operations(), kept_order::real_time, {0, 2, 1}));
+    EXPECT_FALSE(replays(model, builder.operations(), kept_order::real_time, {0, 1}));
+    builder.does(2, "pop", {}, {}, value(2));
+    EXPECT_EQ(check_linearizable(model, builder.operations()).explanation,
               "process 2 pop = 2 (lines 7 and 8), but at that point the answer can only be 1."
               " That follows from process 1 push 1 (lines 1 and 2), process 1 push 2 (lines 3 and "
               "4) and process 2 pop = 2 (lines 5 and 6).");
@@ -384,18 +393,18 @@ TEST(history_checkers, begin_with_linearizability_and_then_sequential_consistenc
     }
 }
 
-TEST(client_history, is_written_as_a_person_reads_it) {
-    story told;
-    told.does(3, "write", value("x"), value(1)).does(3, "read", value("x"), {}, value("a\"\n"));
-    told.call(4, "cas", {}, pair_of(1, 2));
-    EXPECT_EQ(to_text(told.told()[0]), "process 3 write x 1 : ok");
-    EXPECT_EQ(to_text(told.told()[1]), "process 3 read x : ok \"a\\\"\\n\"");
-    EXPECT_EQ(to_text(told.told()[2]), "process 4 cas [1,2] : unknown");
+TEST(client_history, prints_operations_in_readable_form) {
+    history_builder builder;
+    builder.does(3, "write", value("x"), value(1)).does(3, "read", value("x"), {}, value("a\"\n"));
+    builder.call(4, "cas", {}, pair_of(1, 2));
+    EXPECT_EQ(to_text(builder.operations()[0]), "process 3 write x 1 : ok");
+    EXPECT_EQ(to_text(builder.operations()[1]), "process 3 read x : ok \"a\\\"\\n\"");
+    EXPECT_EQ(to_text(builder.operations()[2]), "process 4 cas [1,2] : unknown");
     EXPECT_EQ(to_text(history_value{}), "null");
     EXPECT_EQ(to_text(value(false)), "false");
 }
 
-TEST(client_history, has_values_in_an_order) {
+TEST(client_history, has_totally_ordered_values) {
     const history_values ascending{{},         value(false), value(true),   value(-1),    value(2),
                                    value("a"), value("b"),   pair_of(1, 2), pair_of(1, 3)};
     for (std::size_t i = 0; i < ascending.size(); ++i) {

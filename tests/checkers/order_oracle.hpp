@@ -13,8 +13,8 @@
 #include <client_histories.hpp>
 #include <partita/checkers/linearizability.hpp>
 
-/// The stock models and both orders once more, in the plainest way: every permutation, every subset
-/// of the operations of unknown outcome. It shares no code with what it checks.
+/// A second, naive implementation of the stock models and both orders: it tries every permutation
+/// and every subset of the operations of unknown outcome. It shares no code with the checkers.
 namespace partita::order_oracle {
 
 using test::value;
@@ -109,7 +109,7 @@ inline const std::vector<model>& models() {
     return all;
 }
 
-/// Whether it takes something out: of an empty one it gets nothing, which is an answer.
+/// Whether the function removes an element. On an empty container, null is a valid result.
 inline bool takes(const std::string& function) {
     return function == "dequeue" || function == "pop";
 }
@@ -117,9 +117,9 @@ inline bool takes(const std::string& function) {
 /// Whether an operation could have answered as it did.
 inline bool agrees(const client_operation& each, const history_value& answer) {
     if (each.outcome != response_kind::ok) return true;
-    const bool says_whether =
+    const bool returns_success =
         each.function == "cas" || each.function == "acquire" || each.function == "release";
-    if (says_whether && each.result.nothing()) return answer == value(true);
+    if (returns_success && each.result.nothing()) return answer == value(true);
     const bool may_be_silent = each.function == "add" || each.function == "remove";
     if (may_be_silent && each.result.nothing()) return true;
     return each.result == answer;
@@ -172,9 +172,9 @@ inline bool is_order(const model& judge, const client_history& history, kept_ord
     return true;
 }
 
-/// The events up to and with `end`.
+/// The events up to and including `end`.
 inline client_history prefix(const client_history& history, std::uint64_t end) {
-    client_history kept;
+    client_history events;
     for (client_operation each : history) {
         if (each.invoked > end) continue;
         if (each.outcome != response_kind::unknown && each.responded > end) {
@@ -182,9 +182,9 @@ inline client_history prefix(const client_history& history, std::uint64_t end) {
             each.result = {};
             each.responded = client_operation::never;
         }
-        kept.push_back(each);
+        events.push_back(each);
     }
-    return kept;
+    return events;
 }
 
 struct shape {
@@ -197,8 +197,8 @@ struct shape {
     bool unique_values = false;
 };
 
-/// A history of clients of a server that is right but for the odd wrong answer. `pick(n)` gives a
-/// number below n.
+/// Generates a client history of a server that is correct except for occasional wrong answers.
+/// `pick(n)` returns a number below n.
 class history_maker {
    public:
     using picker = std::function<std::size_t(std::size_t)>;
@@ -207,9 +207,9 @@ class history_maker {
         : judge_(judge), shape_(options), pick_(std::move(pick)), open_(options.processes) {}
 
     client_history make() {
-        while (made_.size() < shape_.operations) step();
+        while (history_.size() < shape_.operations) step();
         for (std::size_t process = 0; process < open_.size(); ++process) respond(process);
-        return made_;
+        return history_;
     }
 
    private:
@@ -231,8 +231,8 @@ class history_maker {
         if (shape_.keys > 1) each.key = value(std::string(1, static_cast<char>('a' + key())));
         each.argument = argument(each.function);
         each.invoked = ++position_;
-        open_[process] = made_.size();
-        made_.push_back(each);
+        open_[process] = history_.size();
+        history_.push_back(each);
         early_.push_back(chance(50));
         answers_.emplace_back();
         if (early_.back()) answers_.back() = judge_.apply(now_[each.key], each);
@@ -258,7 +258,7 @@ class history_maker {
         if (!open_[process]) return;
         const std::size_t index = *open_[process];
         open_[process].reset();
-        client_operation& each = made_[index];
+        client_operation& each = history_[index];
         if (chance(shape_.unknown_percent)) {
             if (!early_[index] && chance(50)) judge_.apply(now_[each.key], each);
             return;
@@ -267,10 +267,10 @@ class history_maker {
         each.outcome = response_kind::ok;
         each.responded = ++position_;
         each.result = chance(shape_.wrong_percent) ? wrong(answers_[index]) : answers_[index];
-        const bool says_whether = each.function == "cas" || each.function == "add" ||
-                                  each.function == "remove" || each.function == "acquire";
+        const bool returns_success = each.function == "cas" || each.function == "add" ||
+                                     each.function == "remove" || each.function == "acquire";
         const bool is_no = each.result == value(false);
-        if (says_whether && !is_no && chance(30)) each.result = {};
+        if (returns_success && !is_no && chance(30)) each.result = {};
         if (each.result.nothing() && chance(10) && !takes(each.function)) fail(each);
     }
     static void fail(client_operation& each) {
@@ -294,7 +294,7 @@ class history_maker {
     const model& judge_;
     shape shape_;
     picker pick_;
-    client_history made_;
+    client_history history_;
     std::vector<std::optional<std::size_t>> open_;  // each process's operation
     std::vector<bool> early_;                       // took effect when invoked
     history_values answers_;

@@ -31,20 +31,20 @@ demands demands_of(guarantee which) {
             all || which == guarantee::writes_follow_reads};
 }
 
-/// Which writes each read knows of, and which writes each write brings along.
+/// The writes that each read knows of, and the writes that each write depends on.
 std::vector<std::set<std::size_t>> known_writes(const register_relations& relations,
-                                                const demands& asked) {
+                                                const demands& required) {
     std::vector<std::set<std::size_t>> known(relations.history.size());
-    const auto learn = [&](std::size_t who, std::size_t write) {
-        const std::size_t before = known[who].size();
-        known[who].insert(known[write].begin(), known[write].end());
-        known[who].insert(write);
-        return known[who].size() > before;
+    const auto learn = [&](std::size_t reader, std::size_t write) {
+        const std::size_t before = known[reader].size();
+        known[reader].insert(known[write].begin(), known[write].end());
+        known[reader].insert(write);
+        return known[reader].size() > before;
     };
-    const auto inherit = [&](std::size_t who, std::size_t from) {
-        const std::size_t before = known[who].size();
-        known[who].insert(known[from].begin(), known[from].end());
-        return known[who].size() > before;
+    const auto inherit = [&](std::size_t reader, std::size_t from) {
+        const std::size_t before = known[reader].size();
+        known[reader].insert(known[from].begin(), known[from].end());
+        return known[reader].size() > before;
     };
     for (bool changed = true; changed;) {
         changed = false;
@@ -54,10 +54,11 @@ std::vector<std::set<std::size_t>> known_writes(const register_relations& relati
             for (const std::size_t past : relations.real) {
                 if (!relations.in_session(past, at)) continue;
                 const bool wrote = relations.writes(past);
-                if (relations.is_read(at) && wrote && asked.own_writes) changed |= learn(at, past);
-                if (relations.is_read(at) && !wrote && asked.reads) changed |= inherit(at, past);
-                if (relations.writes(at) && wrote && asked.writes) changed |= learn(at, past);
-                if (relations.writes(at) && !wrote && asked.writes_after_reads) {
+                if (relations.is_read(at) && wrote && required.own_writes)
+                    changed |= learn(at, past);
+                if (relations.is_read(at) && !wrote && required.reads) changed |= inherit(at, past);
+                if (relations.writes(at) && wrote && required.writes) changed |= learn(at, past);
+                if (relations.writes(at) && !wrote && required.writes_after_reads) {
                     changed |= inherit(at, past);
                 }
             }
@@ -68,8 +69,8 @@ std::vector<std::set<std::size_t>> known_writes(const register_relations& relati
 
 bool by_definition(const client_history& history, guarantee which) {
     const register_relations relations(history);
-    const demands asked = demands_of(which);
-    const auto known = known_writes(relations, asked);
+    const demands required = demands_of(which);
+    const auto known = known_writes(relations, required);
     std::vector<std::size_t> order;
     for (const std::size_t at : relations.real) {
         if (relations.writes(at)) order.push_back(at);
@@ -105,7 +106,7 @@ constexpr std::array guarantees{guarantee::read_your_writes, guarantee::monotoni
 void expect_as_defined(std::size_t length, std::size_t processes, std::size_t histories) {
     dice roll(length * 17 + processes);
     std::array<std::size_t, guarantees.size()> hold{};
-    for (std::size_t made = 0; made < histories; ++made) {
+    for (std::size_t round = 0; round < histories; ++round) {
         const client_history history =
             register_history(register_steps(std::ref(roll), length), processes);
         for (std::size_t which = 0; which < guarantees.size(); ++which) {
@@ -123,11 +124,11 @@ void expect_as_defined(std::size_t length, std::size_t processes, std::size_t hi
     }
 }
 
-TEST(session_checker, decides_as_the_definitions_do_on_short_histories) {
+TEST(session_checker, agrees_with_the_definitions_on_short_histories) {
     expect_as_defined(6, 2, 3'000);
     expect_as_defined(7, 3, 3'000);
 }
-TEST(session_checker, decides_as_the_definitions_do_on_longer_histories) {
+TEST(session_checker, agrees_with_the_definitions_on_longer_histories) {
     expect_as_defined(9, 2, 1'000);
     expect_as_defined(11, 3, 1'000);
 }
@@ -136,7 +137,7 @@ client_history any_history() {
     return register_history(register_steps(any_below, any_below(11)), 3);
 }
 
-TEST(session_checker, decides_as_the_definitions_do) {
+TEST(session_checker, agrees_with_the_definitions) {
     expect_always([] {
         const client_history history = any_history();
         for (const guarantee which : guarantees) {
@@ -145,7 +146,7 @@ TEST(session_checker, decides_as_the_definitions_do) {
     });
 }
 
-TEST(session_checker, does_not_mind_what_processes_and_keys_are_called) {
+TEST(session_checker, does_not_depend_on_the_names_of_processes_and_keys) {
     expect_always([] {
         const client_history history = any_history();
         client_history renamed = history;
@@ -162,11 +163,11 @@ TEST(session_checker, does_not_mind_what_processes_and_keys_are_called) {
     });
 }
 
-/// Each guarantee has a history that breaks it, and those that the history keeps.
+/// For each guarantee: a history that breaks it, and the guarantees that this history keeps.
 struct broken {
     guarantee which;
     client_history history;
-    std::vector<guarantee> kept;
+    std::vector<guarantee> satisfied;
 };
 std::vector<broken> broken_guarantees() {
     history_writer own;
@@ -190,12 +191,13 @@ std::vector<broken> broken_guarantees() {
          {guarantee::read_your_writes, guarantee::monotonic_reads, guarantee::monotonic_writes}}};
 }
 
-TEST(session_checker, tells_the_guarantees_apart) {
+TEST(session_checker, distinguishes_the_guarantees) {
     for (const broken& each : broken_guarantees()) {
         EXPECT_EQ(check(each.history, each.which).kind, to_text(each.which));
         EXPECT_EQ(check(each.history, guarantee::all).kind, to_text(each.which));
-        for (const guarantee kept : each.kept) {
-            EXPECT_TRUE(keeps(each.history, kept)) << to_text(each.which) << to_text(kept);
+        for (const guarantee satisfied : each.satisfied) {
+            EXPECT_TRUE(keeps(each.history, satisfied))
+                << to_text(each.which) << to_text(satisfied);
         }
     }
 }
@@ -206,7 +208,7 @@ TEST(session_checker, blames_reads_that_are_not_monotonic_rather_than_the_writes
     EXPECT_EQ(check(history, guarantee::monotonic_writes).kind, "monotonic-reads");
 }
 
-TEST(session_checker, knows_what_only_all_four_together_forbid) {
+TEST(session_checker, finds_a_violation_of_only_all_four_guarantees_together) {
     history_writer history;
     history.write(0, "x", 1).write(0, "y", 1).read(1, "y", 1).write(1, "z", 1);
     history.read(2, "z", 1).read(2, "x", nothing);
@@ -216,7 +218,7 @@ TEST(session_checker, knows_what_only_all_four_together_forbid) {
     EXPECT_EQ(check(history, guarantee::all).kind, "session");
 }
 
-TEST(session_checker, does_not_call_an_unanswered_write_forgotten) {
+TEST(session_checker, does_not_report_an_unanswered_write_as_lost) {
     history_writer history;
     history.write(0, "x", 1, response_kind::unknown).read(0, "x", nothing).read(0, "x", 1);
     EXPECT_TRUE(keeps(history, guarantee::all));
@@ -224,7 +226,7 @@ TEST(session_checker, does_not_call_an_unanswered_write_forgotten) {
     EXPECT_FALSE(keeps(history, guarantee::monotonic_reads));
 }
 
-TEST(session_checker, reports_only_what_is_certain) {
+TEST(session_checker, reports_only_certain_violations) {
     history_writer history;
     history.write(0, "x", 1).write(1, "x", 2).read(0, "x", 2).read(2, "x", 2).read(2, "x", 1);
     EXPECT_TRUE(keeps(history, guarantee::monotonic_reads)) << "2 may have come before 1";
@@ -232,7 +234,7 @@ TEST(session_checker, reports_only_what_is_certain) {
     EXPECT_FALSE(keeps(history, guarantee::all)) << "but not both";
 }
 
-TEST(session_checker, says_in_words_who_forgot_its_own_write) {
+TEST(session_checker, explains_a_read_that_misses_an_own_write) {
     history_writer history;
     history.write(3, "x", 1).read(3, "x", nothing);
     const check_outcome found = check(history, guarantee::read_your_writes);
@@ -243,7 +245,7 @@ TEST(session_checker, says_in_words_who_forgot_its_own_write) {
     EXPECT_EQ(found.evidence, (std::vector<std::size_t>{1, 0}));
 }
 
-TEST(session_checker, says_in_words_which_writes_changed_places) {
+TEST(session_checker, explains_reordered_writes) {
     history_writer history;
     history.write(0, "x", 1).write(0, "x", 2).read(1, "x", 2).read(1, "x", 1);
     EXPECT_EQ(check(history, guarantee::monotonic_writes).explanation,
@@ -253,30 +255,30 @@ TEST(session_checker, says_in_words_which_writes_changed_places) {
               "did them in this order: a contradiction");
 }
 
-/// A client that reads now from one replica, now from another, or stays with one.
+/// A client that reads from random replicas, or always from the same one if `stays`.
 client_history roaming(std::size_t seed, bool stays) {
     constexpr std::size_t replicas = 3;
     dice roll(seed);
     std::array<std::vector<std::int64_t>, replicas> logs;  // each a prefix of the first
-    history_writer made;
+    history_writer writer;
     for (std::int64_t step = 1; step <= 300; ++step) {
         const std::size_t replica = 1 + roll(replicas - 1);
         if (roll.chance(25)) {
             logs[0].push_back(step);
-            made.write(0, "x", step);
+            writer.write(0, "x", step);
         } else if (roll.chance(40)) {
             if (logs[replica].size() < logs[0].size()) {
                 logs[replica].push_back(logs[0][logs[replica].size()]);
             }
         } else {
             const auto& log = logs[stays ? 1 : replica];
-            made.read(1, "x", log.empty() ? nothing : value(log.back()));
+            writer.read(1, "x", log.empty() ? nothing : value(log.back()));
         }
     }
-    return made.done();
+    return writer.done();
 }
 
-TEST(session_checker, accepts_a_client_that_stays_and_catches_one_that_roams) {
+TEST(session_checker, accepts_a_sticky_client_and_rejects_one_that_switches_replicas) {
     std::size_t caught = 0;
     for (std::size_t seed = 0; seed < 20; ++seed) {
         EXPECT_TRUE(keeps(roaming(seed, true), guarantee::all));
@@ -285,7 +287,7 @@ TEST(session_checker, accepts_a_client_that_stays_and_catches_one_that_roams) {
     EXPECT_GE(caught, 18U);
 }
 
-TEST(session_checker, gives_up_at_its_bounds) {
+TEST(session_checker, is_inconclusive_at_its_bounds) {
     for (const guarantee which : guarantees) {
         const auto found = check_sessions(roaming(1, true), which, {.steps_max = 150});
         EXPECT_EQ(found->verdict, verdict::inconclusive) << to_text(which);

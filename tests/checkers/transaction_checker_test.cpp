@@ -53,7 +53,7 @@ constexpr std::array oracles{
 void expect_what_brute_force_finds(std::size_t transactions, std::size_t histories) {
     dice roll(transactions);
     std::array<std::size_t, oracles.size()> hold{};
-    for (std::size_t made = 0; made < histories; ++made) {
+    for (std::size_t round = 0; round < histories; ++round) {
         const auto records = chaotic_database(roll, {.transactions = transactions}).run();
         const client_history history = to_history(records);
         for (std::size_t at = 0; at < oracles.size(); ++at) {
@@ -70,17 +70,17 @@ void expect_what_brute_force_finds(std::size_t transactions, std::size_t histori
     }
 }
 
-TEST(transaction_checker, decides_as_brute_force_does_where_all_was_read_in_the_end) {
+TEST(transaction_checker, agrees_with_brute_force_when_a_final_read_covers_all_keys) {
     expect_what_brute_force_finds(2, 1'500);
     expect_what_brute_force_finds(3, 1'500);
     expect_what_brute_force_finds(4, 400);
 }
 
-TEST(transaction_checker, raises_no_false_alarm_where_little_is_known) {
+TEST(transaction_checker, raises_no_false_alarm_with_incomplete_information) {
     dice roll(5);
     std::size_t caught = 0;
-    for (std::size_t made = 0; made < 2'000; ++made) {
-        const auto records = chaotic_database(roll, {.transactions = 3 + made % 2,
+    for (std::size_t round = 0; round < 2'000; ++round) {
+        const auto records = chaotic_database(roll, {.transactions = 3 + round % 2,
                                                      .reads_all_at_the_end = false,
                                                      .unknown_percent = 20})
                                  .run();
@@ -96,7 +96,7 @@ TEST(transaction_checker, raises_no_false_alarm_where_little_is_known) {
     EXPECT_GT(caught, 1'000U);
 }
 
-TEST(transaction_checker, decides_as_brute_force_does) {
+TEST(transaction_checker, agrees_with_brute_force) {
     expect_always([] {
         dice roll(any_below(1'000'000'000));
         const auto records = chaotic_database(roll, {.transactions = 1 + any_below(4)}).run();
@@ -127,7 +127,7 @@ client_history renamed(client_history history) {
     return history;
 }
 
-TEST(transaction_checker, does_not_mind_what_processes_keys_and_elements_are_called) {
+TEST(transaction_checker, does_not_depend_on_the_names_of_processes_keys_and_elements) {
     expect_always([] {
         const client_history history =
             little_database(care::none, any_below(1'000'000'000)).run(30);
@@ -141,7 +141,7 @@ TEST(transaction_checker, does_not_mind_what_processes_keys_and_elements_are_cal
     });
 }
 
-// Databases that keep their promise, and what they break beyond it.
+// Databases, the levels that each provides, and a stronger level that it violates.
 
 struct promise {
     care kept;
@@ -172,7 +172,7 @@ TEST(transaction_checker, accepts_a_strict_database_at_every_level) {
         EXPECT_EQ(kinds(history), std::set<std::string>{}) << seed;
     }
 }
-TEST(transaction_checker, accepts_what_a_weaker_database_promises) {
+TEST(transaction_checker, accepts_a_weaker_database_at_its_own_levels) {
     for (const promise& each : promises()) {
         for (std::size_t seed = 0; seed < 10; ++seed) {
             const client_history history = little_database(each.kept, seed).run(300);
@@ -184,7 +184,7 @@ TEST(transaction_checker, accepts_what_a_weaker_database_promises) {
         }
     }
 }
-TEST(transaction_checker, catches_what_a_weaker_database_does_not_promise) {
+TEST(transaction_checker, rejects_a_weaker_database_at_a_stronger_level) {
     for (const promise& each : promises()) {
         std::size_t caught = 0;
         for (std::size_t seed = 0; seed < 10; ++seed) {
@@ -197,7 +197,7 @@ TEST(transaction_checker, catches_what_a_weaker_database_does_not_promise) {
 
 // Each anomaly by itself.
 
-TEST(transaction_checker, finds_writes_in_a_circle) {
+TEST(transaction_checker, finds_a_write_cycle) {
     transaction_writer history;
     history.txn(0, {append("x", 1), append("y", 1)}).during(1, 9);
     history.txn(1, {append("x", 2), append("y", 2)}).during(2, 8);
@@ -227,7 +227,7 @@ TEST(transaction_checker, finds_a_long_fork) {
     history.txn(3, {reads("x", {}), reads("y", {2})}).during(4, 96);
     EXPECT_EQ(kinds(history, level::snapshot_isolation), std::set<std::string>{"G-nonadjacent"});
 }
-TEST(transaction_checker, finds_write_skew_but_lets_snapshots_have_it) {
+TEST(transaction_checker, finds_write_skew_but_allows_it_under_snapshot_isolation) {
     transaction_writer history;
     history.txn(0, {reads("x", {}), append("y", 1)}).during(1, 9);
     history.txn(1, {reads("y", {}), append("x", 2)}).during(2, 8);
@@ -235,13 +235,13 @@ TEST(transaction_checker, finds_write_skew_but_lets_snapshots_have_it) {
     EXPECT_EQ(kinds(history, level::serializable), std::set<std::string>{"G2-item"});
     EXPECT_TRUE(allowed(history, level::snapshot_isolation));
 }
-TEST(transaction_checker, finds_write_skew_that_nobody_looked_at) {
+TEST(transaction_checker, finds_write_skew_without_a_later_read) {
     transaction_writer history;
     history.txn(0, {reads("x", {}), append("y", 1)}).during(1, 9);
     history.txn(1, {reads("y", {}), append("x", 2)}).during(2, 8);
     EXPECT_EQ(kinds(history, level::serializable), std::set<std::string>{"G2-item"});
 }
-TEST(transaction_checker, finds_a_lost_update_that_nobody_looked_at) {
+TEST(transaction_checker, finds_a_lost_update_without_a_later_read) {
     transaction_writer history;
     history.txn(0, {reads("x", {}), append("x", 1)}).during(1, 9);
     history.txn(1, {reads("x", {}), append("x", 2)}).during(2, 8);
@@ -256,7 +256,7 @@ TEST(transaction_checker, finds_an_aborted_read_and_an_update_on_top_of_it) {
               (std::set<std::string>{"G1a", "dirty update"}));
     EXPECT_TRUE(allowed(history, level::read_uncommitted));
 }
-TEST(transaction_checker, takes_an_unknown_transaction_that_was_read_for_committed) {
+TEST(transaction_checker, treats_an_observed_unknown_transaction_as_committed) {
     transaction_writer history;
     history.txn(0, {append("x", 1), append("y", 1)}, response_kind::unknown);
     history.txn(1, {reads("x", {1})});
@@ -265,7 +265,7 @@ TEST(transaction_checker, takes_an_unknown_transaction_that_was_read_for_committ
     EXPECT_EQ(kinds(history), std::set<std::string>{"G-single-realtime"});
     EXPECT_TRUE(allowed(history, level::serializable)) << "the last may come first";
 }
-TEST(transaction_checker, leaves_out_an_unknown_transaction_that_nobody_saw) {
+TEST(transaction_checker, ignores_an_unobserved_unknown_transaction) {
     transaction_writer history;
     history.txn(0, {append("x", 1)}, response_kind::unknown).txn(0, {reads("x", {})});
     EXPECT_TRUE(allowed(history, level::strict_serializable));
@@ -275,13 +275,13 @@ TEST(transaction_checker, finds_an_intermediate_read) {
     history.txn(0, {append("x", 1), append("x", 2)}).txn(1, {reads("x", {1})});
     EXPECT_EQ(kinds(history, level::read_committed), std::set<std::string>{"G1b"});
 }
-TEST(transaction_checker, finds_orders_that_do_not_go_together) {
+TEST(transaction_checker, finds_incompatible_orders) {
     transaction_writer history;
     history.txn(0, {append("x", 1)}).txn(0, {append("x", 2)});
     history.txn(1, {reads("x", {1, 2})}).txn(2, {reads("x", {2})});
     EXPECT_EQ(kinds(history, level::read_committed), std::set<std::string>{"incompatible orders"});
 }
-TEST(transaction_checker, finds_elements_that_are_there_twice_or_from_nowhere) {
+TEST(transaction_checker, finds_duplicate_and_never_appended_elements) {
     transaction_writer twice;
     twice.txn(0, {append("x", 1)}).txn(1, {reads("x", {1, 1})});
     EXPECT_EQ(kinds(twice), std::set<std::string>{"duplicate elements"});
@@ -301,14 +301,14 @@ TEST(transaction_checker, finds_transactions_that_contradict_themselves) {
     foresaw.txn(0, {reads("x", {1}), append("x", 1)});
     EXPECT_TRUE(kinds(foresaw).count("future read") > 0);
 }
-TEST(transaction_checker, finds_what_only_the_order_of_a_process_forbids) {
+TEST(transaction_checker, finds_a_violation_of_process_order_only) {
     transaction_writer history;
     history.txn(0, {append("x", 1)}).txn(0, {reads("x", {})}).txn(1, {reads("x", {1})});
     EXPECT_EQ(kinds(history), std::set<std::string>{"G-single-process"});
     EXPECT_TRUE(allowed(history, level::serializable));
     EXPECT_FALSE(allowed(history, level::strong_session_snapshot_isolation));
 }
-TEST(transaction_checker, finds_what_only_real_time_forbids) {
+TEST(transaction_checker, finds_a_violation_of_real_time_order_only) {
     transaction_writer history;
     history.txn(0, {append("x", 1)}).txn(1, {reads("x", {})}).txn(2, {reads("x", {1})});
     EXPECT_EQ(kinds(history), std::set<std::string>{"G-single-realtime"});
@@ -341,7 +341,7 @@ TEST(transaction_checker, explains_orders_of_writes_and_of_sessions) {
             "2. However, T2 < T1, because process 0 did T2 before T1: a contradiction");
     EXPECT_EQ(found.evidence, (std::vector<std::size_t>{1, 0}));
 }
-TEST(transaction_checker, names_what_else_it_found) {
+TEST(transaction_checker, lists_the_other_anomalies_found) {
     transaction_writer history;
     history.txn(0, {append("x", 1)}, response_kind::fail);
     history.txn(1, {append("x", 2)}).txn(2, {reads("x", {1, 2})});
@@ -349,7 +349,7 @@ TEST(transaction_checker, names_what_else_it_found) {
     EXPECT_NE(text.find(". Also found: G1a"), std::string::npos) << text;
 }
 
-TEST(transaction_checker, refuses_what_it_cannot_read_by_line) {
+TEST(transaction_checker, rejects_invalid_operations_with_their_line) {
     transaction_writer twice;
     twice.txn(0, {append("x", 1)}).txn(1, {append("y", 1)}).txn(2, {append("x", 1)});
     EXPECT_EQ(refusal(twice),
@@ -371,7 +371,7 @@ TEST(transaction_checker, refuses_what_it_cannot_read_by_line) {
               "operation 0: `\"x\"` is neither [\"append\", key, element] nor [\"r\", key, list]");
 }
 
-TEST(transaction_checker, gives_up_at_its_bounds) {
+TEST(transaction_checker, is_inconclusive_at_its_bounds) {
     const client_history history = little_database(care::strict, 1).run(300);
     const auto few = check_isolation(history, level::strict_serializable, {.steps_max = 2'000});
     EXPECT_EQ(few->verdict, verdict::inconclusive);
