@@ -21,11 +21,11 @@ using namespace partita::causal_broadcast;
 
 const std::vector<node_id> nodes{node_id("n1"), node_id("n2"), node_id("n3")};
 
-/// What `from` would send now.
+/// The next message that `from` sends.
 text next_of(causal_order& at, node_id from, const std::string& value) {
-    const text made{from, at.next(from), value, {}};
-    at.deliver(made);
-    return made;
+    const text message{from, at.next(from), value, {}};
+    at.deliver(message);
+    return message;
 }
 
 std::vector<std::string> taken(causal_order& from) {
@@ -34,7 +34,7 @@ std::vector<std::string> taken(causal_order& from) {
     return all;
 }
 
-TEST(causal_order, holds_an_answer_back_until_the_question_is_there) {
+TEST(causal_order, holds_a_reply_back_until_its_question_arrives) {
     causal_order one(bug{});
     causal_order other(bug{});
     causal_order third(bug{});
@@ -50,7 +50,7 @@ TEST(causal_order, holds_an_answer_back_until_the_question_is_there) {
     EXPECT_TRUE(taken(third).empty()) << "what is delivered is not delivered again";
 }
 
-TEST(causal_order, lets_messages_pass_that_do_not_know_of_each_other) {
+TEST(causal_order, delivers_concurrent_messages_independently) {
     causal_order one(bug{});
     causal_order other(bug{});
     causal_order third(bug{});
@@ -67,44 +67,44 @@ RC_GTEST_PROP(causal_order, delivers_everything_once_and_in_order, ()) {
     std::map<std::string, std::set<std::string>> past;  // of each value
     std::vector<std::set<std::string>> delivered(3);
     for (int count = *rc::gen::inRange(1, 12); count > 0; --count) {
-        const auto who = *rc::gen::inRange<std::size_t>(0, 3);
+        const auto sender = *rc::gen::inRange<std::size_t>(0, 3);
         for (const text& each : all) {
-            if (*rc::gen::arbitrary<bool>()) at[who].receive(each);
+            if (*rc::gen::arbitrary<bool>()) at[sender].receive(each);
         }
-        for (const std::string& each : taken(at[who])) delivered[who].insert(each);
+        for (const std::string& each : taken(at[sender])) delivered[sender].insert(each);
         const std::string value = std::to_string(all.size());
-        past[value] = delivered[who];
-        delivered[who].insert(value);
-        all.push_back(next_of(at[who], nodes[who], value));
+        past[value] = delivered[sender];
+        delivered[sender].insert(value);
+        all.push_back(next_of(at[sender], nodes[sender], value));
     }
     causal_order last(bug{});
-    std::set<std::string> seen;
+    std::set<std::string> received;
     while (!all.empty()) {
         const auto which = *rc::gen::inRange<std::size_t>(0, all.size());
         last.receive(all[which]);
         all.erase(all.begin() + static_cast<std::ptrdiff_t>(which));
         for (const std::string& each : taken(last)) {
-            RC_ASSERT(seen.insert(each).second);
-            for (const std::string& before : past[each]) RC_ASSERT(seen.contains(before));
+            RC_ASSERT(received.insert(each).second);
+            for (const std::string& before : past[each]) RC_ASSERT(received.contains(before));
         }
     }
-    RC_ASSERT(seen.size() == past.size());
+    RC_ASSERT(received.size() == past.size());
 }
 
 TEST(causal_broadcast, a_trial_without_faults_ends_quiescent) {
-    application of = bss();
-    of.properties = {define_application("")
-                         .always("quiescent", "nothing is left to happen",
-                                 [](const evidence& seen) -> std::optional<finding> {
-                                     if (seen.quiescent) return std::nullopt;
-                                     return finding{"busy", "something was left to happen"};
-                                 })
-                         .
-                         operator application()
-                         .properties};
+    application app = bss();
+    app.properties = {define_application("")
+                          .always("quiescent", "nothing is left to happen",
+                                  [](const evidence& trial) -> std::optional<finding> {
+                                      if (trial.quiescent) return std::nullopt;
+                                      return finding{"busy", "something was left to happen"};
+                                  })
+                          .
+                          operator application()
+                          .properties};
     const schedule it = *parse_schedule(
         "app causal-broadcast\nn1 broadcast 1\nn2 reply 2\nn3 reply 3\nn1 broadcast 4\n");
-    EXPECT_EQ(run(of, it).verdict, verdict::holds);
+    EXPECT_EQ(run(app, it).verdict, verdict::holds);
 }
 
 }  // namespace causal_broadcast_test

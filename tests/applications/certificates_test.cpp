@@ -1,5 +1,5 @@
-// "All explored" against brute force, for every stock application: what any few deviations lead to
-// the exhaustive search has seen, and nothing else. Two of them take minutes: tools/certify.
+// Compares "all explored" with brute force for every stock application: both must find the same
+// executions. Two deviations take minutes, so tools/certify runs them.
 
 #include <gtest/gtest.h>
 
@@ -27,32 +27,32 @@ fault_plan every_kind() {
 
 class certificate_of : public testing::TestWithParam<application> {};
 
-void expect_all_explored(const application& of, std::uint32_t most) {
+void expect_all_explored(const application& app, std::uint32_t most) {
     const fault_plan plan = every_kind();
-    const schedule base = undisturbed(of, {{"nodes", "3"}});
+    const schedule base = undisturbed(app, {{"nodes", "3"}});
     std::vector<fault_step> own;
-    for (const custom_fault& each : of.custom_faults) {
+    for (const custom_fault& each : app.custom_faults) {
         ASSERT_EQ(each.usage, "byzantine NODE [bitflip|diskloss]") << "add the words of others";
         for (const char* how : {"bitflip", "diskloss"}) own.push_back({each.name, {"NODE", how}});
     }
-    const std::vector<node_id> nodes = nodes_of(settings_of(of, base.application).value());
+    const std::vector<node_id> nodes = nodes_of(settings_of(app, base.application).value());
     const test::executions all =
-        test::by_brute_force(of, base, actions_of({plan, of.rewrites, nodes, own}), most);
-    const test::executions told = test::by_search(of, base, plan, most);
+        test::by_brute_force(app, base, actions_of({plan, app.rewrites, nodes, own}), most);
+    const test::executions explored = test::by_search(app, base, plan, most);
     EXPECT_GT(all.size(), 20U);
     for (const auto& [hash, deviations] : all)
-        EXPECT_TRUE(told.contains(hash)) << of.name << ", never tried:" << deviations;
-    for (const auto& [hash, deviations] : told)
-        EXPECT_TRUE(all.contains(hash)) << of.name << ", no such execution:" << deviations;
-    std::cout << of.name << ": " << all.size() << " executions\n";
+        EXPECT_TRUE(explored.contains(hash)) << app.name << ", never tried:" << deviations;
+    for (const auto& [hash, deviations] : explored)
+        EXPECT_TRUE(all.contains(hash)) << app.name << ", no such execution:" << deviations;
+    std::cout << app.name << ": " << all.size() << " executions\n";
 }
 
-TEST_P(certificate_of, one_deviation_is_what_brute_force_finds) {
-    expect_all_explored(GetParam(), 1);
+TEST_P(certificate_of, one_deviation_matches_brute_force) { expect_all_explored(GetParam(), 1); }
+TEST_P(certificate_of, DISABLED_two_deviations_match_brute_force) {
+    expect_all_explored(GetParam(), 2);
 }
-TEST_P(certificate_of, DISABLED_two_deviations_are_too) { expect_all_explored(GetParam(), 2); }
 
-TEST(certificate, of_one_late_message_separates_bugs_of_order_from_their_correct_twins) {
+TEST(certificate, of_one_late_message_separates_ordering_bugs_from_correct_variants) {
     std::set<std::string_view> left{"R1", "T3", "P2", "K1"};
     for (const bug_family& family : zoo()) {
         for (const planted_bug& bug : family.bugs) {
@@ -84,13 +84,13 @@ TEST(certificate, includes_a_restart_where_heartbeats_never_stop) {
 }
 
 /// Without an overlay, `membership` sends nothing.
-std::vector<application> talkative() {
+std::vector<application> applications_with_messages() {
     std::vector<application> all = stock_applications();
     std::erase_if(all, [](const application& each) { return each.name == "membership"; });
     return all;
 }
 
-INSTANTIATE_TEST_SUITE_P(stock, certificate_of, testing::ValuesIn(talkative()),
+INSTANTIATE_TEST_SUITE_P(stock, certificate_of, testing::ValuesIn(applications_with_messages()),
                          [](const auto& each) {
                              std::string name = each.param.name;
                              std::replace(name.begin(), name.end(), '-', '_');

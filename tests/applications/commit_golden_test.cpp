@@ -13,9 +13,9 @@ using namespace partita;
 using namespace std::chrono_literals;
 using counts = std::vector<std::uint64_t>;
 
-certificate search(const application& of, int nodes, bool dynamic) {
-    const schedule base = undisturbed(of, {{"nodes", std::to_string(nodes)}});
-    local_runner trials(of, fault_plan::of(fault_kind::omission));
+certificate search(const application& app, int nodes, bool dynamic) {
+    const schedule base = undisturbed(app, {{"nodes", std::to_string(nodes)}});
+    local_runner trials(app, fault_plan::of(fault_kind::omission));
     return dynamic ? exhaust_dynamic(trials, base) : exhaust_static(trials, base);
 }
 
@@ -25,27 +25,28 @@ std::uint64_t power(std::uint64_t base, int exponent) {
 
 TEST(commit_golden, two_phase_dynamic) {
     for (int remote = 1; remote <= 3; ++remote) {
-        const certificate seen = search(commit::lampson_2pc(), remote + 1, true);
-        EXPECT_EQ(seen.executions, power(9, remote));
-        EXPECT_EQ(seen.trials, seen.executions) << "each distinct execution once";
-        EXPECT_EQ(seen.failing, power(3, remote) - power(2, remote));
-        EXPECT_TRUE(seen.complete);
+        const certificate summary = search(commit::lampson_2pc(), remote + 1, true);
+        EXPECT_EQ(summary.executions, power(9, remote));
+        EXPECT_EQ(summary.trials, summary.executions) << "each distinct execution once";
+        EXPECT_EQ(summary.failing, power(3, remote) - power(2, remote));
+        EXPECT_TRUE(summary.complete);
         if (remote != 3) continue;
-        EXPECT_EQ(seen.by_decisions, (counts{1, 12, 60, 160, 240, 192, 64}));
+        EXPECT_EQ(summary.by_decisions, (counts{1, 12, 60, 160, 240, 192, 64}));
     }
 }
 
 TEST(commit_golden, three_phase_dynamic) {
     for (int remote = 1; remote <= 3; ++remote) {
-        const certificate seen = search(commit::skeen_3pc(), remote + 1, true);
-        EXPECT_EQ(seen.executions, 2 * power(9, remote) - power(3, remote));
-        EXPECT_EQ(seen.trials, seen.executions);
-        EXPECT_EQ(seen.failing,
+        const certificate summary = search(commit::skeen_3pc(), remote + 1, true);
+        EXPECT_EQ(summary.executions, 2 * power(9, remote) - power(3, remote));
+        EXPECT_EQ(summary.trials, summary.executions);
+        EXPECT_EQ(summary.failing,
                   (power(3, remote) - 1) * power(3, remote) - power(7, remote) + power(2, remote));
         if (remote != 3) continue;
-        EXPECT_EQ(seen.minimal, 15U);
-        for (const failing_trial& each : seen.minimal_failing) EXPECT_EQ(each.decisions.size(), 2U);
-        EXPECT_EQ(seen.by_decisions, (counts{1, 18, 108, 312, 480, 384, 128}));
+        EXPECT_EQ(summary.minimal, 15U);
+        for (const failing_trial& each : summary.minimal_failing)
+            EXPECT_EQ(each.decisions.size(), 2U);
+        EXPECT_EQ(summary.by_decisions, (counts{1, 18, 108, 312, 480, 384, 128}));
     }
 }
 
@@ -68,57 +69,58 @@ TEST(commit_golden, static_powersets) {
 }
 
 TEST(commit_golden, static_powerset_of_three_phases) {
-    const certificate seen = search(commit::skeen_3pc(), 4, false);
-    EXPECT_EQ(seen.schedules, 262'144U);
-    EXPECT_EQ(seen.trials, 262'144U);
-    EXPECT_EQ(seen.failing, 0U);
+    const certificate summary = search(commit::skeen_3pc(), 4, false);
+    EXPECT_EQ(summary.schedules, 262'144U);
+    EXPECT_EQ(summary.trials, 262'144U);
+    EXPECT_EQ(summary.failing, 0U);
 }
 
-/// Each message 3 s late or not, with n remote participants. When one of the 2n prepares and votes
-/// is late, the coordinator gives up after 1 s, and 4n messages follow that may be late as well: n
-/// aborts, n commits that the late votes bring about all the same, and their answers. The caller
-/// received an error, and a commit is delivered even after an abort: each of these fails. When none
-/// is late, only the 2n messages of the second phase may be, and all deliver.
+/// Each message is either 3 s late or on time, with n remote participants. If one of the 2n
+/// prepares and votes is late, the coordinator times out after 1 s, and 4n more messages may be
+/// late: n aborts, n commits that the late votes still trigger, and their answers. All these
+/// executions fail: the caller received an error, but a commit is delivered even after an abort. If
+/// none is late, only the 2n messages of the second phase may be late, and all nodes deliver.
 TEST(commit_golden, delays_alone_break_two_phase_commit) {
-    const application of = commit::lampson_2pc();
+    const application app = commit::lampson_2pc();
     for (int remote = 1; remote <= 2; ++remote) {
         const std::uint64_t failing = (power(4, remote) - 1) * power(16, remote);
         for (const std::string late_commit : {"delivered", "ignored"}) {
-            local_runner trials(of, fault_plan::of(fault_kind::delay).sized(fault_kind::delay, 3s));
-            const certificate seen =
-                exhaust_dynamic(trials, undisturbed(of, {{"nodes", std::to_string(remote + 1)},
-                                                         {"late-commit", late_commit}}));
-            EXPECT_EQ(seen.executions, failing + power(4, remote));
-            EXPECT_EQ(seen.failing, late_commit == "delivered" ? failing : 0U);
+            local_runner trials(app,
+                                fault_plan::of(fault_kind::delay).sized(fault_kind::delay, 3s));
+            const certificate summary =
+                exhaust_dynamic(trials, undisturbed(app, {{"nodes", std::to_string(remote + 1)},
+                                                          {"late-commit", late_commit}}));
+            EXPECT_EQ(summary.executions, failing + power(4, remote));
+            EXPECT_EQ(summary.failing, late_commit == "delivered" ? failing : 0U);
         }
     }
 }
 
-/// A late prepare or vote makes the coordinator of three phases give up. By the time when it has
-/// all votes and precommits after all, it has all answers to the abort as well, and has forgotten
-/// the transaction: no node delivers, in as many executions. What fails is a late precommit or its
-/// acknowledgement: then commits follow an abort, as above.
+/// A late prepare or vote makes the three-phase coordinator time out. By the time it has all votes
+/// and precommits, it also has all answers to the abort and has forgotten the transaction. No node
+/// delivers, in the same number of executions. A late precommit or precommit acknowledgement fails:
+/// commits then follow an abort, as above.
 TEST(commit_golden, delays_alone_break_three_phase_commit) {
     for (int remote = 1; remote <= 2; ++remote) {
-        const application of = commit::skeen_3pc();
-        local_runner trials(of, fault_plan::of(fault_kind::delay).sized(fault_kind::delay, 3s));
-        const certificate seen =
-            exhaust_dynamic(trials, undisturbed(of, {{"nodes", std::to_string(remote + 1)}}));
+        const application app = commit::skeen_3pc();
+        local_runner trials(app, fault_plan::of(fault_kind::delay).sized(fault_kind::delay, 3s));
+        const certificate summary =
+            exhaust_dynamic(trials, undisturbed(app, {{"nodes", std::to_string(remote + 1)}}));
         const std::uint64_t failing = (power(4, remote) - 1) * power(16, remote);
-        EXPECT_EQ(seen.executions, 2 * failing + power(4, remote));
-        EXPECT_EQ(seen.failing, failing);
+        EXPECT_EQ(summary.executions, 2 * failing + power(4, remote));
+        EXPECT_EQ(summary.failing, failing);
     }
 }
 
 /// Any delivery order and any loss: what an optimal reduction of partial orders explores.
 TEST(commit_golden, any_order_and_any_loss_of_two_phases) {
-    const application of = commit::lampson_2pc();
+    const application app = commit::lampson_2pc();
     const auto executions = [&](int nodes, const fault_plan& plan) {
-        const schedule base = undisturbed(of, {{"nodes", std::to_string(nodes)}});
-        local_runner trials(of, plan);
-        const certificate seen = exhaust_dynamic(trials, base);
-        EXPECT_EQ(seen.executions, seen.trials) << "each once";
-        return seen.executions;
+        const schedule base = undisturbed(app, {{"nodes", std::to_string(nodes)}});
+        local_runner trials(app, plan);
+        const certificate summary = exhaust_dynamic(trials, base);
+        EXPECT_EQ(summary.executions, summary.trials) << "each once";
+        return summary.executions;
     };
     const fault_plan order = fault_plan::of(fault_kind::order);
     const fault_plan both = fault_plan::of(fault_kind::order).allow(fault_kind::omission);
@@ -129,9 +131,9 @@ TEST(commit_golden, any_order_and_any_loss_of_two_phases) {
 }
 
 /// The failing schedule with the most omissions that a search of two-phase commit found.
-schedule worst_of_two_phase(const application& of) {
-    const schedule base = undisturbed(of);
-    local_runner trials(of, fault_plan::of(fault_kind::omission));
+schedule worst_of_two_phase(const application& app) {
+    const schedule base = undisturbed(app);
+    local_runner trials(app, fault_plan::of(fault_kind::omission));
     std::optional<schedule> worst;
     (void)exhaust_dynamic(trials, base, {}, {}, [&](const failing_trial& each) {
         schedule found = trials.describe({&base, each.decisions});
@@ -141,11 +143,11 @@ schedule worst_of_two_phase(const application& of) {
 }
 
 TEST(commit_shrink, ends_at_one_lost_commit_and_keeps_the_workload) {
-    const application of = commit::lampson_2pc();
-    const schedule worst = worst_of_two_phase(of);
+    const application app = commit::lampson_2pc();
+    const schedule worst = worst_of_two_phase(app);
     EXPECT_GT(worst.deviations.size(), 1U);
-    local_runner trials(of);
-    const shrink_outcome shrunk = shrink(worst, trials, {.weaken = weakenings(of)});
+    local_runner trials(app);
+    const shrink_outcome shrunk = shrink(worst, trials, {.weaken = weakenings(app)});
     EXPECT_TRUE(shrunk.minimal);
     EXPECT_EQ(shrunk.report.verdict, verdict::violated);
     ASSERT_EQ(shrunk.smallest.deviations.size(), 1U);
@@ -157,23 +159,23 @@ TEST(commit_shrink, ends_at_one_lost_commit_and_keeps_the_workload) {
 }
 
 TEST(commit_shrink, a_crash_and_a_partition_weaken_to_one_omission) {
-    const application of = commit::lampson_2pc();
+    const application app = commit::lampson_2pc();
     for (const char* lines : {"n1 broadcast 5\nisolate n3 at receive n1 -> n3 commit #1",
                               "n1 broadcast 5\npause n2 at receive n1 -> n2 prepare #1 for "
                               "9ms\nomit n1 -> n4 commit #1"}) {
         const auto from = parse_schedule(std::string("app lampson-2pc nodes=4\n") + lines).value();
-        ASSERT_EQ(run(of, from).verdict, verdict::violated) << lines;
-        local_runner trials(of);
-        const auto shrunk = shrink(from, trials, {.weaken = weakenings(of)});
+        ASSERT_EQ(run(app, from).verdict, verdict::violated) << lines;
+        local_runner trials(app);
+        const auto shrunk = shrink(from, trials, {.weaken = weakenings(app)});
         ASSERT_EQ(shrunk.smallest.deviations.size(), 1U) << lines;
         EXPECT_EQ(shrunk.smallest.deviations[0].action, "omit") << to_text(shrunk.smallest);
     }
 }
 
-/// Runs the last of a batch first, and reports in order all the same.
+/// Runs a batch in reverse order, but reports in the original order.
 class backwards_runner final : public runner {
    public:
-    explicit backwards_runner(const application& of) : trials_(of) {}
+    explicit backwards_runner(const application& app) : trials_(app) {}
     void run(std::span<const trial_request> requests, const sink& done) override {
         std::vector<trial_report> reports(requests.size());
         for (std::size_t at = requests.size(); at-- > 0;) {
@@ -181,23 +183,23 @@ class backwards_runner final : public runner {
         }
         for (std::size_t at = 0; at < reports.size(); ++at) done(at, reports[at]);
     }
-    schedule describe(const trial_request& asked) const override { return *asked.base; }
+    schedule describe(const trial_request& request) const override { return *request.base; }
     std::size_t batch_size() const override { return trials_.batch_size(); }
 
    private:
     local_runner trials_;
 };
 
-TEST(commit_explore, finds_the_bug_whatever_the_batches_do) {
-    const application of = commit::lampson_2pc();
+TEST(commit_explore, finds_the_same_bug_in_any_batch_order) {
+    const application app = commit::lampson_2pc();
     const fault_plan plan = fault_plan::of(fault_kind::omission);
     const explore_options options{.seed = 3, .trials_max = 2'000};
-    const auto one = explore(of, {of.name, {}}, plan, options);
+    const auto one = explore(app, {app.name, {}}, plan, options);
     ASSERT_TRUE(one.found && one.report);
     EXPECT_EQ(one.report->verdict, verdict::violated);
-    EXPECT_EQ(run(of, *one.found).trace_hash, one.report->trace_hash);
-    backwards_runner backwards(of);
-    const auto other = explore(of, {of.name, {}}, plan, options, backwards);
+    EXPECT_EQ(run(app, *one.found).trace_hash, one.report->trace_hash);
+    backwards_runner backwards(app);
+    const auto other = explore(app, {app.name, {}}, plan, options, backwards);
     EXPECT_EQ(one.found, other.found);
     EXPECT_EQ(one.found, other.found);
     EXPECT_EQ(one.trials, other.trials);

@@ -28,7 +28,7 @@ object_options options_for(object_type type) { return {type, transport_kind::sta
 request adds(const std::string& value) { return {update_kind::add, value, 0}; }
 request removes(const std::string& value) { return {update_kind::remove, value, 0}; }
 request writes(const std::string& value) { return {update_kind::write, value, 0}; }
-request counts(update_kind what, std::int64_t amount) { return {what, {}, amount}; }
+request counts(update_kind kind, std::int64_t amount) { return {kind, {}, amount}; }
 
 /// A replica without a network.
 struct replica {
@@ -37,25 +37,25 @@ struct replica {
     contents held{};
     std::uint64_t dots = 0;
 
-    effect update(const request& asked) {
-        effect made = prepared(options, held, asked, {node, ++dots});
-        apply(options, held, made);
-        return made;
+    effect update(const request& operation) {
+        effect change = prepared(options, held, operation, {node, ++dots});
+        apply(options, held, change);
+        return change;
     }
-    void hear(const replica& other) { merge(options, held, other.held); }
+    void merge_from(const replica& other) { merge(options, held, other.held); }
     [[nodiscard]] std::string value() const { return value_of(options.type, held); }
 };
 
 // ---- the types ---------------------------------------------------------------------------------
 
-TEST(crdt_counter, merges_what_each_node_counted_once) {
+TEST(crdt_counter, counts_each_update_once_in_repeated_merges) {
     replica one{options_for(object_type::pn_counter), n1};
     replica other{options_for(object_type::pn_counter), n2};
     (void)one.update(counts(update_kind::increment, 5));
     (void)other.update(counts(update_kind::decrement, 2));
     for (int again = 0; again < 2; ++again) {
-        one.hear(other);
-        other.hear(one);
+        one.merge_from(other);
+        other.merge_from(one);
     }
     EXPECT_EQ(one.value(), "3");
     EXPECT_EQ(other.value(), "3");
@@ -65,24 +65,24 @@ TEST(crdt_or_set, keeps_an_add_that_the_remove_did_not_see) {
     replica one{options_for(object_type::or_set), n1};
     replica other{options_for(object_type::or_set), n2};
     (void)one.update(adds("a"));
-    other.hear(one);
+    other.merge_from(one);
     (void)one.update(removes("a"));
     (void)other.update(adds("a"));
-    one.hear(other);
-    other.hear(one);
+    one.merge_from(other);
+    other.merge_from(one);
     EXPECT_EQ(one.value(), "{a}");
     EXPECT_EQ(other.held, one.held);
 }
 
-TEST(crdt_or_set, does_not_bring_back_what_was_removed) {
+TEST(crdt_or_set, does_not_restore_a_removed_element) {
     replica one{options_for(object_type::or_set), n1};
     replica other{options_for(object_type::or_set), n2};
     (void)one.update(adds("a"));
-    other.hear(one);
+    other.merge_from(one);
     (void)one.update(removes("a"));
-    one.hear(other);
+    one.merge_from(other);
     EXPECT_EQ(one.value(), "{}");
-    other.hear(one);
+    other.merge_from(one);
     EXPECT_EQ(other.value(), "{}");
 }
 
@@ -90,9 +90,9 @@ TEST(crdt_register, keeps_the_write_that_saw_the_other) {
     replica one{options_for(object_type::lww_register), n1};
     replica other{options_for(object_type::lww_register), n2};
     for (const char* each : {"1", "2", "3"}) (void)other.update(writes(each));
-    one.hear(other);
+    one.merge_from(other);
     (void)one.update(writes("4"));
-    other.hear(one);
+    other.merge_from(one);
     EXPECT_EQ(other.value(), "4");
 }
 
@@ -113,7 +113,7 @@ std::vector<replica> some_replicas(object_type type) {
         const std::string value = *rc::gen::element<std::string>("a", "b");
         switch (*rc::gen::inRange(0, 3)) {
             case 0:
-                one.hear(all[*rc::gen::inRange<std::size_t>(0, 3)]);
+                one.merge_from(all[*rc::gen::inRange<std::size_t>(0, 3)]);
                 break;
             case 1:
                 if (type == object_type::or_set) (void)one.update(removes(value));
@@ -147,7 +147,7 @@ RC_GTEST_PROP(crdt_object, merge_is_a_least_upper_bound, ()) {
 
 // ---- the specification -------------------------------------------------------------------------
 
-TEST(crdt_specification, an_add_is_undone_by_a_remove_that_saw_it_and_no_other) {
+TEST(crdt_specification, an_add_is_undone_only_by_a_remove_that_saw_it) {
     const update_id first{n1, 1, 1};
     const update_id second{n2, 1, 1};
     const update_id removal{n3, 1, 1};
@@ -160,7 +160,7 @@ TEST(crdt_specification, an_add_is_undone_by_a_remove_that_saw_it_and_no_other) 
     EXPECT_EQ(values_of(object_type::or_set, all, {removal}), words{"{}"});
 }
 
-TEST(crdt_specification, writes_that_saw_each_other_have_one_order) {
+TEST(crdt_specification, only_causally_related_writes_have_a_fixed_order) {
     const update_id first{n1, 1, 1};
     const update_id second{n2, 1, 1};
     const update_id third{n3, 1, 1};
@@ -176,15 +176,15 @@ TEST(crdt_specification, writes_that_saw_each_other_have_one_order) {
 // ---- the application ---------------------------------------------------------------------------
 
 TEST(crdt, a_trial_without_faults_ends_quiescent) {
-    application of = replicated();
-    of.properties = {{"quiescent", "", [](const evidence& seen) -> std::optional<finding> {
-                          if (seen.quiescent) return std::nullopt;
-                          return finding{"busy", "something was left to happen"};
-                      }}};
+    application app = replicated();
+    app.properties = {{"quiescent", "", [](const evidence& trial) -> std::optional<finding> {
+                           if (trial.quiescent) return std::nullopt;
+                           return finding{"busy", "something was left to happen"};
+                       }}};
     for (const char* transport : {"state", "op"}) {
         schedule it = *parse_schedule("app crdt\nn1 add a\nn2 add b\nn3 remove a\n");
         it.application.parameters["transport"] = transport;
-        EXPECT_EQ(run(of, it).verdict, verdict::holds) << transport;
+        EXPECT_EQ(run(app, it).verdict, verdict::holds) << transport;
     }
 }
 

@@ -26,7 +26,7 @@ const node_id n1("n1");
 const node_id n2("n2");
 const node_id n3("n3");
 
-/// Everything is on it at once.
+/// A disk on which every write is durable immediately.
 class memory_disk final : public storage_port {
    public:
     void put(std::string_view key, std::string_view value) override {
@@ -69,8 +69,8 @@ item deleted_at(duration when, node_id by) {
 struct site {
     explicit site(node_id node) : held(options_for(protocol_kind::anti_entropy), node) {}
     merge_result merge(const item& it, duration now) { return held.merge(disk, "x", it, at(now)); }
-    void expire_certificates(duration now, const std::vector<node_id>& behind = {}) {
-        held.expire_certificates(disk, at(now), behind);
+    void expire_certificates(duration now, const std::vector<node_id>& lagging = {}) {
+        held.expire_certificates(disk, at(now), lagging);
     }
     [[nodiscard]] std::optional<item> x(duration now) const { return held.at("x", at(now)); }
 
@@ -78,13 +78,13 @@ struct site {
     database held;
 };
 
-bool keeps_dormant(site& of) {
-    (void)of.merge(deleted_at(1s, n1), 1s);
-    of.expire_certificates(10s);
-    return of.merge(put_at(0s, n1, "old"), 10s) == merge_result::reactivated;
+bool keeps_dormant(site& replica) {
+    (void)replica.merge(deleted_at(1s, n1), 1s);
+    replica.expire_certificates(10s);
+    return replica.merge(put_at(0s, n1, "old"), 10s) == merge_result::reactivated;
 }
 
-TEST(gossip_database, keeps_the_later_of_two_and_of_equal_times_that_of_the_greater_node) {
+TEST(gossip_database, keeps_the_later_update_and_breaks_ties_by_node) {
     site here(n1);
     EXPECT_EQ(here.merge(put_at(2s, n1, "a"), 2s), merge_result::stored);
     EXPECT_EQ(here.merge(put_at(1s, n2, "b"), 2s), merge_result::ignored);
@@ -93,14 +93,14 @@ TEST(gossip_database, keeps_the_later_of_two_and_of_equal_times_that_of_the_grea
     EXPECT_EQ(here.x(2s)->value, "c");
 }
 
-TEST(gossip_database, a_certificate_keeps_what_is_older_out) {
+TEST(gossip_database, a_certificate_rejects_older_updates) {
     site here(n1);
     (void)here.merge(deleted_at(2s, n1), 2s);
     EXPECT_EQ(here.merge(put_at(1s, n2, "old"), 2100ms), merge_result::ignored);
     EXPECT_TRUE(here.x(2100ms)->deleted);
 }
 
-TEST(gossip_database, two_nodes_keep_a_certificate_dormant_and_awaken_it) {
+TEST(gossip_database, two_nodes_keep_a_dormant_certificate_and_reactivate_it) {
     std::size_t keepers = 0;
     for (const node_id each : {n1, n2, n3}) {
         site here(each);
@@ -109,7 +109,7 @@ TEST(gossip_database, two_nodes_keep_a_certificate_dormant_and_awaken_it) {
     EXPECT_EQ(keepers, 2U);
 }
 
-TEST(gossip_database, an_awakened_certificate_gives_way_to_a_later_update) {
+TEST(gossip_database, a_later_update_replaces_a_reactivated_certificate) {
     for (const node_id each : {n1, n2, n3}) {
         site here(each);
         if (!keeps_dormant(here)) continue;
@@ -119,7 +119,7 @@ TEST(gossip_database, an_awakened_certificate_gives_way_to_a_later_update) {
     }
 }
 
-TEST(gossip_database, activates_a_certificate_anew_for_a_keeper_that_may_not_have_it) {
+TEST(gossip_database, reactivates_a_certificate_for_a_keeper_that_may_not_have_it) {
     for (const node_id each : {n1, n2, n3}) {
         site here(each);
         (void)here.merge(deleted_at(1s, n1), 1s);
@@ -129,7 +129,7 @@ TEST(gossip_database, activates_a_certificate_anew_for_a_keeper_that_may_not_hav
     }
 }
 
-TEST(gossip_database, comes_back_from_its_disk) {
+TEST(gossip_database, recovers_from_disk) {
     site here(n1);
     (void)here.merge(put_at(1s, n1, "a"), 1s);
     database again(options_for(protocol_kind::anti_entropy), n1);
@@ -140,13 +140,13 @@ TEST(gossip_database, comes_back_from_its_disk) {
 }
 
 /// Puts and deletes in any order of arrival, while certificates are active.
-RC_GTEST_PROP(gossip_database, ends_the_same_in_whatever_order_updates_arrive, ()) {
+RC_GTEST_PROP(gossip_database, converges_in_any_order_of_updates, ()) {
     std::vector<item> all;
     for (int count = *rc::gen::inRange(1, 8); count > 0; --count) {
         const duration when(*rc::gen::inRange(1, 5));
         const node_id by = *rc::gen::element(n1, n2, n3);
         const bool deletes = *rc::gen::arbitrary<bool>();
-        // One update a timestamp, as nodes make them.
+        // Nodes create at most one update per timestamp.
         if (std::any_of(all.begin(), all.end(), [&](const item& each) {
                 return each.when == timestamp{when.count(), by};
             }))
@@ -165,31 +165,31 @@ RC_GTEST_PROP(gossip_database, ends_the_same_in_whatever_order_updates_arrive, (
 
 // ---- the application ---------------------------------------------------------------------------
 
-TEST(gossip, rounds_end_when_there_is_nothing_left_to_tell) {
-    application of = demers();
-    of.properties = {{"quiescent", "nothing is left to happen",
-                      [](const evidence& seen) -> std::optional<finding> {
-                          if (seen.quiescent) return std::nullopt;
-                          return finding{"busy", "something was left to happen"};
-                      }}};
+TEST(gossip, rounds_end_when_no_updates_are_left_to_spread) {
+    application app = demers();
+    app.properties = {{"quiescent", "nothing is left to happen",
+                       [](const evidence& trial) -> std::optional<finding> {
+                           if (trial.quiescent) return std::nullopt;
+                           return finding{"busy", "something was left to happen"};
+                       }}};
     for (const char* protocol :
          {"direct-mail", "direct-mail-acked", "anti-entropy", "rumor-mongering"}) {
         schedule it = *parse_schedule(
             "app gossip nodes=5\nn1 put x 1\nn2 broadcast 2\nn3 delete x\nwait 2s\nn4 put x 3\n");
         it.application.parameters["protocol"] = protocol;
-        EXPECT_EQ(run(of, it).verdict, verdict::holds) << protocol;
+        EXPECT_EQ(run(app, it).verdict, verdict::holds) << protocol;
     }
 }
 
-/// Hundreds do not compare with all others, and agree all the same.
-TEST(gossip, of_hundreds_reaches_all_and_costs_some_messages_a_node) {
+/// With hundreds of nodes, each compares with only a few others, and all still agree.
+TEST(gossip, of_hundreds_reaches_all_nodes_with_bounded_events_per_node) {
     for (const char* protocol : {"anti-entropy", "rumor-mongering"}) {
         schedule it = *parse_schedule(
             "app gossip nodes=300\nn1 put x 1\nn2 broadcast 2\nwait 2s\nn3 delete x\n");
         it.application.parameters["protocol"] = protocol;
-        const outcome made = run(demers(), it);
-        EXPECT_EQ(made.verdict, verdict::holds) << protocol;
-        EXPECT_LT(made.counters.events, 300U * 1000U) << protocol;
+        const outcome trial = run(demers(), it);
+        EXPECT_EQ(trial.verdict, verdict::holds) << protocol;
+        EXPECT_LT(trial.counters.events, 300U * 1000U) << protocol;
     }
 }
 

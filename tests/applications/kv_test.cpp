@@ -35,11 +35,11 @@ std::set<node_id> nodes(std::size_t count) {
 
 // ---- the ring ----------------------------------------------------------------------------------
 
-TEST(kv_ring, gives_each_key_as_many_owners_as_replicas_and_each_once) {
-    const ring of(nodes(5), 16);
+TEST(kv_ring, gives_each_key_one_distinct_owner_per_replica) {
+    const ring partitions(nodes(5), 16);
     for (const char* key : {"x", "y", "another key", ""}) {
-        const auto owners = of.owners(key, 3);
-        const auto others = of.fallbacks(key, 3);
+        const auto owners = partitions.owners(key, 3);
+        const auto others = partitions.fallbacks(key, 3);
         std::set<node_id> all(owners.begin(), owners.end());
         all.insert(others.begin(), others.end());
         EXPECT_EQ(owners.size(), 3U);
@@ -54,7 +54,7 @@ TEST(kv_ring, has_fewer_owners_when_there_are_fewer_nodes) {
     EXPECT_TRUE(ring({}, 16).owners("x", 3).empty());
 }
 
-TEST(kv_ring, gives_the_example_of_the_scenarios_a_place) {
+TEST(kv_ring, places_the_key_of_the_scenarios_on_the_expected_nodes) {
     const auto owners = ring(nodes(5), 16).preference(ring(nodes(5), 16).partition_of("x"));
     EXPECT_THAT(owners, ElementsAre(node_id("n2"), node_id("n3"), node_id("n1"), node_id("n5"),
                                     node_id("n4")));
@@ -75,12 +75,12 @@ TEST(kv_ring, moves_keys_only_to_a_node_that_joins) {
 
 TEST(kv_ring, gives_every_node_a_share) {
     std::map<node_id, int> first;
-    const ring of(nodes(8), 128);
-    for (std::size_t at = 0; at < 128; ++at) ++first[of.preference(at).front()];
+    const ring partitions(nodes(8), 128);
+    for (std::size_t at = 0; at < 128; ++at) ++first[partitions.preference(at).front()];
     for (const node_id each : nodes(8)) EXPECT_GT(first[each], 128 / 8 / 3) << each.name();
 }
 
-TEST(kv_roster, merges_in_any_order_and_believes_the_later_change) {
+TEST(kv_roster, merges_in_any_order_and_keeps_the_later_change) {
     roster one;
     one.set(node_id("n1"), true);
     one.set(node_id("n2"), true);
@@ -101,7 +101,7 @@ version at_time(std::int64_t time, const std::string& value, version_vector past
     return {value, false, {time, 1, node_id("n1")}, std::move(past), 0};
 }
 
-/// Each timestamp has one value, and a past of its own.
+/// Each timestamp has one value and its own version vector.
 rc::Gen<object> objects(versioning how) {
     const auto one = rc::gen::map(rc::gen::inRange<std::int64_t>(1, 6), [](std::int64_t time) {
         const auto count = static_cast<std::uint64_t>(time);
@@ -110,10 +110,10 @@ rc::Gen<object> objects(versioning how) {
     });
     return rc::gen::map(rc::gen::container<std::vector<version>>(one),
                         [how](const std::vector<version>& drawn) {
-                            object made;
+                            object combined;
                             for (const version& each : drawn)
-                                made = merged(how, made, object{{each}});
-                            return made;
+                                combined = merged(how, combined, object{{each}});
+                            return combined;
                         });
 }
 
@@ -128,13 +128,13 @@ RC_GTEST_PROP(kv_versions, merge_is_commutative_associative_and_idempotent, ()) 
     RC_ASSERT(covers(how, merged(how, a, b), a));
 }
 
-TEST(kv_versions, with_timestamps_the_last_write_stays) {
+TEST(kv_versions, with_timestamps_the_last_write_wins) {
     const object all =
         merged(versioning::timestamps, object{{at_time(2, "new")}}, object{{at_time(1, "old")}});
     EXPECT_EQ(text_of(all), "new");
 }
 
-TEST(kv_versions, with_vectors_what_nobody_knew_of_stays) {
+TEST(kv_versions, with_vectors_concurrent_writes_remain_as_siblings) {
     const node_id n1("n1");
     const node_id n2("n2");
     const object one{{at_time(1, "1", {{n1, 1}})}};
@@ -147,7 +147,7 @@ TEST(kv_versions, with_vectors_what_nobody_knew_of_stays) {
               "2 | 3");
 }
 
-TEST(kv_versions, a_flipped_value_wins_by_its_place_in_a_fold_but_loses_where_it_is_stored) {
+TEST(kv_versions, a_flipped_value_wins_a_fold_by_position_but_loses_a_merge) {
     const versioning how = versioning::timestamps;
     const object sound{{at_time(1, "1")}};
     object flipped = sound;
@@ -160,7 +160,7 @@ TEST(kv_versions, a_flipped_value_wins_by_its_place_in_a_fold_but_loses_where_it
     EXPECT_EQ(text_of(merged(how, flipped, sound)), "1");
 }
 
-TEST(kv_versions, a_sealed_version_shows_that_it_was_changed) {
+TEST(kv_versions, a_checksum_detects_a_changed_version) {
     version sealed = at_time(1, "1");
     seal(sealed, "x");
     EXPECT_EQ(intact(object{{sealed}}, "x"), object{{sealed}});
@@ -202,20 +202,20 @@ class disk final : public storage_port {
 };
 
 TEST(kv_local_store, is_recovered_with_transfers_and_ring) {
-    disk kept;
+    disk storage;
     roster ring_then;
     ring_then.set(node_id("n1"), true);
     const object x{{at_time(1, "1")}};
-    local_store first = local_store::recovered(kept, true);
-    first.put(kept, "x", x);
-    first.put(kept, "gone", x);
-    first.put(kept, "gone", {});
-    first.add_transfer(kept, node_id("n2"), "with/slash", x);
-    first.add_transfer(kept, node_id("n3"), "paid", x);
-    first.remove_transfer(kept, node_id("n3"), "paid");
-    first.set_members(kept, ring_then);
+    local_store first = local_store::recovered(storage, true);
+    first.put(storage, "x", x);
+    first.put(storage, "gone", x);
+    first.put(storage, "gone", {});
+    first.add_transfer(storage, node_id("n2"), "with/slash", x);
+    first.add_transfer(storage, node_id("n3"), "paid", x);
+    first.remove_transfer(storage, node_id("n3"), "paid");
+    first.set_members(storage, ring_then);
 
-    const local_store again = local_store::recovered(kept, true);
+    const local_store again = local_store::recovered(storage, true);
     EXPECT_EQ(again.objects(), first.objects());
     EXPECT_EQ(again.at("x"), x);
     EXPECT_TRUE(again.at("gone").absent());
@@ -225,33 +225,33 @@ TEST(kv_local_store, is_recovered_with_transfers_and_ring) {
 }
 
 TEST(kv_local_store, persists_only_the_ring_if_not_durable) {
-    disk kept;
-    local_store first = local_store::recovered(kept, false);
-    first.put(kept, "x", object{{at_time(1, "1")}});
-    first.set_members(kept, {});
-    EXPECT_THAT(kept.keys(), ElementsAre("kv/members"));
-    EXPECT_TRUE(local_store::recovered(kept, false).objects().empty());
+    disk storage;
+    local_store first = local_store::recovered(storage, false);
+    first.put(storage, "x", object{{at_time(1, "1")}});
+    first.set_members(storage, {});
+    EXPECT_THAT(storage.keys(), ElementsAre("kv/members"));
+    EXPECT_TRUE(local_store::recovered(storage, false).objects().empty());
 }
 
 TEST(kv_local_store, skips_corrupt_entries) {
-    disk kept;
-    kept.put("kv/object/x", "no object");
-    kept.put("kv/members", "no roster");
-    const local_store found = local_store::recovered(kept, true);
+    disk storage;
+    storage.put("kv/object/x", "no object");
+    storage.put("kv/members", "no roster");
+    const local_store found = local_store::recovered(storage, true);
     EXPECT_TRUE(found.at("x").absent());
     EXPECT_FALSE(found.members());
 }
 
 // ---- how a read is shown -----------------------------------------------------------------------
 
-std::string shown_after(const key_model& what, const std::string& value,
+std::string shown_after(const key_model& model, const std::string& value,
                         std::vector<std::string> arguments = {"x"}) {
     store_model state;
-    state.keys["x"] = what;
+    state.keys["x"] = model;
     return shown_read(state, command{"n1", "read", std::move(arguments)}, response::ok(value));
 }
 
-TEST(kv_reads, are_shown_against_what_was_acknowledged) {
+TEST(kv_reads, are_shown_relative_to_the_acknowledged_value) {
     EXPECT_EQ(shown_after({"1", {}}, "1"), "OK");
     EXPECT_EQ(shown_after({"1", {}}, "-1"), "FAIL, {1, -1}");
     EXPECT_EQ(shown_after({{}, {"1"}}, "1"), "1");
@@ -265,11 +265,11 @@ TEST(kv_reads, are_shown_against_what_was_acknowledged) {
 
 // ---- histories for checkers --------------------------------------------------------------------
 
-operation done(command what, response answer, std::uint64_t from, std::uint64_t to) {
-    operation made{std::move(what), {}, {}, std::move(answer)};
-    made.invoked_position = from;
-    made.responded_position = to;
-    return made;
+operation done(command request, response answer, std::uint64_t from, std::uint64_t to) {
+    operation entry{std::move(request), {}, {}, std::move(answer)};
+    entry.invoked_position = from;
+    entry.responded_position = to;
+    return entry;
 }
 
 TEST(clients_of, has_a_process_for_each_client) {
@@ -295,30 +295,30 @@ TEST(clients_of, has_a_process_for_each_client) {
 
 // ---- the application ---------------------------------------------------------------------------
 
-application_reference with(std::map<std::string, std::string> parameters) {
+application_reference kv_reference(std::map<std::string, std::string> parameters) {
     return {"kv", std::move(parameters)};
 }
 
 fault_plan plan_of(std::initializer_list<fault_kind> kinds) {
-    fault_plan made;
-    made.sized(fault_kind::crash, std::chrono::seconds(1));
-    for (const fault_kind each : kinds) made.allow(each);
-    return made;
+    fault_plan plan;
+    plan.sized(fault_kind::crash, std::chrono::seconds(1));
+    for (const fault_kind each : kinds) plan.allow(each);
+    return plan;
 }
 
-explore_outcome explored(const application& of, std::map<std::string, std::string> parameters,
+explore_outcome explored(const application& app, std::map<std::string, std::string> parameters,
                          std::initializer_list<fault_kind> kinds, std::uint64_t trials) {
-    return explore(of, with(std::move(parameters)), plan_of(kinds),
+    return explore(app, kv_reference(std::move(parameters)), plan_of(kinds),
                    {.seed = 1, .trials_max = trials});
 }
 
-std::string in_words(const explore_outcome& of) {
-    if (!of.found) return "nothing found";
-    return to_text(*of.found) + of.report->violation->property + ": " +
-           of.report->violation->explanation;
+std::string in_words(const explore_outcome& search) {
+    if (!search.found) return "nothing found";
+    return to_text(*search.found) + search.report->violation->property + ": " +
+           search.report->violation->explanation;
 }
 
-TEST(kv_store, keeps_what_it_promises_in_random_trials) {
+TEST(kv_store, keeps_its_properties_in_random_trials) {
     const std::vector<std::map<std::string, std::string>> stores{
         {},
         {{"atomic", "on"}},
@@ -339,18 +339,18 @@ TEST(kv_store, keeps_what_it_promises_in_random_trials) {
 
 /// With joins and leaves in random workloads, as the original's PERFORM_LEAVES_AND_JOINS.
 application with_ring_changes() {
-    application made = store();
+    application app = store();
     const argument_generator node = one_of({"n1", "n2", "n3", "n4"});
-    for (command_definition& each : made.commands) {
+    for (command_definition& each : app.commands) {
         if (each.name == "leave") each.arguments = node;
         if (each.name == "join") each.arguments = each_of(node, node);
     }
-    return made;
+    return app;
 }
 
 TEST(kv_store, converges_while_nodes_join_and_leave) {
     for (const char* joined : {"all", "none"}) {
-        // No crashes: who stays away may be the only one that knows of both halves of a ring.
+        // No crashes: a node that stays down may be the only one that knows both halves of a ring.
         const auto outcome =
             explored(with_ring_changes(), {{"nodes", "4"}, {"joined", joined}},
                      {fault_kind::omission, fault_kind::delay, fault_kind::partition}, 1'500);
@@ -368,17 +368,17 @@ void PrintTo(const deck_example& it, std::ostream* to) { *to << it.finding; }
 class deck : public testing::TestWithParam<deck_example> {};
 
 TEST_P(deck, counterexamples_are_found_by_a_random_search) {
-    const application of = store();
+    const application app = store();
     constexpr std::uint64_t seeds = 8;  // other seeds find other violations first
     explore_outcome outcome;
     for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        outcome = explore(of, with({{"consistency", "deck"}}), plan_of({GetParam().kind}),
+        outcome = explore(app, kv_reference({{"consistency", "deck"}}), plan_of({GetParam().kind}),
                           {.seed = seed, .trials_max = 10'000});
         ASSERT_TRUE(outcome.found);
         if (outcome.report->violation->kind == GetParam().finding) break;
     }
     EXPECT_EQ(outcome.report->violation->kind, GetParam().finding) << in_words(outcome);
-    local_runner trials(of);
+    local_runner trials(app);
     const shrink_outcome least = shrink(*outcome.found, trials, {});
     EXPECT_LE(least.smallest.steps.size() + least.smallest.deviations.size(), GetParam().lines);
 }
@@ -388,7 +388,7 @@ INSTANTIATE_TEST_SUITE_P(
     testing::Values(deck_example{fault_kind::partition, "no quorum", 7},
                     deck_example{fault_kind::delay, "unacknowledged write visible", 7},
                     deck_example{fault_kind::custom, "value never written", 5}),
-    [](const auto& of) { return std::string(to_text(of.param.kind)); });
+    [](const auto& app) { return std::string(to_text(app.param.kind)); });
 
 scenario scenario_of(const std::string& name) {
     std::ifstream in(std::string(test::source_dir) + "/tests/scenarios/kv/" + name + ".scenario");
@@ -420,13 +420,13 @@ TEST(kv_store, has_a_scenario_for_each_planted_bug_that_holds_without_it) {
     }
 }
 
-TEST(kv_store, says_what_is_wrong_with_a_fault_it_does_not_know) {
+TEST(kv_store, reports_an_unknown_fault_argument) {
     schedule it = scenario_of("deck-3-flipped-value-read").schedule;
     std::get<fault_step>(it.steps[3]).arguments = {"n2", "bitrot"};
-    const outcome seen = run(store(), it);
-    ASSERT_TRUE(seen.violation);
-    EXPECT_EQ(seen.verdict, verdict::inconclusive);
-    EXPECT_THAT(seen.violation->explanation,
+    const outcome trial = run(store(), it);
+    ASSERT_TRUE(trial.violation);
+    EXPECT_EQ(trial.verdict, verdict::inconclusive);
+    EXPECT_THAT(trial.violation->explanation,
                 testing::HasSubstr("expected bitflip or diskloss, not 'bitrot'"));
 }
 

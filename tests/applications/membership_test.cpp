@@ -20,7 +20,7 @@ struct hello {
 };
 PARTITA_MESSAGE(hello, who)
 
-/// Each node is connected to the three nodes that it heard of last.
+/// Each node is connected to the three nodes that it learned of most recently.
 class latest final : public strategy_of<latest, hello> {
    public:
     void join(const peer_address& contact) override { say(contact, hello{self()}); }
@@ -32,8 +32,8 @@ class latest final : public strategy_of<latest, hello> {
     }
 };
 
-explore_outcome hunted(const application& application, const std::string& overlay,
-                       std::uint64_t trials) {
+explore_outcome explore_usual_faults(const application& application, const std::string& overlay,
+                                     std::uint64_t trials) {
     fault_plan plan = fault_plan::usual().sized(fault_kind::crash, std::chrono::seconds(5));
     plan.membership = true;
     return explore(application, {application.name, {{"overlay", overlay}}}, plan,
@@ -43,26 +43,25 @@ explore_outcome hunted(const application& application, const std::string& overla
 class strategy : public testing::TestWithParam<std::string> {};
 
 TEST_P(strategy, keeps_all_connected_through_churn_and_faults) {
-    const explore_outcome done = hunted(membership::views(), GetParam(), 100);
+    const explore_outcome done = explore_usual_faults(membership::views(), GetParam(), 100);
     EXPECT_FALSE(done.found) << to_text(*done.found) << done.report->violation->explanation;
     EXPECT_EQ(done.inconclusive, 0U);
 }
 
-INSTANTIATE_TEST_SUITE_P(of_ours, strategy,
-                         testing::Values("hyparview", "hyparview:active=3,warm=2",
-                                         "hyparview:active=3,xbot=yes", "cyclon",
-                                         "cyclon:connected=3", "scamp", "scamp-v2", "hiscamp"),
-                         [](const auto& of) {
-                             std::string name = of.param;
-                             std::replace_if(
-                                 name.begin(), name.end(),
-                                 [](unsigned char letter) { return std::isalnum(letter) == 0; },
-                                 '_');
-                             return name;
-                         });
+INSTANTIATE_TEST_SUITE_P(
+    of_ours, strategy,
+    testing::Values("hyparview", "hyparview:active=3,warm=2", "hyparview:active=3,xbot=yes",
+                    "cyclon", "cyclon:connected=3", "scamp", "scamp-v2", "hiscamp"),
+    [](const auto& entry) {
+        std::string name = entry.param;
+        std::replace_if(
+            name.begin(), name.end(),
+            [](unsigned char character) { return std::isalnum(character) == 0; }, '_');
+        return name;
+    });
 
-/// It still runs, and refuses every connection.
-TEST(a_node_that_left, is_not_dialled_for_ever) {
+/// The node still runs and refuses every connection.
+TEST(a_node_that_left, is_not_dialled_indefinitely) {
     const auto left = parse_schedule(
         "app membership overlay=cyclon\n"
         "wait 2442ms\n"
@@ -73,46 +72,46 @@ TEST(a_node_that_left, is_not_dialled_for_ever) {
         "fault partition { n7 } { n1 n2 n3 n4 n5 n6 n8 }\n"
         "wait 9224ms\n");
     ASSERT_TRUE(left);
-    const outcome seen = run(membership::views(), *left, {.detail = trace_detail::events});
-    EXPECT_EQ(seen.verdict, verdict::holds);
+    const outcome trial = run(membership::views(), *left, {.detail = trace_detail::events});
+    EXPECT_EQ(trial.verdict, verdict::holds);
     std::size_t connected = 0;
-    for (const traced_event& each : seen.trace.events()) {
+    for (const traced_event& each : trial.trace.events()) {
         const bool is_late = each.at.time_since_epoch() > std::chrono::seconds(60);
         if (is_late && each.type != nullptr && each.type->name == "membership_peer_up") ++connected;
     }
     EXPECT_EQ(connected, 0U);
 }
 
-explore_outcome hunted_with(fault_kind kind, const std::string& overlay) {
+explore_outcome explore_fault_kind(fault_kind kind, const std::string& overlay) {
     const application views = membership::views();
     fault_plan plan;
     (void)plan.allow(kind);
     return explore(views, {views.name, {{"overlay", overlay}}}, plan, {.trials_max = 200});
 }
 
-/// What arrives may say anything: of nodes that have no name, of a thousand million copies.
-TEST_P(strategy, is_not_broken_by_what_was_altered_on_its_way) {
-    const explore_outcome done = hunted_with(fault_kind::corruption, GetParam());
+/// A corrupted message may contain anything: nodes without a name, or a billion copies.
+TEST_P(strategy, does_not_crash_on_corrupted_messages) {
+    const explore_outcome done = explore_fault_kind(fault_kind::corruption, GetParam());
     if (!done.found) return;
     EXPECT_NE(done.report->violation->property, "no failures")
         << to_text(*done.found) << done.report->violation->explanation;
 }
 
-TEST(nodes_that_move_to_another_overlay, stay_connected_and_let_others_go_afterwards) {
+TEST(nodes_that_move_to_another_overlay, stay_connected_and_let_nodes_leave_afterwards) {
     for (const char* const next : {"scamp", "scamp-v2", "cyclon", "static", "full-mesh"}) {
-        const auto asked = parse_schedule("app membership overlay=hyparview\nfault switch n2 " +
+        const auto input = parse_schedule("app membership overlay=hyparview\nfault switch n2 " +
                                           std::string(next) + "\nwait 15s\nn4 leave\nwait 60s\n");
-        const outcome seen = run(membership::views(), *asked);
-        EXPECT_EQ(seen.verdict, verdict::holds)
-            << next << ": " << (seen.violation ? seen.violation->explanation : "");
+        const outcome trial = run(membership::views(), *input);
+        EXPECT_EQ(trial.verdict, verdict::holds)
+            << next << ": " << (trial.violation ? trial.violation->explanation : "");
     }
 }
 
-TEST(a_place_that_is_reserved, is_kept_also_where_it_is_one_of_two) {
-    const auto asked = parse_schedule(
+TEST(a_place_that_is_reserved, causes_no_failure_in_an_active_view_of_two) {
+    const auto input = parse_schedule(
         "app membership nodes=5 overlay=hyparview:active=2,reserve=server,reserved=1\nwait 10s\n");
-    const outcome seen = run(membership::views(), *asked);
-    EXPECT_NE(seen.violation ? seen.violation->property : "", "no failures");
+    const outcome trial = run(membership::views(), *input);
+    EXPECT_NE(trial.violation ? trial.violation->property : "", "no failures");
 }
 
 TEST(strategy_of_a_user, runs_by_its_name_and_is_tested_by_the_model) {
@@ -121,7 +120,7 @@ TEST(strategy_of_a_user, runs_by_its_name_and_is_tested_by_the_model) {
     EXPECT_GT(quiet.counters.events, 100U) << "it runs without being asked for";
     EXPECT_FALSE(settings_of(model, {model.name, {{"overlay", "none"}}})) << "it tests nothing";
     EXPECT_EQ(quiet.verdict, verdict::holds);
-    const explore_outcome done = hunted(model, "latest", 300);
+    const explore_outcome done = explore_usual_faults(model, "latest", 300);
     EXPECT_FALSE(done.found) << to_text(*done.found) << done.report->violation->explanation;
 }
 

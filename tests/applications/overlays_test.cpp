@@ -1,4 +1,4 @@
-// Each stock application under each overlay: it changes who is connected to whom, and no promise.
+// Each stock application under each overlay. An overlay changes connections, not guarantees.
 
 #include <partita/applications/zoo.hpp>
 
@@ -16,7 +16,7 @@ using namespace partita;
 
 class over : public testing::TestWithParam<std::string> {};
 
-TEST_P(over, every_overlay_a_correct_variant_keeps_what_it_promises) {
+TEST_P(over, every_overlay_a_correct_variant_keeps_its_properties) {
     const bug_family& family = test::family_of(GetParam());
     const std::uint64_t trials = 400 / family.correct.size();
     for (const std::string& line : family.correct) {
@@ -31,7 +31,7 @@ TEST_P(over, every_overlay_a_correct_variant_keeps_what_it_promises) {
     }
 }
 
-TEST_P(over, overlays_that_change_meanwhile_it_keeps_what_it_promises) {
+TEST_P(over, changing_overlays_a_correct_variant_keeps_its_properties) {
     const bug_family& family = test::family_of(GetParam());
     const std::uint64_t trials = 400 / family.correct.size();
     for (const std::string& line : family.correct) {
@@ -46,7 +46,7 @@ TEST_P(over, overlays_that_change_meanwhile_it_keeps_what_it_promises) {
     }
 }
 
-TEST(members, that_only_the_overlay_finds_are_as_good_as_those_that_are_given) {
+TEST(members, discovered_by_the_overlay_work_like_configured_ones) {
     for (const char* name : {"gossip", "crdt", "causal-broadcast"}) {
         const bug_family& family = test::family_of(name);
         for (const std::string& line : family.correct) {
@@ -63,21 +63,22 @@ TEST(members, that_only_the_overlay_finds_are_as_good_as_those_that_are_given) {
     }
 }
 
-std::vector<std::string> hunted() {
+std::vector<std::string> application_names() {
     std::vector<std::string> names;
     for (const bug_family& each : zoo()) {
         const std::string& name = each.application.name;
         const bool is_new = std::find(names.begin(), names.end(), name) == names.end();
-        if (name == "membership") continue;  // it is about overlays, and hunted over its own
+        if (name == "membership") continue;  // it tests overlays itself
         if (is_new && !each.correct.empty()) names.push_back(name);
     }
     return names;
 }
 
-INSTANTIATE_TEST_SUITE_P(applications, over, testing::ValuesIn(hunted()), [](const auto& of) {
-    std::string name = of.param;
-    std::replace(name.begin(), name.end(), '-', '_');
-    return name;
-});
+INSTANTIATE_TEST_SUITE_P(applications, over, testing::ValuesIn(application_names()),
+                         [](const auto& entry) {
+                             std::string name = entry.param;
+                             std::replace(name.begin(), name.end(), '-', '_');
+                             return name;
+                         });
 
 }  // namespace overlays_test

@@ -60,9 +60,10 @@ class test_cluster {
    private:
     bool pass_on(node_id from, const server_output& output) {
         reads.insert(reads.end(), output.reads.begin(), output.reads.end());
-        for (const auto& [to, what] : output.messages) {
+        for (const auto& [to, payload] : output.messages) {
             if (cut_off.contains(to) || cut_off.contains(from)) continue;
-            std::visit([&, id = to](const auto& message) { at(id).receive(from, message); }, what);
+            std::visit([&, id = to](const auto& message) { at(id).receive(from, message); },
+                       payload);
         }
         return !output.messages.empty();
     }
@@ -71,13 +72,13 @@ class test_cluster {
 
 // ---- the log -----------------------------------------------------------------------------------
 
-TEST(raft_log, matches_before_its_first_entry_and_nowhere_behind_its_last) {
-    const raft::log of({of_term(1), of_term(3)});
-    EXPECT_TRUE(of.matches(0, 0));
-    EXPECT_TRUE(of.matches(2, 3));
-    EXPECT_FALSE(of.matches(2, 1));
-    EXPECT_FALSE(of.matches(3, 3));
-    EXPECT_EQ(of.term_at(3), 0U);
+TEST(raft_log, matches_before_its_first_entry_but_not_after_its_last) {
+    const raft::log entries({of_term(1), of_term(3)});
+    EXPECT_TRUE(entries.matches(0, 0));
+    EXPECT_TRUE(entries.matches(2, 3));
+    EXPECT_FALSE(entries.matches(2, 1));
+    EXPECT_FALSE(entries.matches(3, 3));
+    EXPECT_EQ(entries.term_at(3), 0U);
 }
 
 TEST(raft_log, is_more_up_to_date_by_its_last_term_and_then_by_its_length) {
@@ -89,26 +90,26 @@ TEST(raft_log, is_more_up_to_date_by_its_last_term_and_then_by_its_length) {
 }
 
 TEST(raft_log, finds_the_last_members_before_an_index) {
-    raft::log of({of_term(1), {1, entry_kind::members, {}, {n1}}, of_term(1)});
-    of.append({2, entry_kind::members, {}, {n1, n2}});
-    EXPECT_EQ(of.members_before(1), 0U);
-    EXPECT_EQ(of.members_before(3), 2U);
-    EXPECT_EQ(of.members_before(9), 4U);
-    of.cut(4);
-    EXPECT_EQ(of.members_before(9), 2U);
-    EXPECT_EQ(of.last(), 3U);
+    raft::log entries({of_term(1), {1, entry_kind::members, {}, {n1}}, of_term(1)});
+    entries.append({2, entry_kind::members, {}, {n1, n2}});
+    EXPECT_EQ(entries.members_before(1), 0U);
+    EXPECT_EQ(entries.members_before(3), 2U);
+    EXPECT_EQ(entries.members_before(9), 4U);
+    entries.cut(4);
+    EXPECT_EQ(entries.members_before(9), 2U);
+    EXPECT_EQ(entries.last(), 3U);
 }
 
-TEST(raft_registers, do_a_request_once_for_each_client) {
-    registers of;
-    of.apply({actor_id{n1, 7}, request_kind::append, "x", "a"}, true);
-    of.apply({actor_id{n1, 7}, request_kind::append, "x", "a"}, true);
-    EXPECT_EQ(of.value_of("x"), "a");
-    of.apply({actor_id{n1, 8}, request_kind::append, "x", "b"}, true);
-    EXPECT_EQ(of.value_of("x"), "ab");
-    of.apply({actor_id{n2, 7}, request_kind::write, "x", "c"}, true);
-    EXPECT_EQ(of.value_of("x"), "c");
-    EXPECT_EQ(of.value_of("y"), common::not_found);
+TEST(raft_registers, apply_each_client_request_once) {
+    registers machine;
+    machine.apply({actor_id{n1, 7}, request_kind::append, "x", "a"}, true);
+    machine.apply({actor_id{n1, 7}, request_kind::append, "x", "a"}, true);
+    EXPECT_EQ(machine.value_of("x"), "a");
+    machine.apply({actor_id{n1, 8}, request_kind::append, "x", "b"}, true);
+    EXPECT_EQ(machine.value_of("x"), "ab");
+    machine.apply({actor_id{n2, 7}, request_kind::write, "x", "c"}, true);
+    EXPECT_EQ(machine.value_of("x"), "c");
+    EXPECT_EQ(machine.value_of("y"), common::not_found);
 }
 
 // ---- the consensus module ----------------------------------------------------------------------
@@ -131,12 +132,12 @@ TEST(raft_server, votes_once_in_a_term) {
     voter.receive(n2, request_vote{1, {}});
     voter.receive(n1, request_vote{1, {}});
     std::vector<bool> granted;
-    for (const auto& [to, what] : voter.take_output().messages)
-        granted.push_back(std::get<vote>(what).granted);
+    for (const auto& [to, payload] : voter.take_output().messages)
+        granted.push_back(std::get<vote>(payload).granted);
     EXPECT_THAT(granted, ElementsAre(true, false, true));
 }
 
-TEST(raft_server, sleeps_once_all_have_everything) {
+TEST(raft_server, stops_its_timers_once_all_servers_are_up_to_date) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
     EXPECT_EQ(three.at(n1).next(), timer_kind::none);
@@ -152,7 +153,7 @@ TEST(raft_server, sleeps_once_all_have_everything) {
     }
 }
 
-TEST(raft_server, gives_way_to_the_log_of_a_later_leader) {
+TEST(raft_server, adopts_the_log_of_a_later_leader) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
     three.cut_off = {n1};
@@ -197,7 +198,7 @@ TEST(raft_server, changes_members_one_at_a_time_and_not_before_a_commit_of_its_t
     EXPECT_EQ(four.at(n1).members(), (configuration{n1, n2}));
 }
 
-TEST(raft_server, does_not_listen_to_a_candidate_that_was_removed) {
+TEST(raft_server, ignores_a_removed_candidate) {
     test_cluster three({n1, n2, n3});
     three.elect(n1);
     ASSERT_EQ(three.at(n1).change(n3, false), change_outcome::retry_later);
@@ -215,13 +216,13 @@ TEST(raft_server, does_not_listen_to_a_candidate_that_was_removed) {
 
 // ---- the planted bugs --------------------------------------------------------------------------
 
-explore_outcome hunt(const std::string& parameters, const explore_options& with) {
+explore_outcome hunt(const std::string& parameters, const explore_options& options) {
     const bug_family& family = test::family_of("raft");
-    const auto of = parse_schedule("app raft " + parameters + "\n", "test");
-    return explore(family.application, of->application, family.plan, with);
+    const auto input = parse_schedule("app raft " + parameters + "\n", "test");
+    return explore(family.application, input->application, family.plan, options);
 }
 
-TEST(raft_hunt, finds_the_plainest_mistakes_at_once) {
+TEST(raft_hunt, finds_the_simplest_bugs_quickly) {
     for (const char* name : {"blind-cut", "any-log-wins", "own-vote-twice", "commit-past-match",
                              "committed-members-only"}) {
         const auto done =

@@ -1,4 +1,4 @@
-// Every file below tests/scenarios, as it says itself.
+// Runs every scenario under tests/scenarios and compares it with its expected output.
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
@@ -52,35 +52,35 @@ std::string text_of(const std::string& file) {
     return text.str();
 }
 
-std::string test_name(const testing::TestParamInfo<std::string>& of) {
-    std::string name = of.param.substr(0, of.param.rfind('.'));
+std::string test_name(const testing::TestParamInfo<std::string>& entry) {
+    std::string name = entry.param.substr(0, entry.param.rfind('.'));
     std::replace_if(
-        name.begin(), name.end(), [](unsigned char letter) { return std::isalnum(letter) == 0; },
-        '_');
+        name.begin(), name.end(),
+        [](unsigned char character) { return std::isalnum(character) == 0; }, '_');
     return name;
 }
 
 class scenarios : public testing::TestWithParam<std::string> {
    protected:
     [[nodiscard]] scenario read() const {
-        auto made = parse_scenario(text_of(GetParam()), "tests/scenarios/" + GetParam());
-        if (!made) throw std::runtime_error(made.error().message);
-        return *std::move(made);
+        auto loaded = parse_scenario(text_of(GetParam()), "tests/scenarios/" + GetParam());
+        if (!loaded) throw std::runtime_error(loaded.error().message);
+        return *std::move(loaded);
     }
 };
 
-TEST_P(scenarios, show_what_they_expect) {
+TEST_P(scenarios, produce_the_expected_output) {
     scenario it = read();
     ASSERT_TRUE(it.has_expectations()) << "nothing after ----";
-    const auto of = applications().find(it.schedule.application.name);
-    ASSERT_NE(of, applications().end());
-    it.note_formats = of->second.told;
-    const outcome seen = run(of->second, it.schedule);
-    const auto wrong = mismatch(it, seen);
+    const auto entry = applications().find(it.schedule.application.name);
+    ASSERT_NE(entry, applications().end());
+    it.note_formats = entry->second.told;
+    const outcome trial = run(entry->second, it.schedule);
+    const auto wrong = mismatch(it, trial);
     EXPECT_FALSE(wrong) << it.source << ":" << wrong->line << "\n" << wrong->message;
 }
 
-TEST_P(scenarios, are_stories_of_a_dozen_lines) {
+TEST_P(scenarios, have_a_comment_and_at_most_twelve_steps) {
     const scenario it = read();
     EXPECT_TRUE(it.text.starts_with("# ")) << "no story";
     EXPECT_LE(it.schedule.steps.size() + it.schedule.deviations.size(), 12U);

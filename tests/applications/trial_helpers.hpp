@@ -12,27 +12,27 @@
 namespace partita::test {
 
 inline schedule parsed(const std::string& text) {
-    auto made = parse_schedule(text);
-    if (!made) throw std::runtime_error(made.error().message);
-    return *std::move(made);
+    auto input = parse_schedule(text);
+    if (!input) throw std::runtime_error(input.error().message);
+    return *std::move(input);
 }
 
-inline std::string in_words(const outcome& of) {
-    return of.violation ? of.violation->property + ": " + of.violation->explanation
-                        : "no violation";
+inline std::string in_words(const outcome& trial) {
+    return trial.violation ? trial.violation->property + ": " + trial.violation->explanation
+                           : "no violation";
 }
 
-/// The bugs of that application, and how they are hunted.
+/// The planted bugs of an application, and the fault plan that finds them.
 inline const bug_family& family_of(std::string_view application) {
     for (const bug_family& each : zoo())
         if (each.application.name == application) return each;
     throw std::runtime_error("no bugs of " + std::string(application));
 }
 
-/// What the commands of a trial gave, in order.
-inline std::vector<std::string> responses(const outcome& of) {
+/// The responses to the commands of a trial, in order.
+inline std::vector<std::string> responses(const outcome& trial) {
     std::vector<std::string> all;
-    for (const operation& each : of.history) all.push_back(shown(each.response));
+    for (const operation& each : trial.history) all.push_back(shown(each.response));
     return all;
 }
 

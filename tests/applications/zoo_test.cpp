@@ -1,4 +1,4 @@
-// The planted bugs: that each least schedule shows its bug, and nothing but its bug.
+// The planted bugs: each minimal schedule reproduces its bug and holds without it.
 
 #include <partita/applications/zoo.hpp>
 
@@ -15,74 +15,74 @@ namespace zoo_test {
 
 using namespace partita;
 
-struct exhibit {
+struct zoo_entry {
     const bug_family* family = nullptr;
     const planted_bug* bug = nullptr;
 };
 
-std::vector<exhibit> exhibits() {
-    std::vector<exhibit> all;
+std::vector<zoo_entry> zoo_entries() {
+    std::vector<zoo_entry> all;
     for (const bug_family& family : zoo())
         for (const planted_bug& bug : family.bugs) all.push_back({&family, &bug});
     return all;
 }
 
-std::string name_of(const exhibit& it) {
+std::string name_of(const zoo_entry& it) {
     std::string name = it.family->application.name + "_";
     name.append(it.bug->id).append("_").append(it.bug->name);
     std::replace_if(
-        name.begin(), name.end(), [](unsigned char letter) { return std::isalnum(letter) == 0; },
-        '_');
+        name.begin(), name.end(),
+        [](unsigned char character) { return std::isalnum(character) == 0; }, '_');
     return name;
 }
 
-/// The correct strategy that a faulty one is made of, with the same options.
-std::string made_of(const std::string& overlay) {
+/// The correct strategy on which a faulty one is based, with the same options.
+std::string correct_strategy(const std::string& overlay) {
     const std::string name = overlay.substr(0, overlay.find('-'));
     const std::size_t options = overlay.find(':');
     return (name == "xbot" ? "xbot-two-places" : name) +
            (options == std::string::npos ? "" : overlay.substr(options));
 }
 
-class planted : public testing::TestWithParam<exhibit> {};
+class planted : public testing::TestWithParam<zoo_entry> {};
 
-TEST_P(planted, is_shown_by_its_least_schedule_and_by_nothing_smaller) {
-    const application& of = GetParam().family->application;
+TEST_P(planted, is_reproduced_by_its_minimal_schedule_and_by_nothing_smaller) {
+    const application& app = GetParam().family->application;
     const schedule least = least_schedule(*GetParam().bug);
-    const outcome seen = run(of, least);
-    EXPECT_EQ(seen.verdict, verdict::violated) << to_text(least);
-    EXPECT_EQ(std::count(seen.met.begin(), seen.met.end(), false), 0) << to_text(least);
+    const outcome trial = run(app, least);
+    EXPECT_EQ(trial.verdict, verdict::violated) << to_text(least);
+    EXPECT_EQ(std::count(trial.met.begin(), trial.met.end(), false), 0) << to_text(least);
     for (std::size_t at = 0; at < least.steps.size(); ++at) {
         schedule less = least;
         less.steps.erase(less.steps.begin() + static_cast<std::ptrdiff_t>(at));
-        EXPECT_NE(run(of, less).verdict, verdict::violated) << to_text(less);
+        EXPECT_NE(run(app, less).verdict, verdict::violated) << to_text(less);
     }
     for (std::size_t at = 0; at < least.deviations.size(); ++at) {
         schedule less = least;
         less.deviations.erase(less.deviations.begin() + static_cast<std::ptrdiff_t>(at));
-        EXPECT_NE(run(of, less).verdict, verdict::violated) << to_text(less);
+        EXPECT_NE(run(app, less).verdict, verdict::violated) << to_text(less);
     }
 }
 
-TEST_P(planted, is_not_there_unless_it_is_planted) {
-    const application& of = GetParam().family->application;
-    schedule mended = least_schedule(*GetParam().bug);
-    auto& given = mended.application.parameters;
-    if (const auto overlay = given.find("overlay"); overlay != given.end()) {
-        overlay->second = made_of(overlay->second);
-    } else if (given.erase("bug") == 0) {
+TEST_P(planted, does_not_occur_in_the_correct_variant) {
+    const application& app = GetParam().family->application;
+    schedule fixed = least_schedule(*GetParam().bug);
+    auto& parameters = fixed.application.parameters;
+    if (const auto overlay = parameters.find("overlay"); overlay != parameters.end()) {
+        overlay->second = correct_strategy(overlay->second);
+    } else if (parameters.erase("bug") == 0) {
         return;  // the protocol is the bug
     }
-    const outcome done = run(of, mended);
-    EXPECT_EQ(done.verdict, verdict::holds) << to_text(mended) << done.violation->explanation;
+    const outcome done = run(app, fixed);
+    EXPECT_EQ(done.verdict, verdict::holds) << to_text(fixed) << done.violation->explanation;
 }
 
-INSTANTIATE_TEST_SUITE_P(zoo, planted, testing::ValuesIn(exhibits()),
-                         [](const auto& of) { return name_of(of.param); });
+INSTANTIATE_TEST_SUITE_P(zoo, planted, testing::ValuesIn(zoo_entries()),
+                         [](const auto& entry) { return name_of(entry.param); });
 
-TEST(zoo, has_at_least_thirty_bugs_with_names_of_their_own) {
+TEST(zoo, has_at_least_thirty_bugs_with_unique_names) {
     std::set<std::string> names;
-    for (const exhibit& each : exhibits()) {
+    for (const zoo_entry& each : zoo_entries()) {
         EXPECT_TRUE(names.insert(name_of(each)).second) << name_of(each);
         EXPECT_FALSE(each.bug->about.empty());
         EXPECT_FALSE(each.bug->provenance.empty()) << name_of(each);
@@ -91,20 +91,20 @@ TEST(zoo, has_at_least_thirty_bugs_with_names_of_their_own) {
 }
 
 TEST(zoo, names_bugs_as_their_parameter_does) {
-    for (const exhibit& each : exhibits()) {
+    for (const zoo_entry& each : zoo_entries()) {
         const schedule least = least_schedule(*each.bug);
         EXPECT_EQ(least.application.name, each.family->application.name);
-        const auto& given = least.application.parameters;
-        if (const auto named = given.find("bug"); named != given.end()) {
+        const auto& parameters = least.application.parameters;
+        if (const auto named = parameters.find("bug"); named != parameters.end()) {
             EXPECT_EQ(named->second, each.bug->name);
         }
-        if (const auto overlay = given.find("overlay"); overlay != given.end()) {
+        if (const auto overlay = parameters.find("overlay"); overlay != parameters.end()) {
             EXPECT_EQ(overlay->second.substr(0, overlay->second.find(':')), each.bug->name);
         }
     }
 }
 
-TEST(zoo, is_silent_where_there_is_no_bug) {
+TEST(zoo, finds_nothing_in_correct_variants) {
     for (const bug_family& family : zoo()) {
         for (const std::string& line : family.correct) {
             const schedule base = *parse_schedule("app " + line + "\n", "zoo");
