@@ -8,8 +8,8 @@
 
 namespace partita::test {
 
-/// Below `n`, evenly: RapidCheck's own ranges begin small. A property that draws all it needs in
-/// this way compiles in a fraction of the time that generators of its types take.
+/// A uniform number below `n`; RapidCheck's own ranges start small. A property that draws all its
+/// values this way compiles much faster than one with generators for its types.
 inline std::size_t any_below(std::size_t n) {
     return *rc::gen::resize(rc::kNominalSize, rc::gen::inRange<std::size_t>(0, n));
 }

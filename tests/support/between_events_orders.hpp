@@ -11,7 +11,7 @@
 
 #include <between_events_crashes.hpp>
 
-/// Small applications with bugs that a message reveals which arrives after a certain event of its
+/// Small applications with bugs that appear when a message arrives after a certain event on its
 /// node. See between_events.hpp.
 namespace partita::test {
 
@@ -330,7 +330,7 @@ struct money_deposited {
 };
 PARTITA_MESSAGE(money_deposited, client, number)
 
-/// Knows the last request of each client. The buggy version takes any other for a new one.
+/// Remembers the last request of each client. The buggy version treats any other request as new.
 class deposit_server {
    public:
     using accepts = messages<deposit_once>;

@@ -13,8 +13,8 @@
 #include <partita/sim/workspace.hpp>
 #include <partita/trials/run.hpp>
 
-/// What happens under every few deviations: by brute force over run(), and by the exhaustive search
-/// that claims to have seen it all.
+/// The executions with up to a given number of deviations: by brute force over run(), and by the
+/// exhaustive search that claims to cover them.
 namespace partita::test {
 
 /// Hashes what actors and clients observe. Faults and undelivered messages are excluded, because
@@ -48,7 +48,7 @@ class life final : public observer {
     trace seen_{trace_detail::notes};
 };
 
-/// The executions by their hash, each with deviations that lead there.
+/// The executions by hash, each with the deviations that produce it.
 using executions = std::map<std::uint64_t, std::string>;
 
 inline std::string text_of(std::vector<deviation> deviations) {
@@ -59,7 +59,7 @@ inline std::string text_of(std::vector<deviation> deviations) {
     return text;
 }
 
-/// Whether a search offers that there. Between the events of a node it only restarts nodes.
+/// Whether a search offers this action at this site. Between events it offers only restarts.
 inline bool is_offered_at(const site_form& form, const std::string& label) {
     const std::string node = label.substr(0, label.find(' '));
     const bool sent_to_it = label.starts_with(node + " at send ") &&
@@ -110,7 +110,7 @@ inline executions by_brute_force(const application& of, const schedule& base,
     return all;
 }
 
-/// What exhaust_dynamic runs on its way to "all explored".
+/// The executions that exhaust_dynamic runs before it reports "all explored".
 inline executions by_search(const application& of, const schedule& base, const fault_plan& plan,
                             std::uint32_t most) {
     executions all;

@@ -25,8 +25,8 @@ inline history_value numbers(const std::vector<std::int64_t>& each) {
 }
 inline const history_value nothing{};
 
-/// Writes a history down, one operation after the other unless told otherwise; an operation's line
-/// is its number from 1.
+/// Builds a history. Operations are sequential unless during() is called. An operation's line is
+/// its number, counted from 1.
 class history_writer {
    public:
     history_writer& add(std::int64_t process, std::string function, history_value key,

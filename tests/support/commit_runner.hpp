@@ -55,7 +55,7 @@ class commit_runner final : public runner {
 
     std::size_t batch_size() const override { return batch_; }
 
-    std::vector<decision_set> ran;  ///< those that were to tell their sites, in order
+    std::vector<decision_set> ran;  ///< the trials that requested sites, in order
     std::size_t runs = 0;
 
    private:

@@ -87,14 +87,14 @@ inline dns_entry service_entry(std::string owner, std::string_view target, std::
     return {std::move(owner), dns_type::srv, std::move(content)};
 }
 
-/// What the server says to one question.
+/// The server's reply to one question.
 struct dns_reply {
     dns_code code = dns_code::ok;
     std::vector<dns_entry> answers = {};
     std::vector<dns_entry> additional = {};
     bool tcp_only = false;                                ///< over UDP: empty and truncated
     bool silent = false;                                  ///< no answer at all
-    std::function<dns_bytes(dns_bytes)> spoil = nullptr;  ///< makes of the answer what it likes
+    std::function<dns_bytes(dns_bytes)> spoil = nullptr;  ///< alters the answer
 };
 
 struct dns_query {
@@ -105,8 +105,8 @@ struct dns_query {
     }
 };
 
-/// A name server on a port of 127.0.0.1, UDP and TCP, in a thread of its own. It knows the replies
-/// it was given; to everything else it says that there is no such name.
+/// A name server on a port of 127.0.0.1, UDP and TCP, in its own thread. It returns the configured
+/// replies, and "no such name" for everything else.
 class dns_server {
    public:
     dns_server() : wake_(eventfd(0, EFD_CLOEXEC)) {
@@ -123,12 +123,12 @@ class dns_server {
 
     [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
 
-    /// From now on.
+    /// Sets the reply to all later questions for this name and type.
     void reply(const std::string& name, dns_type type, dns_reply given) {
         const std::lock_guard lock(mutex_);
         replies_[{name, type}] = std::move(given);
     }
-    /// How often that has been asked.
+    /// How often this name and type were queried.
     [[nodiscard]] int asked(const std::string& name, dns_type type) {
         const std::lock_guard lock(mutex_);
         return asked_[{name, type}];
@@ -193,7 +193,7 @@ class dns_server {
         }
     }
 
-    /// One question, one answer, each behind its length.
+    /// Serves one question and one answer, each prefixed with its length.
     void serve_connection() {
         const int connection = accept(tcp_, nullptr, nullptr);
         if (connection < 0) return;

@@ -7,7 +7,7 @@
 namespace partita::test {
 
 /// Trace hashes of fixed schedules: debug, release, g++ and clang++ builds must all give these. A
-/// change here says that traces changed; it must be meant.
+/// change here means that traces changed, which must be intentional.
 inline constexpr std::pair<std::string_view, std::uint64_t> golden_hashes[] = {
     {"app lampson-2pc nodes=4\nn1 broadcast 42\n", 9559370012842663109ULL},
     {"app lampson-2pc nodes=4\nn1 broadcast 42\nomit n1 -> n2 commit #1\n",

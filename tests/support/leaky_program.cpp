@@ -1,4 +1,4 @@
-// Applications whose trials take something from outside that workers share and a twin does not.
+// Applications whose trials read process state that workers share, but a twin process does not.
 
 #include <unistd.h>
 

@@ -4,12 +4,12 @@
 
 namespace partita::test {
 
-/// How well a little_database keeps its transactions apart.
+/// How well a little_database isolates its transactions.
 enum class care {
     strict,          ///< all of a transaction at once
     stale_reads,     ///< the same, but transactions that only read may read an old state
     snapshot,        ///< snapshots, first committer wins
-    read_committed,  ///< write locks; reads see what was committed
+    read_committed,  ///< write locks; reads see committed data
     dirty_reads,     ///< write locks; reads see everything
     none,            ///< no locks
 };
@@ -88,7 +88,7 @@ class little_database {
         if (who.doomed) who.next = who.record.micros.size();
         return !who.doomed;
     }
-    /// What is committed of a key, and what the client itself appended to it.
+    /// The committed elements of a key, plus those that the client itself appended.
     std::vector<std::int64_t> committed(const client& who, const std::string& key) {
         const auto holder = locks_.find(key);
         if (holder == locks_.end() || holder->second == who.record.process) return now_[key];

@@ -32,8 +32,8 @@ using ids = std::vector<node_id>;
     return contact_named("n" + std::to_string(number));
 }
 
-/// Overlays, and between them a network that tests hold in their hands: connections are made and
-/// lost, and messages delivered, lost and repeated, when they say so.
+/// Overlays on a network that the test controls. The test decides when connections open or break,
+/// and when messages are delivered, lost or repeated.
 class cluster {
    public:
     using pair = std::pair<node_id, node_id>;
@@ -70,7 +70,7 @@ class cluster {
         }
         return false;
     }
-    /// Lets each node that wants one have a tick, as when its period has passed.
+    /// Ticks each node that requested a tick, as if its period had passed.
     void tick() {
         for (const auto& [id, wants] : std::map(ticks_)) {
             if (wants && overlays_.contains(id)) tell(id, overlay_tick{});

@@ -11,7 +11,7 @@
 
 namespace partita::test {
 
-/// What register histories are made of.
+/// One step of a generated register history.
 struct register_step {
     std::size_t process = 0;
     std::size_t key = 0;
@@ -19,8 +19,8 @@ struct register_step {
     std::size_t pick = 0;
 };
 
-/// A history with unique values in which reads return the value of any write to their key, mostly
-/// of one that was before, or nothing.
+/// A history with unique values. A read returns nothing or the value of any write to its key,
+/// usually an earlier one.
 inline client_history register_history(const std::vector<register_step>& steps,
                                        std::size_t processes) {
     history_writer made;
@@ -61,8 +61,8 @@ inline std::vector<register_step> register_steps(
     return steps;
 }
 
-/// The relations of a register history, written down as their definitions say. Operations keep
-/// their numbers; `real` are those that happened.
+/// The relations of a register history, computed directly from their definitions. Operations keep
+/// their numbers; `real` lists those that happened.
 struct register_relations {
     explicit register_relations(const client_history& operations)
         : history(operations), source(operations.size()) {
@@ -97,7 +97,7 @@ struct register_relations {
     [[nodiscard]] bool same_key(std::size_t a, std::size_t b) const {
         return history[a].key == history[b].key;
     }
-    /// An unknown write comes after what its process did before, but before nothing.
+    /// An unknown write follows the earlier operations of its process, but precedes none.
     [[nodiscard]] bool in_session(std::size_t first, std::size_t second) const {
         return first < second && history[first].process == history[second].process &&
                history[first].outcome == response_kind::ok;

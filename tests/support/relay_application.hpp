@@ -22,7 +22,7 @@ struct stored {
 };
 PARTITA_MESSAGE(stored, value)
 
-/// Notes each put it gets, and says so to who sent it.
+/// Notes each put that it receives, and replies to the sender.
 struct store {
     using accepts = messages<put>;
     void on_message(context& self, const put& got) {
@@ -31,8 +31,8 @@ struct store {
     }
 };
 
-/// The smallest application with something to lose: `n1 put VALUE` calls the store of n2, for 1 s;
-/// `n1 tell VALUE` casts to it. It answers ok, or is unknown ("timeout").
+/// The smallest application with a message to lose. `n1 put VALUE` calls the store of n2 with a 1 s
+/// timeout, and responds ok or unknown ("timeout"). `n1 tell VALUE` casts to the store.
 [[nodiscard]] inline application_builder relay_application() {
     command_definition puts;
     puts.usage = "put VALUE";
@@ -58,7 +58,7 @@ struct store {
         .rewrite<put>("negative", [](put& altered) { altered.value = -altered.value; });
 }
 
-/// The schedule that these lines spell.
+/// Parses these lines as a schedule.
 [[nodiscard]] inline schedule schedule_of(const std::string& text) {
     return parse_schedule(text).value();
 }

@@ -28,7 +28,7 @@ PARTITA_MESSAGE(word, text)
 struct tick {};
 PARTITA_MESSAGE(tick)
 
-/// A world of n1, n2, ... with its memory, and the questions tests ask of it.
+/// A world of n1, n2, ... with its memory, and queries for tests.
 class small_world {
    public:
     explicit small_world(int nodes, world::start_function boot, const world_options& options = {})

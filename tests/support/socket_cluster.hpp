@@ -15,7 +15,7 @@
 
 namespace partita::testing {
 
-/// Asks again and again until it holds; false after a bound that only a hang reaches.
+/// Polls until `holds` returns true. Returns false after a timeout that only a hang reaches.
 inline bool eventually(const std::function<bool()>& holds,
                        std::chrono::milliseconds bound = std::chrono::seconds(20)) {
     const auto until = std::chrono::steady_clock::now() + bound;

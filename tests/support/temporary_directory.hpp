@@ -9,8 +9,8 @@
 
 namespace partita::test {
 
-/// A directory of its own for one test, in memory where there is such a place: some tests flush
-/// thousands of times. Gone afterwards.
+/// A directory for one test, removed afterwards. It is in memory if possible, because some tests
+/// flush thousands of times.
 class temporary_directory {
    public:
     temporary_directory() {

@@ -12,7 +12,7 @@
 
 namespace partita::test {
 
-/// One micro-operation: of an append the element, of a read what it returned.
+/// One micro-operation: an append with its element, or a read with its result.
 struct micro {
     bool append = false;
     std::string key;
@@ -255,7 +255,7 @@ class chaotic_database {
         }
         records_.push_back(made);
     }
-    /// One of two processes, if it has nothing else to do then; else a new one.
+    /// One of two processes if it is idle at that time; otherwise a new process.
     std::int64_t free_process(const transaction_record& made) {
         const auto wanted = static_cast<std::int64_t>(roll_(2));
         for (const transaction_record& other : records_) {

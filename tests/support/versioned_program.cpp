@@ -1,4 +1,4 @@
-// One application in several versions: the environment's VERSION says which this is.
+// One application in several versions, selected by the environment variable VERSION.
 
 #include <cstdlib>
 #include <string>
@@ -22,8 +22,8 @@ struct keeper {
     }
 };
 
-/// Until version 3, `n1 keep` says ok without an answer of n2; then it asks again. Version 5 calls
-/// the command otherwise.
+/// Before version 3, `n1 keep` responds ok without a reply from n2; from version 3 on it retries.
+/// Version 5 renames the command.
 application keeping(int version) {
     const auto ask = [version](fiber_context& self, const command&) {
         const actor_id other = actor_id::named(node_id("n2"), "keeper");
