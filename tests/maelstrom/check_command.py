@@ -96,7 +96,7 @@ class Findings(CommandTest):
             with self.subTest(reply):
                 self.assertEqual(self.kind(self.scripted("echo", reply), "n1 echo a"), kind)
 
-    def test_a_program_that_prints_without_end_is_stopped(self) -> None:
+    def test_a_program_that_prints_indefinitely_is_stopped(self) -> None:
         self.assertEqual(self.kind(self.scripted("echo", "loop"), "n1 echo a"), "flood")
 
     def test_a_node_that_does_not_serve_requests_does_not_hold(self) -> None:
@@ -190,7 +190,7 @@ class Options(CommandTest):
             self.assertIn(f"n2 stderr: neighbours {peers}  (",
                           self.trial(application, "n1 read", options=""))
 
-    def test_bad_input_gets_one_line(self) -> None:
+    def test_bad_input_is_reported_in_one_line(self) -> None:
         options = ["-w chat", "--bin missing", "--bin gossip.cpp", "--rate 0", "--concurrency n",
                    "--nemesis flood", "--topology line", "--availability 2", "--symmetry",
                    "--latency-dist uniform", "--set recovery=soon", "--with 'fault crash lin-kv'",
