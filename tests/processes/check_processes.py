@@ -230,7 +230,7 @@ else:
         steps = "sleep 1", "fault crash n1", "fault restart n1"
         return self.printed(self.servers(self.PROGRAM), *steps, *lines)
 
-    def test_a_crash_keeps_what_the_disk_model_keeps(self) -> None:
+    def test_a_crash_keeps_data_according_to_the_disk_model(self) -> None:
         self.assertEqual(self.after_crash(), ["a"])
         self.assertEqual(self.after_crash("keep n1 at write data:log #2"), ["ab"])
         self.assertEqual(self.after_crash("crash n1 at sync data:log #1"), [])
@@ -260,7 +260,7 @@ class Input(Case):
         file = self.cluster("node: cat", "client: echo 1 :invoke :read nil")
         self.assertIn("has no check", self.partita("run", file, code=4))
 
-    def test_a_line_that_is_no_event_is_quoted(self) -> None:
+    def test_a_line_that_is_not_an_event_is_quoted(self) -> None:
         file = self.cluster("node: cat", "client: echo {starting", "check: register")
         text = " ".join(self.partita("run", file, code=1).split())
         self.assertIn('c1 printed "{starting"', text)
