@@ -84,7 +84,7 @@ def check(browser, page):
     for chart in ("degrees", "paths", "hops", "fanout"):
         assert browser.run(f"return document.querySelectorAll('#{chart} .bar').length") > 1, chart
 
-    # The sender of the broadcast stands in the middle of the tree.
+    # The sender of the broadcast is at the centre of the tree.
     middle = next(iter(browser.ask("/element", {"using": "css selector",
                                                 "value": "#tree"}).values()))
     browser.ask(f"/element/{middle}/click")
