@@ -16,15 +16,15 @@ node_id context::node() const { return home_->id; }
 actor_id context::self() const { return cell_->id; }
 actor_id context::sender() const { return cell_->sender; }
 caller context::caller() const { return cell_->caller; }
-time_point context::now() const { return home_->clock->now(); }
+time_point context::now() const { return home_->actor_clock->now(); }
 const std::vector<node_id>& context::members() const { return home_->overlay->members(); }
 actor_id context::peer(node_id id) const { return actor_id{id, cell_->name_digest}; }
-random_source& context::random() { return cell_->random(*home_->outside.random); }
+random_source& context::random() { return cell_->random(*home_->ports.random); }
 
 // ---- the disk ----------------------------------------------------------------------------------
 
-storage_port& context::storage() { return *home_->outside.storage; }
-file_port& context::files() { return home_->outside.storage->files(); }
+storage_port& context::storage() { return *home_->ports.storage; }
+file_port& context::files() { return home_->ports.storage->files(); }
 
 void context::write_batch(const storage_batch& batch, std::uint64_t correlation,
                           bool answers_call) {
@@ -36,7 +36,7 @@ void context::write_batch(const storage_batch& batch, std::uint64_t correlation,
     receipt->is_reply = answers_call;
     receipt->is_timer = true;
     receipt->cause = home_->current_event;
-    home_->outside.storage->write(batch, std::move(receipt), *home_->outside.clock);
+    home_->ports.storage->write(batch, std::move(receipt), *home_->ports.clock);
 }
 
 request_id context::write(const storage_batch& batch) {
@@ -57,16 +57,17 @@ disk_result<void> fiber_context::sync_write(const storage_batch& batch) {
 // ---- messages ----------------------------------------------------------------------------------
 
 envelope_ptr context::make_envelope(const message_type* type) {
-    envelope_ptr fresh = home_->outside.envelopes->make();
-    fresh->type = type;
-    return fresh;
+    envelope_ptr message = home_->ports.envelopes->make();
+    message->type = type;
+    return message;
 }
 
 void context::send_envelope(actor_id target, envelope_ptr&& message, const send_options& options) {
+    fiber_cell* const fiber = target.node == home_->id ? nullptr : cell_->as_fiber();
     // Wait before sending, so that even a fiber's first message finds buffer space.
-    if (home_->delivery && target.node != home_->id) cell_->wait_for_space(*home_, target, options);
+    if (fiber != nullptr && home_->delivery) fiber->wait_for_space(*home_, target, options);
     home_->send(cell_->id, target, std::move(message), options);
-    if (target.node != home_->id) cell_->hold_back(*home_, target, options);
+    if (fiber != nullptr) fiber->wait_while_congested(*home_, target, options);
 }
 
 void context::broadcast_envelope(envelope_ptr message, const send_options& options) {
@@ -74,14 +75,11 @@ void context::broadcast_envelope(envelope_ptr message, const send_options& optio
         message->source = cell_->id;
         message->destination = peer(node());
         message->channel = options.channel;
-        return home_->spread(std::move(message), 0);
+        return home_->start_broadcast(std::move(message), 0);
     }
     const std::vector<node_id> all = members();
     for (const node_id each : all) {
-        if (each == node()) continue;
-        envelope_ptr copy = home_->outside.envelopes->copy(*message);
-        copy->is_copy = false;
-        send_envelope(peer(each), std::move(copy), options);
+        if (each != node()) send_envelope(peer(each), home_->clone(*message), options);
     }
 }
 
@@ -90,7 +88,7 @@ void context::publish_envelope(std::string_view topic, envelope_ptr message,
     message->source = cell_->id;
     message->destination = local(topic);
     message->channel = options.channel;
-    home_->spread(std::move(message), name_hash(topic));
+    home_->start_broadcast(std::move(message), name_hash(topic));
 }
 void context::subscribe(std::string_view topic) {
     home_->subscribe(cell_->id, name_hash(topic), true);
@@ -100,9 +98,9 @@ void context::unsubscribe(std::string_view topic) {
 }
 
 timer_id context::start_timer(duration delay, envelope_ptr message) {
-    return home_->start_timer(*home_->clock, cell_->id, delay, std::move(message));
+    return home_->start_timer(*home_->actor_clock, cell_->id, delay, std::move(message));
 }
-void context::cancel(timer_id timer) { home_->clock->cancel_timer(timer); }
+void context::cancel(timer_id timer) { home_->actor_clock->cancel_timer(timer); }
 
 void context::record_note(const envelope& message) {
     home_->record(event_kind::note, &message, cell_->id, home_->current_event);
@@ -140,18 +138,18 @@ void context::demonitor(actor_id target) { home_->monitors.unwatch(cell_->id, ta
 
 void context::link(actor_id other, const send_options& options) {
     if (other == cell_->id || !cell_->alive) return;
-    home_->links().link(*cell_, other, home_->why_ended(other), options);
+    home_->ensure_links().link(cell_->id, other, options);
 }
-void context::unlink(actor_id other) { home_->links().unlink(cell_->id, other); }
+void context::unlink(actor_id other) { home_->ensure_links().unlink(cell_->id, other); }
 void context::trap_exits(bool trap) {
-    if (cell_->alive) home_->links().trap(cell_->id, trap);
+    if (cell_->alive) home_->ensure_links().trap(cell_->id, trap);
 }
 void context::stop_actor(actor_id actor, std::string_view reason, const send_options& options) {
-    home_->links().stop(cell_->id, actor, reason, options);
+    home_->send(cell_->id, actor, detail::actor_exit_signal{std::string(reason), true}, options);
 }
 
-void context::register_name(std::string_view name) { home_->take_name(*cell_, name); }
-void context::unregister_name() { home_->give_up_name(*cell_); }
+void context::register_name(std::string_view name) { home_->register_name(*cell_, name); }
+void context::unregister_name() { home_->unregister_name(*cell_); }
 actor_id context::whereis(std::string_view name) const {
     const actor_cell* const cell = home_->find(local(name));
     return cell != nullptr ? cell->id : actor_id{};
@@ -220,10 +218,10 @@ void context_access::end(context& self, std::string_view reason) {
     self.home_->end(*self.cell_, reason);
 }
 void context_access::tolerate_exceptions(context& self) {
-    self.home_->links().tolerate(self.cell_->id);
+    self.home_->ensure_links().tolerate(self.cell_->id);
 }
 actor_id context_access::exchange_starting(context& self, actor_id actor) {
-    return self.home_->links().exchange_starting(actor);
+    return self.home_->ensure_links().exchange_starting(actor);
 }
 bool context_access::ended(const context& self) { return !self.cell_->alive; }
 void context_access::set_origin(context& self, actor_id sender, const partita::caller& caller) {

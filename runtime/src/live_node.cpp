@@ -4,17 +4,15 @@
 #include <stdexcept>
 #include <utility>
 
+#include <partita/runtime/detail/delivery_stamp.hpp>
 #include <partita/runtime/prefetch.hpp>
 
-#include <partita/runtime/detail/delivery_stamp.hpp>
 #include "broadcast/broadcast_layer.hpp"
 #include "delivery/layer.hpp"
 #include "node_messages.hpp"
 
 namespace partita {
 namespace detail {
-
-// ---- node_core ---------------------------------------------------------------------------------
 
 namespace {
 
@@ -35,36 +33,48 @@ const channel_table& channels_of(const node_options& options) {
 
 }  // namespace
 
-node_core::node_core(node_id self, const node_options& config, const ports& node_ports,
-                     std::unique_ptr<partita::overlay> routing)
+live_node::live_node(node_id self, const node_options& config, const partita::ports& node_ports,
+                     std::unique_ptr<partita::overlay> routing, stack_pool& pool)
     : id(self),
-      address_prefix(prefix_of(config)),
-      outside(node_ports),
-      clock(node_ports.clock),
+      ports(node_ports),
+      actor_clock(node_ports.clock),
       overlay(std::move(routing)),
       channels(channels_of(config)),
       options(config),
-      life(config.incarnation) {}
+      incarnation(config.incarnation),
+      held(*this),
+      actors(prefix_of(config)),
+      stacks(pool),
+      monitors(*this),
+      requests(*this),
+      peers(*this) {}
 
-event_id node_core::record(event_kind kind, const envelope* message, actor_id actor, event_id cause,
-                           std::string_view text) const {
-    if (stopping || outside.events == nullptr) return {};
-    return outside.events->record({kind, outside.clock->now(), id, actor, message, cause, text});
+live_node::~live_node() {
+    stopping = true;
+    actors.clear();
 }
 
-void node_core::drop(const envelope& message, std::string_view reason) const {
+// ---- trace and time ----------------------------------------------------------------------------
+
+event_id live_node::record(event_kind kind, const envelope* message, actor_id actor, event_id cause,
+                           std::string_view text) const {
+    if (stopping || ports.events == nullptr) return {};
+    return ports.events->record({kind, now(), id, actor, message, cause, text});
+}
+
+void live_node::drop(const envelope& message, std::string_view reason) const {
     // Accepting `undelivered` is optional, so do not trace it as dropped.
     if (message.type != nullptr && message.type->hash == message_type_of<undelivered>.hash) return;
     record(event_kind::drop, &message, message.destination, message.cause, reason);
 }
 
-void node_core::lose(const envelope& message) const {
-    if (outside.events == nullptr) return;
-    outside.events->record({event_kind::drop, outside.clock->now(), id, message.destination,
-                            &message, message.cause, "node crashed"});
+void live_node::drop_in_crash(const envelope& message) const {
+    if (ports.events == nullptr) return;
+    ports.events->record({event_kind::drop, now(), id, message.destination, &message, message.cause,
+                          "node crashed"});
 }
 
-timer_id node_core::start_timer(clock_port& timers, actor_id actor, duration delay,
+timer_id live_node::start_timer(clock_port& timers, actor_id actor, duration delay,
                                 envelope_ptr message) {
     if (stopping) return {};
     message->source = message->destination = actor;
@@ -73,22 +83,19 @@ timer_id node_core::start_timer(clock_port& timers, actor_id actor, duration del
     return timers.start_timer(std::max(delay, duration{0}), std::move(message));
 }
 
-// ---- actors ------------------------------------------------------------------------------------
-
-live_node::live_node(node_id self, const node_options& config, const ports& node_ports,
-                     std::unique_ptr<partita::overlay> routing, stack_pool& pool)
-    : node_core(self, config, node_ports, std::move(routing)),
-      held(*this),
-      actors(address_prefix),
-      stacks(pool),
-      monitors(*this),
-      requests(*this, monitors),
-      peers(*this) {}
-
-live_node::~live_node() {
-    stopping = true;
-    actors.clear();
+void live_node::set_deadline(deadline_timer& timer, std::optional<time_point> due,
+                             const std::function<envelope_ptr()>& make_message) {
+    if (timer.id != timer_id{} && due && timer.due <= *due) return;
+    if (timer.id != timer_id{}) ports.clock->cancel_timer(std::exchange(timer.id, {}));
+    if (!due || stopping) return;
+    envelope_ptr message = make_message();
+    message->source = message->destination = address();
+    message->is_timer = true;
+    timer.due = *due;
+    timer.id = ports.clock->start_timer(std::max(*due - now(), duration{0}), std::move(message));
 }
+
+// ---- actors ------------------------------------------------------------------------------------
 
 actor_id live_node::add(std::unique_ptr<actor_cell> cell, std::string_view name) {
     actor_cell& entry = *cell;
@@ -96,8 +103,8 @@ actor_id live_node::add(std::unique_ptr<actor_cell> cell, std::string_view name)
     entry.name = name;
     if (!name.empty()) {
         entry.name_digest = actor_id::named(id, name).local;
-        actors.name(entry.name_digest, entry);
-        outside.tasks->name_changed(entry.name_digest, true);
+        actors.names.put(entry.name_digest, &entry);
+        ports.tasks->name_changed(entry.name_digest, true);
     }
     actors.add(std::move(cell));
     ++alive;
@@ -108,7 +115,7 @@ actor_id live_node::add(std::unique_ptr<actor_cell> cell, std::string_view name)
     if (!stopping) entry.start(*this);  // the node may have crashed in the calling handler
     --depth_;
     current_event = before;
-    bury();
+    destroy_ended_actors();
     return actor;
 }
 
@@ -117,19 +124,19 @@ void live_node::end(actor_cell& cell, std::string_view reason) {
     cell.alive = false;
     --alive;
     record(event_kind::exit, nullptr, cell.id, current_event, reason);
-    const bool had_name = actors.forget_name(cell);
-    if (had_name) outside.tasks->name_changed(cell.name_digest, false);
-    dead_.push_back({&cell, std::string(reason)});
+    const bool had_name = actors.names.erase(cell);
+    if (had_name) ports.tasks->name_changed(cell.name_digest, false);
+    ended_.push_back({&cell, std::string(reason)});
     monitors.gone(cell.id, reason, cell.id);
     if (had_name) monitors.gone(actor_id{id, cell.name_digest}, reason, cell.id);
-    if (linked) linked->ended(cell.id, reason);
+    if (links) links->ended(cell.id, reason);
     monitors.forget(cell.id);
 }
 
 void live_node::fail(actor_cell& cell, event_kind kind, std::string_view reason) {
     if (stopping) return;
     const bool tolerated = kind == event_kind::failure && reason.starts_with("exception: ") &&
-                           linked && linked->tolerated(cell.id);
+                           links && links->tolerated(cell.id);
     if (!tolerated) record(kind, nullptr, cell.id, current_event, reason);
     try {
         end(cell, reason);
@@ -139,96 +146,108 @@ void live_node::fail(actor_cell& cell, event_kind kind, std::string_view reason)
     }
 }
 
-void live_node::bury() {
+void live_node::destroy_ended_actors() {
     // Do not destroy cells while any actor of this node is on the call stack.
-    if (depth_ != 0 || dead_.empty()) return;
-    const std::vector<ended_actor> batch = std::exchange(dead_, {});
-    for (const ended_actor& each : batch) actors.remove(*each.cell);
+    if (depth_ != 0 || ended_.empty()) return;
+    for (const ended_actor& each : std::exchange(ended_, {}))
+        actors.remove(each.cell->id.ordinal());
 }
 
-std::string_view live_node::why_ended(actor_id actor) const {
-    const auto dead = std::find_if(dead_.begin(), dead_.end(),
-                                   [&](const ended_actor& each) { return each.cell->id == actor; });
-    return dead == dead_.end() ? end_reason::no_actor : std::string_view(dead->reason);
+std::string_view live_node::exit_reason_of(actor_id actor) const {
+    for (const ended_actor& each : ended_) {
+        if (each.cell->id == actor) return each.reason;
+    }
+    return end_reason::no_actor;
 }
 
-void live_node::take_name(actor_cell& cell, std::string_view name) {
+void live_node::register_name(actor_cell& cell, std::string_view name) {
     const std::uint64_t digest = actor_id::named(id, name).local;
     if (!cell.alive || stopping || find(actor_id{id, digest}) == &cell) return;
-    give_up_name(cell);
+    unregister_name(cell);
     cell.name_digest = digest;
-    actors.name(digest, cell);
-    outside.tasks->name_changed(digest, true);
+    actors.names.put(digest, &cell);
+    ports.tasks->name_changed(digest, true);
 }
 
-void live_node::give_up_name(actor_cell& cell) {
-    if (!actors.forget_name(cell)) return;
+void live_node::unregister_name(actor_cell& cell) {
+    if (!actors.names.erase(cell)) return;
     const actor_id address{id, std::exchange(cell.name_digest, 0)};
-    outside.tasks->name_changed(address.local, false);
+    ports.tasks->name_changed(address.local, false);
     monitors.gone(address, end_reason::no_actor, cell.id);
 }
 
-// ---- sending -----------------------------------------------------------------------------------
+// ---- components --------------------------------------------------------------------------------
 
-node_links& live_node::links() {
-    if (!linked) linked = std::make_unique<node_links>(*this);
-    return *linked;
+node_links& live_node::ensure_links() {
+    if (!links) links = std::make_unique<node_links>(*this);
+    return *links;
 }
 
-delivery_layer& live_node::reliable() {
-    if (!delivery) delivery = std::make_unique<delivery_layer>(*this, peers.connected());
+delivery_layer& live_node::ensure_delivery() {
+    if (!delivery) delivery = std::make_unique<delivery_layer>(*this);
     return *delivery;
 }
 
-broadcast_layer& live_node::trees() {
-    if (!by_tree) by_tree = std::make_unique<broadcast_layer>(*this, peers.connected());
-    return *by_tree;
+broadcast_layer& live_node::ensure_broadcast() {
+    if (!broadcast) broadcast = std::make_unique<broadcast_layer>(*this);
+    return *broadcast;
 }
 
+// ---- other nodes -------------------------------------------------------------------------------
+
 void live_node::neighbours_changed() {
-    if (!by_tree) return;
-    by_tree->refresh();
-    move_on();
+    if (!broadcast) return;
+    broadcast->refresh();
+    send_routable();
 }
 
 void live_node::watch(node_id other) {
     const bool is_notified = overlay->knows_all() && !peers.may_part(other);
     if (is_notified || options.thread != 0 || overlay->next_hop(other) == other)
-        return outside.connections->watch(id, other);
-    trees().watch(other, false);
+        return ports.connections->watch(id, other);
+    ensure_broadcast().probe(other, broadcast_layer::probe_interval);
 }
 
 bool live_node::is_watched_by_actors(node_id other) const {
-    return monitors.concern(other) || (linked && linked->concern(other));
+    return monitors.concern(other) || (links && links->concern(other));
 }
 
-void live_node::lost(node_id other) {
+void live_node::node_lost(node_id other) {
     monitors.node_lost(other);
-    if (linked) linked->node_lost(other);
+    if (links) links->node_lost(other);
 }
 
-bool live_node::doubts(node_id other) {
+void live_node::connection_lost(node_id other) {
     const bool may_be_up = !overlay->knows_all() || peers.may_part(other);
-    if (!may_be_up || options.thread != 0 || !is_watched_by_actors(other)) return false;
-    trees().watch(other, true);
-    return true;
+    if (!may_be_up || options.thread != 0 || !is_watched_by_actors(other)) return node_lost(other);
+    ensure_broadcast().probe(other, duration{0});
 }
 
-/// Trees are on the first thread.
-void live_node::with_trees(const std::function<void(live_node&)>& action) {
+// ---- sending -----------------------------------------------------------------------------------
+
+envelope_ptr live_node::clone(const envelope& message) const {
+    envelope_ptr copy = ports.envelopes->copy(message);
+    copy->is_copy = false;
+    return copy;
+}
+
+/// Only the first thread has a broadcast layer.
+void live_node::on_first_thread(const std::function<void(live_node&)>& action) {
     if (stopping) return;
     if (options.thread == 0) return action(*this);
-    outside.tasks->run_on(0, [action](node& first) { action(static_cast<live_node&>(first)); });
+    ports.tasks->run_on(0, [action](node& first) { action(static_cast<live_node&>(first)); });
 }
 
-void live_node::spread(envelope_ptr message, std::uint64_t topic) {
+void live_node::start_broadcast(envelope_ptr message, std::uint64_t topic) {
     const std::shared_ptr<const envelope> shared =
         options.thread == 0 ? std::move(message) : detached(std::move(message));
-    with_trees([shared, topic](live_node& first) { first.trees().start(*shared, topic); });
+    on_first_thread(
+        [shared, topic](live_node& first) { first.ensure_broadcast().start(*shared, topic); });
 }
 
 void live_node::subscribe(actor_id actor, std::uint64_t topic, bool enable) {
-    with_trees([=](live_node& first) { first.trees().subscribe(actor, topic, enable); });
+    on_first_thread(
+        [=](live_node& first) { first.ensure_broadcast().subscribe(actor, topic, enable); });
 }
 
 bool live_node::is_reliable(const send_options& settings) const {
@@ -246,32 +265,35 @@ void live_node::send(actor_id from, actor_id to, envelope_ptr&& message,
     message->partition_key = settings.partition_key.value_or(from.local);
     if (to.node == id) {
         message->cause = record(event_kind::local, message.get(), from, current_event);
-        return outside.tasks->post(std::move(message));
+        return ports.tasks->post(std::move(message));
     }
     if (!channels.plain() || settings.reliable || settings.causal) [[unlikely]] {
         const bool causal = settings.causal.value_or(channels.of(message->channel).causal);
-        if (causal && outside.tasks->threads() != 1) {
+        if (causal && ports.tasks->threads() != 1) {
             throw std::logic_error("causal order needs a node of one thread");
         }
-        if (is_reliable(settings)) {
-            return reliable().send(std::move(message), causal);
-        }
+        if (is_reliable(settings)) return ensure_delivery().send(std::move(message), causal);
     }
+    route(std::move(message));
+}
+
+void live_node::route(envelope_ptr&& message) {
     if (choose_link(*message)) return put_on_link(std::move(message));
-    seek_way(std::move(message));
+    await_route(std::move(message));
 }
 
 std::optional<node_id> live_node::next_hop(node_id destination) const {
     const auto hop = overlay->next_hop(destination);
-    return hop || !by_tree ? hop : by_tree->way_to(destination);
+    return hop || !broadcast ? hop : broadcast->way_to(destination);
 }
 
-void live_node::seek_way(envelope_ptr&& message) {
+void live_node::await_route(envelope_ptr&& message) {
     if (message->source.node == id) message->cause = current_event;
     if (overlay->knows_all()) return drop(*message, "no route");
-    if (options.thread == 0) return trees().seek_way(std::move(message));
+    if (options.thread == 0) return ensure_broadcast().await_route(std::move(message));
     const auto shared = std::make_shared<envelope_ptr>(detached(std::move(message)));
-    with_trees([shared](live_node& first) { first.trees().seek_way(std::move(*shared)); });
+    on_first_thread(
+        [shared](live_node& first) { first.ensure_broadcast().await_route(std::move(*shared)); });
 }
 
 bool live_node::choose_link(envelope& message) {
@@ -280,75 +302,61 @@ bool live_node::choose_link(envelope& message) {
     if (!hop) return false;
     message.link_from = id;
     message.link_to = *hop;
-    message.ordinal = outside.transport->next_ordinal(message);
+    message.ordinal = ports.transport->next_ordinal(message);
     message.cause = record(event_kind::send, &message, message.source, current_event);
     return true;
 }
 
 void live_node::put_on_link(envelope_ptr&& message) {
-    if (hooks.empty()) return outside.transport->send(std::move(message), {});
+    if (hooks.empty()) return ports.transport->send(std::move(message), {});
     const disposition answer = hooks.apply(direction::send, *message);
-    if (stopping) return lose(*message);
+    if (stopping) return drop_in_crash(*message);
     if (answer.dropped) return drop(*message, answer.reason);
     if (answer.ticket) throw std::logic_error("only a receive hook can make a message wait");
-    note(*message, answer);
+    record_disposition(*message, answer);
     std::vector<envelope_ptr> copies;
     for (std::uint32_t copy = 0; copy < answer.copies; ++copy) {
-        copies.push_back(outside.envelopes->copy(*message));
+        copies.push_back(ports.envelopes->copy(*message));
     }
-    outside.transport->send(std::move(message), {answer.delay, answer.overtakable});
+    ports.transport->send(std::move(message), {answer.delay, answer.overtakable});
     const passage_options later{answer.delay + answer.copies_after,
                                 answer.overtakable || answer.copies_after > duration{0}};
-    for (envelope_ptr& copy : copies) outside.transport->send(std::move(copy), later);
-}
-
-void live_node::lose_waiting() {
-    if (!by_tree) return;
-    for (const envelope_ptr& each : by_tree->take_waiting()) lose(*each);
+    for (envelope_ptr& copy : copies) ports.transport->send(std::move(copy), later);
 }
 
 /// Sends the queued messages that now have a route.
-void live_node::move_on() {
-    for (envelope_ptr& each : trees().take_movable()) {
+void live_node::send_routable() {
+    for (envelope_ptr& each : ensure_broadcast().routes.take_routable()) {
         if (stopping) {
-            lose(*each);
-            continue;
-        }
-        if (each->source.node != id) {
+            drop_in_crash(*each);
+        } else if (each->source.node != id) {
             each->link_from = id;
-            pass_on(std::move(each));
-            continue;
-        }
-        const event_id before = std::exchange(current_event, each->cause);
-        if (choose_link(*each)) {
-            put_on_link(std::move(each));
+            relay(std::move(each));
         } else {
-            seek_way(std::move(each));
+            const event_id before = std::exchange(current_event, each->cause);
+            route(std::move(each));
+            current_event = before;
         }
-        current_event = before;
     }
 }
 
-void live_node::learn_way(const envelope& message) {
-    if (message.relays == 0 || overlay->knows_all() || options.thread != 0) return;
-    trees().learn_from(message);
-    move_on();
+/// Learns the route back to the source of a relayed message.
+void live_node::learn_route(const envelope& message) {
+    if (overlay->knows_all() || options.thread != 0) return;
+    ensure_broadcast().routes.learn(message.source.node, message.link_from);
+    send_routable();
 }
 
 /// Forwards a message addressed to another node.
 void live_node::relay(envelope_ptr&& message) {
-    learn_way(*message);
-    pass_on(std::move(message));
-}
-
-void live_node::pass_on(envelope_ptr&& message) {
-    const bool finds_ways = !overlay->knows_all();
+    const bool discovers_routes = !overlay->knows_all();
     const auto hop = next_hop(message->destination.node);
     // A message whose next hop is its previous hop was misrouted.
-    if (!hop || (finds_ways && hop == message->link_from)) return seek_way(std::move(message));
+    if (!hop || (discovers_routes && hop == message->link_from))
+        return await_route(std::move(message));
     const std::size_t limit = std::max<std::size_t>(options.relays_max, overlay->relays_most());
     if (message->relays >= std::min<std::size_t>(limit, UINT8_MAX)) {
-        if (finds_ways && by_tree) by_tree->led_astray(*message);
+        if (discovers_routes && broadcast) broadcast->routes.forget(message->destination.node);
         return drop(*message, "relayed too often");
     }
     ++message->relays;
@@ -357,7 +365,7 @@ void live_node::pass_on(envelope_ptr&& message) {
     put_on_link(std::move(message));
 }
 
-void live_node::note(const envelope& message, const disposition& answer) const {
+void live_node::record_disposition(const envelope& message, const disposition& answer) const {
     const auto trace = [&](event_kind kind) {
         record(kind, &message, message.source, message.cause, answer.reason);
     };
@@ -369,7 +377,7 @@ void live_node::note(const envelope& message, const disposition& answer) const {
 // ---- receiving ---------------------------------------------------------------------------------
 
 /// Returns true if the runtime consumed the message.
-bool live_node::runtime_message(envelope& message) {
+bool live_node::handle_runtime_message(envelope& message) {
     if (message.type == nullptr) return false;
     if (message.is_reply) [[unlikely]] {
         if ((message.correlation & node_requests::correlation_bit) == 0) return false;
@@ -385,22 +393,22 @@ bool live_node::runtime_message(envelope& message) {
     if (monitors.take(message)) return true;
     if (!node_links::is_own(*message.type)) return false;
     const event_id before = std::exchange(current_event, message.cause);
-    const bool taken = links().take(message);
+    ensure_links().take(message);
     current_event = before;
-    if (taken) bury();
-    return taken;
+    destroy_ended_actors();
+    return true;
 }
 
 // Inlined by force for the sake of fibers: see fiber::resume.
-[[gnu::always_inline]] inline void live_node::reach(envelope_ptr&& message, event_kind kind) {
-    if (runtime_message(*message)) return;
+[[gnu::always_inline]] inline void live_node::dispatch(envelope_ptr&& message, event_kind kind) {
+    if (handle_runtime_message(*message)) return;
     actor_cell* const cell = find(message->destination);
     if (cell == nullptr) {
-        if (delivery_layer::is_own(*message) && reliable().take(*message)) return;
+        if (delivery_layer::is_own(*message)) return ensure_delivery().take(*message);
         if (broadcast_layer::is_own(*message)) {
-            trees().take(*message);
-            for (const node_id each : trees().take_lost()) lost(each);
-            return move_on();
+            ensure_broadcast().take(*message);
+            for (const node_id each : ensure_broadcast().take_lost()) node_lost(each);
+            return send_routable();
         }
         if (!message->is_timer) drop(*message, "no such actor");
         return;
@@ -410,49 +418,48 @@ bool live_node::runtime_message(envelope& message) {
     cell->take(*this, std::move(message), kind);
     --depth_;
     current_event = before;
-    bury();
+    destroy_ended_actors();
 }
 
 [[gnu::always_inline]] inline void live_node::receive(envelope_ptr&& message, event_kind kind) {
     if (stopping) return;
+    if (message->relays != 0) [[unlikely]]
+        learn_route(*message);
     if (message->destination.node != id) [[unlikely]]
         return relay(std::move(message));
-    if (message->relays != 0) [[unlikely]]
-        learn_way(*message);
     if (message->delivery) [[unlikely]]
         return receive_stamped(std::move(message));
-    reach(std::move(message), kind);
+    dispatch(std::move(message), kind);
 }
 
 void live_node::receive_stamped(envelope_ptr&& message) {
-    if (!message->delivery->tree) return reliable().receive(std::move(message));
-    const std::vector<actor_id> recipients = trees().receive(*message);
+    if (!message->delivery->tree) return ensure_delivery().receive(std::move(message));
+    const std::vector<actor_id> recipients = ensure_broadcast().receive(*message);
     if (recipients.empty()) return;
     const auto deliver_to = [this](actor_id recipient, envelope_ptr each) {
         each->destination = recipient;
-        if (outside.tasks->threads() == 1) return hand_over(std::move(each));
+        if (ports.tasks->threads() == 1) return deliver_released(std::move(each));
         each->source = origin_of(*each);
         each->delivery.reset();
-        outside.tasks->post(std::move(each));
+        ports.tasks->post(std::move(each));
     };
     for (std::size_t index = recipients.size() - 1; index > 0; --index)
-        deliver_to(recipients[index], outside.envelopes->copy(*message));
+        deliver_to(recipients[index], ports.envelopes->copy(*message));
     deliver_to(recipients.front(), std::move(message));
 }
 
-/// Delivers a message released by the delivery or broadcast layer.
-void live_node::hand_over(envelope_ptr&& message) {
-    if (stopping) return lose(*message);
-    reach(std::move(message), event_kind::deliver);
+void live_node::deliver_released(envelope_ptr&& message) {
+    if (stopping) return drop_in_crash(*message);
+    dispatch(std::move(message), event_kind::deliver);
 }
 
 void live_node::pass_receive_hooks(envelope_ptr&& message) {
     disposition answer;
     if (!hooks.empty()) {
         answer = hooks.apply(direction::receive, *message);
-        if (stopping) return lose(*message);
+        if (stopping) return drop_in_crash(*message);
         if (answer.dropped) return drop(*message, answer.reason);
-        note(*message, answer);
+        record_disposition(*message, answer);
     }
     const auto pass = [this](envelope_ptr each, const disposition& action) {
         const bool free = action.delay == duration{0} && !action.ticket && held.empty();
@@ -463,7 +470,7 @@ void live_node::pass_receive_hooks(envelope_ptr&& message) {
         later.delay += answer.copies_after;
         later.overtakable = answer.overtakable || answer.copies_after > duration{0};
         for (std::uint32_t copy = 0; copy < answer.copies; ++copy) {
-            pass(outside.envelopes->copy(*message), later);
+            pass(ports.envelopes->copy(*message), later);
         }
     }
     pass(std::move(message), answer);
@@ -492,14 +499,12 @@ void running_node::deliver(envelope_ptr message) {
 
 void running_node::deliver_admitted(envelope_ptr message) {
     auto& self = static_cast<detail::live_node&>(*this);
-    if (!self.hooks.empty() || !self.held.empty()) {
-        self.held.begin_event();
-        self.pass_receive_hooks(std::move(message));
-        while (envelope_ptr next = self.held.take_ready())
-            self.receive(std::move(next), event_kind::deliver);
-        return;
-    }
-    self.receive(std::move(message), event_kind::deliver);
+    if (self.hooks.empty() && self.held.empty())
+        return self.receive(std::move(message), event_kind::deliver);
+    self.held.begin_event();
+    self.pass_receive_hooks(std::move(message));
+    while (envelope_ptr next = self.held.take_ready())
+        self.receive(std::move(next), event_kind::deliver);
 }
 
 void running_node::deliver_local(envelope_ptr message) {

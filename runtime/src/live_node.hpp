@@ -4,14 +4,19 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
+#include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/interposition.hpp>
+#include <partita/runtime/overlay.hpp>
+#include <partita/runtime/ports.hpp>
+#include <partita/runtime/running_node.hpp>
 
 #include "actors/actor_table.hpp"
-#include "node_core.hpp"
 #include "node_held.hpp"
 #include "node_links.hpp"
 #include "node_monitors.hpp"
@@ -22,58 +27,117 @@ namespace partita::detail {
 class broadcast_layer;
 class delivery_layer;
 
+/// The timer of a layer, set to the layer's earliest deadline.
+struct deadline_timer {
+    timer_id id;  ///< null if the timer is not running
+    time_point due;
+};
+
 /// The only implementation of `node`. Handles the message path and the actor lifecycle, and
 /// delegates the rest to its components. Each trial allocates one per node; above 1,032 bytes,
 /// glibc takes ten times as long.
-class live_node final : public running_node, public node_core {
+class live_node final : public running_node {
    public:
-    live_node(node_id, const node_options&, const ports&, std::unique_ptr<partita::overlay>,
-              stack_pool&);
+    live_node(node_id, const node_options&, const partita::ports&,
+              std::unique_ptr<partita::overlay>, stack_pool&);
     ~live_node() override;
 
-    // Prefer these fields to the accessors of the same name in `node`.
-    using node_core::channels;
-    using node_core::id;
-    using node_core::overlay;
+    // ---- trace and time ----
+    event_id record(event_kind, const envelope*, actor_id, event_id cause,
+                    std::string_view text = {}) const;
+    /// Records the delivery and makes it the current event.
+    void record_delivery(const envelope& message, actor_id recipient, event_kind kind) {
+        current_event = record(kind, &message, recipient, message.cause);
+    }
+    void drop(const envelope&, std::string_view reason) const;
+    /// Records a message as lost in a crash, even while stopping.
+    void drop_in_crash(const envelope&) const;
+    /// The time of the real clock, which the runtime uses. Actors use `actor_clock`.
+    [[nodiscard]] time_point now() const { return ports.clock->now(); }
+    /// Starts a timer for the actor on the given clock.
+    timer_id start_timer(clock_port&, actor_id, duration, envelope_ptr);
+    /// Makes the timer fire at `due` or earlier. Without `due`, cancels the timer, which would keep
+    /// a simulation from becoming quiescent. The timer's message goes to address().
+    void set_deadline(deadline_timer&, std::optional<time_point> due,
+                      const std::function<envelope_ptr()>& make_message);
 
     // ---- actors ----
     actor_id add(std::unique_ptr<actor_cell>, std::string_view name);
-    [[nodiscard]] actor_cell* find(actor_id actor) const override { return actors.find(actor); }
-    void end(actor_cell&, std::string_view reason) override;
-    /// User code threw, or a bound was hit.
+    /// Returns null if the actor has ended or is not local.
+    [[nodiscard]] actor_cell* find(actor_id actor) const { return actors.find(actor); }
+    void end(actor_cell&, std::string_view reason);
+    /// Ends an actor whose code threw an exception or reached a bound.
     void fail(actor_cell&, event_kind, std::string_view reason);
-    void take_name(actor_cell&, std::string_view name);
-    void give_up_name(actor_cell&);
+    void register_name(actor_cell&, std::string_view name);
+    void unregister_name(actor_cell&);
     /// The exit reason of an actor that ended during the current event, else "no such actor".
-    [[nodiscard]] std::string_view why_ended(actor_id) const;
+    [[nodiscard]] std::string_view exit_reason_of(actor_id) const;
+    [[nodiscard]] node_links& ensure_links();
 
-    // ---- message path ----
-    void send(actor_id from, actor_id to, envelope_ptr&&, const send_options&) override;
+    // ---- messages ----
+    /// The address of this thread of the node itself: an actor without an ordinal.
+    [[nodiscard]] actor_id address() const {
+        return {id, std::uint64_t{options.thread} << actor_id::thread_shift};
+    }
+    /// Reserves `count` ids for calls, requests or monitors and returns the first.
+    [[nodiscard]] std::uint64_t next_correlation(std::uint64_t count = 1) {
+        return actors.prefix() + std::exchange(last_correlation_, last_correlation_ + count) + 1;
+    }
+    template <described T>
+    [[nodiscard]] envelope_ptr encoded(const T& message, std::uint64_t correlation = 0) const {
+        (void)registered_type<T>::done;
+        envelope_ptr result = ports.envelopes->make();
+        result->type = &message_type_of<T>;
+        encode(result->payload, message);
+        result->correlation = correlation;
+        return result;
+    }
+    /// Returns a copy that does not count as a duplicate injected by a fault.
+    [[nodiscard]] envelope_ptr clone(const envelope&) const;
+    /// Sends from a local actor to any actor.
+    void send(actor_id from, actor_id to, envelope_ptr&&, const send_options& = {});
+    template <described T>
+    void send(actor_id from, actor_id to, const T& message, const send_options& settings = {},
+              std::uint64_t correlation = 0) {
+        send(from, to, encoded(message, correlation), settings);
+    }
+    template <described T>
+    void reply(actor_id sender, const caller& recipient, const T& message) {
+        envelope_ptr answer = encoded(message, recipient.correlation);
+        answer->is_reply = true;
+        send(sender, recipient.actor, std::move(answer));
+    }
     [[nodiscard]] bool is_reliable(const send_options&) const;
-    [[nodiscard]] bool choose_link(envelope&) override;
-    void put_on_link(envelope_ptr&&) override;
-    void seek_way(envelope_ptr&&) override;
+    /// Broadcasts over a tree; see broadcast_layer::start.
+    void start_broadcast(envelope_ptr, std::uint64_t topic);
+    void subscribe(actor_id, std::uint64_t topic, bool enable);
+
+    // ---- steps of a message between nodes ----
+    [[nodiscard]] std::optional<node_id> next_hop(node_id) const;
+    /// Puts the message on a link, or lets it wait for a route.
+    void route(envelope_ptr&&);
+    /// Chooses the link and numbers the message. Returns false if there is no route.
+    [[nodiscard]] bool choose_link(envelope&);
+    /// Runs the send hooks and passes the message to the transport.
+    void put_on_link(envelope_ptr&&);
+    /// Queues the message for route discovery, or drops it if discovery does not apply.
+    void await_route(envelope_ptr&&);
     void pass_receive_hooks(envelope_ptr&&);
     void receive(envelope_ptr&&, event_kind);
-    void hand_over(envelope_ptr&&) override;
-    /// On a crash, records the messages that await a route as lost.
-    void lose_waiting();
-    void neighbours_changed() override;
-    void watch(node_id) override;
-    [[nodiscard]] bool is_watched_by_actors(node_id) const override;
+    /// Passes a message that the delivery or broadcast layer has released to its actor.
+    void deliver_released(envelope_ptr&&);
+
+    // ---- other nodes ----
+    /// Called when the overlay's neighbours or connections change.
+    void neighbours_changed();
+    /// Requests a call of node_lost when the node goes down.
+    void watch(node_id);
+    /// Whether a monitor or link exists between this node and that one.
+    [[nodiscard]] bool is_watched_by_actors(node_id) const;
     /// Notifies local monitors and links that a node is down.
-    void lost(node_id);
-    /// Called when a connection ends. Returns true, and starts probing, if the node may still be up
-    /// because the overlay closes connections routinely.
-    [[nodiscard]] bool doubts(node_id);
-    /// Broadcasts over a tree; see broadcast_layer::start.
-    void spread(envelope_ptr, std::uint64_t topic);
-    void subscribe(actor_id, std::uint64_t topic, bool enable);
-    [[nodiscard]] node_links& links();
-    /// Records the delivery and makes it the current event.
-    void reached(const actor_cell& cell, const envelope& message, event_kind kind) {
-        current_event = record(kind, &message, cell.id, message.cause);
-    }
+    void node_lost(node_id);
+    /// Calls node_lost, or first probes the node if the overlay closes connections routinely.
+    void connection_lost(node_id);
 
     /// The size of the members that every message touches: those before `monitors`.
     [[nodiscard]] std::size_t hot_bytes() const {
@@ -81,41 +145,51 @@ class live_node final : public running_node, public node_core {
                                         reinterpret_cast<const char*>(this));
     }
 
+    // Some fields hide the accessor of the same name in `node`.
+    event_id current_event;  ///< the cause of events recorded now
+    bool stopping = false;   ///< nothing has an effect any more
+    const node_id id;
+    const partita::ports ports;
+    clock_port* actor_clock;                    ///< see node::set_clock
+    std::unique_ptr<partita::overlay> overlay;  ///< changes by switch_overlay only
+    const channel_table& channels;              ///< kept alive by the options, unless it has none
+    const node_options options;
+    std::uint64_t incarnation;  ///< initially options.incarnation
+
    private:
     struct ended_actor {
         actor_cell* cell;
         std::string reason;
     };
-    void reach(envelope_ptr&&, event_kind);
+    void destroy_ended_actors();
+    [[nodiscard]] delivery_layer& ensure_delivery();
+    [[nodiscard]] broadcast_layer& ensure_broadcast();
+    void on_first_thread(const std::function<void(live_node&)>&);
     void relay(envelope_ptr&&);
-    void pass_on(envelope_ptr&&);
-    [[nodiscard]] std::optional<node_id> next_hop(node_id) const;
-    void learn_way(const envelope&);
-    void move_on();
+    void learn_route(const envelope&);
+    void send_routable();
+    void record_disposition(const envelope&, const disposition&) const;
+    [[nodiscard]] bool handle_runtime_message(envelope&);
     void receive_stamped(envelope_ptr&&);
-    [[nodiscard]] delivery_layer& reliable();
-    [[nodiscard]] broadcast_layer& trees();
-    void with_trees(const std::function<void(live_node&)>&);
-    void note(const envelope&, const disposition&) const;
-    [[nodiscard]] bool runtime_message(envelope&);
-    void bury();
+    void dispatch(envelope_ptr&&, event_kind);
 
-    std::vector<ended_actor> dead_;  // until none of their code can be running
-    std::uint32_t depth_ = 0;        // nesting depth of running actors
+    std::uint64_t last_correlation_ = 0;
+    std::vector<ended_actor> ended_;  // until none of their code can be running
+    std::uint32_t depth_ = 0;         // nesting depth of running actors
 
    public:
     std::uint32_t alive = 0;  ///< number of live actors
     interposition hooks;
     node_held held;
     actor_table actors;
-    std::unique_ptr<delivery_layer> delivery;  ///< null until something needs it
-    std::unique_ptr<broadcast_layer> by_tree;  ///< likewise
-    std::unique_ptr<node_links> linked;        ///< likewise
+    std::unique_ptr<delivery_layer> delivery;    ///< null until something needs it
+    std::unique_ptr<broadcast_layer> broadcast;  ///< likewise
+    std::unique_ptr<node_links> links;           ///< likewise
     stack_pool& stacks;
     node_monitors monitors;
     node_requests requests;
     node_peers peers;
-    std::shared_ptr<clock_port> decorated_clock;  ///< owns `clock` after set_clock()
+    std::shared_ptr<clock_port> decorated_clock;  ///< owns `actor_clock` after set_clock()
 };
 
 }  // namespace partita::detail

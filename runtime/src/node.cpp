@@ -3,6 +3,7 @@
 #include <partita/runtime/detail/node_storage.hpp>
 #include <partita/runtime/running_node.hpp>
 
+#include "broadcast/broadcast_layer.hpp"
 #include "delivery/layer.hpp"
 #include "live_node.hpp"
 #include "overlays/membership_actor.hpp"
@@ -10,10 +11,10 @@
 namespace partita {
 namespace {
 
-detail::live_node& whole(node& base) { return static_cast<detail::live_node&>(base); }
 constexpr std::string_view restarted = "restarted";
 
-const detail::live_node& whole(const node& base) {
+detail::live_node& live(node& base) { return static_cast<detail::live_node&>(base); }
+const detail::live_node& live(const node& base) {
     return static_cast<const detail::live_node&>(base);
 }
 
@@ -21,36 +22,32 @@ const detail::live_node& whole(const node& base) {
 
 // ---- node --------------------------------------------------------------------------------------
 
-storage_port& detail::storage_of(node& target) { return *whole(target).outside.storage; }
+storage_port& detail::storage_of(node& target) { return *live(target).ports.storage; }
 
-node_id node::id() const { return whole(*this).id; }
-std::uint64_t node::incarnation() const { return whole(*this).life; }
-std::size_t node::actors() const { return whole(*this).alive; }
-const channel_table& node::channels() const { return whole(*this).channels; }
-partita::overlay& node::overlay() { return *whole(*this).overlay; }
-interposition& node::hooks() { return whole(*this).hooks; }
+node_id node::id() const { return live(*this).id; }
+std::uint64_t node::incarnation() const { return live(*this).incarnation; }
+std::size_t node::actors() const { return live(*this).alive; }
+const channel_table& node::channels() const { return live(*this).channels; }
+partita::overlay& node::overlay() { return *live(*this).overlay; }
+interposition& node::hooks() { return live(*this).hooks; }
 
 actor_id node::spawn_behaviour(std::string_view name, std::unique_ptr<behaviour> body) {
-    return whole(*this).add(std::make_unique<handler_cell>(std::move(body)), name);
+    return live(*this).add(std::make_unique<handler_cell>(std::move(body)), name);
 }
 actor_id node::spawn_fiber(std::string_view name, fiber_function body) {
-    return whole(*this).add(std::make_unique<fiber_cell>(std::move(body)), name);
+    return live(*this).add(std::make_unique<fiber_cell>(std::move(body)), name);
 }
 
-std::size_t node::threads() const { return whole(*this).outside.tasks->threads(); }
+std::size_t node::threads() const { return live(*this).ports.tasks->threads(); }
 void node::on_thread(std::size_t thread, std::function<void(node&)> action) {
-    if (thread == whole(*this).options.thread) return action(*this);
-    whole(*this).outside.tasks->run_on(thread, std::move(action));
+    if (thread == live(*this).options.thread) return action(*this);
+    live(*this).ports.tasks->run_on(thread, std::move(action));
 }
 
-void node::join(const peer_spec& contact) { whole(*this).peers.join(contact); }
-void node::leave(node_id peer) { whole(*this).peers.leave(peer); }
-const std::vector<node_id>& node::members() const { return whole(*this).overlay->members(); }
-std::vector<node_id> node::connected() const {
-    std::vector<node_id> all;
-    for (const auto& [id, incarnation] : whole(*this).peers.connected().lives()) all.push_back(id);
-    return all;
-}
+void node::join(const peer_spec& contact) { live(*this).peers.join(contact); }
+void node::leave(node_id peer) { live(*this).peers.leave(peer); }
+const std::vector<node_id>& node::members() const { return live(*this).overlay->members(); }
+std::vector<node_id> node::connected() const { return live(*this).peers.table.ids(); }
 void node::sync_join(const peer_spec& contact, duration timeout,
                      std::function<void(tl::expected<void, join_error>)> done) {
     spawn_fiber("", [contact, timeout, done = std::move(done)](fiber_context& self) {
@@ -58,60 +55,65 @@ void node::sync_join(const peer_spec& contact, duration timeout,
     });
 }
 event_handle node::on_up(up_callback call, const event_filter& filter) {
-    return whole(*this).peers.on_up(std::move(call), filter);
+    const event_handle handle = live(*this).peers.table.on_up(std::move(call), filter);
+    live(*this).peers.connect_to_preset_members();
+    return handle;
 }
 event_handle node::on_down(down_callback call, const event_filter& filter) {
-    return whole(*this).peers.on_down(std::move(call), filter);
+    const event_handle handle = live(*this).peers.table.on_down(std::move(call), filter);
+    live(*this).peers.connect_to_preset_members();
+    return handle;
 }
-bool node::cancel(event_handle handle) { return whole(*this).peers.cancel(handle); }
+bool node::cancel(event_handle handle) { return live(*this).peers.table.cancel(handle); }
 
-bool node::release(std::uint64_t ticket) { return whole(*this).held.release(ticket); }
+bool node::release(std::uint64_t ticket) { return live(*this).held.release(ticket); }
 void node::set_clock(std::shared_ptr<clock_port> clock) {
-    detail::live_node& self = whole(*this);
-    self.clock = clock ? clock.get() : self.outside.clock;
+    detail::live_node& self = live(*this);
+    self.actor_clock = clock ? clock.get() : self.ports.clock;
     self.decorated_clock = std::move(clock);
 }
-clock_port& node::real_clock() { return *whole(*this).outside.clock; }
+clock_port& node::real_clock() { return *live(*this).ports.clock; }
 bool node::delay_fiber(duration time) {
-    detail::live_node& self = whole(*this);
-    actor_cell* const cell = self.actors.find_if([](const auto& each) { return each.runs_here(); });
-    if (cell != nullptr) cell->sleep(self, time);
-    return cell != nullptr;
+    detail::live_node& self = live(*this);
+    fiber_cell* const fiber = self.actors.running_fiber();
+    if (fiber != nullptr) fiber->sleep(self, time);
+    return fiber != nullptr;
 }
 
 // ---- running_node ------------------------------------------------------------------------------
 
 std::unique_ptr<running_node> running_node::make(node_id id, const node_options& options,
-                                                 const ports& outside,
+                                                 const ports& node_ports,
                                                  std::unique_ptr<partita::overlay> routing,
                                                  stack_pool& stacks) {
-    return std::make_unique<detail::live_node>(id, options, outside, std::move(routing), stacks);
+    return std::make_unique<detail::live_node>(id, options, node_ports, std::move(routing), stacks);
 }
 
 void running_node::start_membership() {
-    detail::live_node& self = whole(*this);
+    detail::live_node& self = live(*this);
     if (!self.overlay->dynamic()) return;
-    spawn_behaviour(membership_name, std::make_unique<detail::membership_actor>(self, self.peers));
+    spawn_behaviour(membership_name, std::make_unique<detail::membership_actor>(self));
 }
 
 void running_node::live_on(std::uint64_t incarnation) {
-    detail::live_node& self = whole(*this);
-    if (self.stopping || incarnation <= self.life) return;
-    self.life = incarnation;
+    detail::live_node& self = live(*this);
+    if (self.stopping || incarnation <= self.incarnation) return;
+    self.incarnation = incarnation;
     if (self.delivery) self.delivery->live_on(incarnation);
 }
 
-void running_node::stop() { whole(*this).stopping = true; }
+void running_node::stop() { live(*this).stopping = true; }
 void running_node::crash() {
-    whole(*this).held.lose();
-    whole(*this).lose_waiting();
+    detail::live_node& self = live(*this);
+    self.held.drop_in_crash();
+    if (self.broadcast) self.broadcast->routes.drop_in_crash();
     stop();
 }
 
 void running_node::peer_up(const peer_spec& peer, std::uint64_t incarnation) {
-    detail::live_node& self = whole(*this);
+    detail::live_node& self = live(*this);
     if (self.stopping) return;
-    if (const auto previous = self.peers.connected().life_of(peer.id)) {
+    if (const auto previous = self.peers.table.life_of(peer.id)) {
         if (*previous == incarnation) return;
         peer_down(peer.id, restarted);
     }
@@ -120,25 +122,31 @@ void running_node::peer_up(const peer_spec& peer, std::uint64_t incarnation) {
 }
 
 void running_node::peer_down(node_id peer, std::string_view reason) {
-    detail::live_node& self = whole(*this);
+    detail::live_node& self = live(*this);
     if (self.stopping) return;
-    if (reason == restarted || !self.doubts(peer)) self.lost(peer);
+    if (reason == restarted) {
+        self.node_lost(peer);
+    } else {
+        self.connection_lost(peer);
+    }
     self.peers.down(peer, reason);
 }
 
 void running_node::channel_up(node_id peer, std::uint64_t channel) {
-    if (!whole(*this).stopping) whole(*this).peers.channel_up(peer, channel);
+    detail::peer_table& table = live(*this).peers.table;
+    if (!live(*this).stopping && table.add_channel(peer, channel)) table.notify_up(peer, channel);
 }
 
 void running_node::channel_down(node_id peer, std::uint64_t channel) {
-    detail::live_node& self = whole(*this);
-    if (!self.stopping && self.peers.channel_down(peer, channel)) {
-        peer_down(peer, "connection lost");
-    }
+    constexpr std::string_view reason = "connection lost";
+    detail::peer_table& table = live(*this).peers.table;
+    if (live(*this).stopping || !table.remove_channel(peer, channel)) return;
+    table.notify_down(peer, channel, reason);
+    if (table.contains(peer) && table.channels_of(peer).empty()) peer_down(peer, reason);
 }
 
 void running_node::contact_known(const std::string& address, node_id peer) {
-    if (!whole(*this).stopping) whole(*this).peers.contact_known(address, peer);
+    if (!live(*this).stopping) live(*this).peers.contact_known(address, peer);
 }
 
 void running_node::hear(const peer_change& change) {

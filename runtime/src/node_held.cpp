@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "live_node.hpp"
+
 namespace partita::detail {
 
 node_held::lane_name node_held::name_of(const envelope& message) const {
@@ -11,7 +13,7 @@ node_held::lane_name node_held::name_of(const envelope& message) const {
 }
 
 bool node_held::keep(envelope_ptr& message, const disposition& answer) {
-    const time_point now = home_.outside.clock->now();
+    const time_point now = home_.now();
     const time_point due = later(now, answer.delay);
     lane_name name = name_of(*message);
     if (answer.ticket && answer.overtakable) name.alone = mix_bits(*answer.ticket) | 1;
@@ -36,7 +38,7 @@ bool node_held::keep(envelope_ptr& message, const disposition& answer) {
     }
     const time_point until = blocked ? std::max(due, it->second.until) : due;
     if (answer.overtakable) {
-        home_.outside.clock->start_timer(until - now, std::move(message));
+        home_.ports.clock->start_timer(until - now, std::move(message));
     } else {
         give_to_clock(lanes_[name], until - now, std::move(message));
     }
@@ -47,9 +49,9 @@ bool node_held::keep(envelope_ptr& message, const disposition& answer) {
 void node_held::give_to_clock(lane& queue, duration wait, envelope_ptr message) {
     // A simulated clock delivers a relayed message to its destination, not to this node.
     const bool comes_back = message->destination.node == home_.id;
-    const timer_id timer = home_.outside.clock->start_timer(wait, std::move(message));
+    const timer_id timer = home_.ports.clock->start_timer(wait, std::move(message));
     if (comes_back) queue.last = timer;
-    queue.until = later(home_.outside.clock->now(), wait);
+    queue.until = later(home_.now(), wait);
 }
 
 void node_held::came_back(const envelope& message) {
@@ -76,7 +78,7 @@ bool node_held::release(std::uint64_t ticket) {
 /// Schedules the leading messages that have no ticket. The lane stays occupied, so that a message
 /// arriving at this instant cannot overtake them.
 void node_held::send_held(lane& queue) {
-    const time_point now = home_.outside.clock->now();
+    const time_point now = home_.now();
     while (!queue.waiting.empty() && !queue.waiting.front().ticket) {
         waiting_envelope first = std::move(queue.waiting.front());
         queue.waiting.pop_front();
@@ -101,11 +103,11 @@ envelope_ptr node_held::take_ready() {
     return next;
 }
 
-void node_held::lose() {
-    for (const envelope_ptr& each : ready_) home_.lose(*each);
+void node_held::drop_in_crash() {
+    for (const envelope_ptr& each : ready_) home_.drop_in_crash(*each);
     ready_.clear();
     for (const auto& [name, each] : lanes_) {
-        for (const waiting_envelope& entry : each.waiting) home_.lose(*entry.message);
+        for (const waiting_envelope& entry : each.waiting) home_.drop_in_crash(*entry.message);
     }
     lanes_.clear();
 }

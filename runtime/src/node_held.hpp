@@ -10,15 +10,15 @@
 
 #include <partita/runtime/interposition.hpp>
 
-#include "node_core.hpp"
-
 namespace partita::detail {
+
+class live_node;
 
 /// Holds received messages that a hook has delayed or blocked. Later messages of the same lane
 /// (source node, channel, connection) wait after them, in order.
 class node_held {
    public:
-    explicit node_held(node_core& home) : home_(home) {}
+    explicit node_held(live_node& home) : home_(home) {}
 
     /// Whether no lane is occupied.
     [[nodiscard]] bool empty() const { return lanes_.empty(); }
@@ -34,7 +34,7 @@ class node_held {
     /// Returns the next released message, or ends the event and returns null.
     [[nodiscard]] envelope_ptr take_ready();
     /// Records all held messages as lost in a crash.
-    void lose();
+    void drop_in_crash();
 
    private:
     struct lane_name {
@@ -58,7 +58,7 @@ class node_held {
     void give_to_clock(lane&, duration wait, envelope_ptr);
     void send_held(lane&);
 
-    node_core& home_;
+    live_node& home_;
     std::map<lane_name, lane> lanes_;
     std::uint32_t waiting_ = 0;
     bool in_event_ = false;

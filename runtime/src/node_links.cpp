@@ -3,55 +3,49 @@
 #include <algorithm>
 #include <string>
 
-#include "actors/actor_cell.hpp"
-#include "node_messages.hpp"
+#include "decoded.hpp"
+#include "live_node.hpp"
 
 namespace partita::detail {
-namespace {
-
-constexpr std::string_view linked = "linked: ";
-
-}  // namespace
 
 std::string over_a_link(std::string_view reason) {
-    if (reason.starts_with(linked)) return std::string(reason);
-    return std::string(linked) + std::string(reason);
+    constexpr std::string_view prefix = "linked: ";
+    if (reason.starts_with(prefix)) return std::string(reason);
+    return std::string(prefix) + std::string(reason);
 }
 
-void node_links::link(const actor_cell& self, actor_id other, std::string_view reason,
-                      const send_options& options) {
-    auto& ends = links_[self.id];
+void node_links::link(actor_id self, actor_id other, const send_options& options) {
+    auto& ends = links_[self];
     if (std::ranges::count(ends, other, &end::other) != 0) return;
-    ends.push_back({other, self.id, options.reliable.value_or(false)});
-    if (other.node == home_.id && home_.outside.tasks->threads() == 1) {
+    ends.push_back({other, self, options.reliable.value_or(false)});
+    if (other.node == home_.id && home_.ports.tasks->threads() == 1) {
         // Link immediately, so that a parent sees the exit of a child that never waits.
         if (const actor_cell* const cell = home_.find(other)) {
-            links_[cell->id].push_back({self.id, other, false});
+            links_[cell->id].push_back({self, other, false});
             return;
         }
-        return home_.send_plain(other, self.id, actor_exit_signal{std::string(reason), false});
+        return home_.send(other, self, actor_exit_signal{std::string(home_.exit_reason_of(other))});
     }
     if (other.node != home_.id) home_.watch(other.node);
-    home_.send_plain(self.id, other, actor_link_request{}, options);
+    home_.send(self, other, actor_link_request{}, options);
 }
 
 void node_links::unlink(actor_id self, actor_id other) {
-    const auto row = links_.find(self);
-    if (row == links_.end()) return;
-    send_options options;
-    for (const end& each : row->second) {
-        if (each.other == other && each.reliable) options.reliable = true;
-    }
-    if (forget(self, other)) home_.send_plain(self, other, actor_unlink_request{}, options);
+    if (const auto removed = remove(self, other))
+        home_.send(self, other, actor_unlink_request{}, reliable_if(removed->reliable));
 }
 
-bool node_links::forget(actor_id self, actor_id other) {
+std::optional<node_links::end> node_links::remove(actor_id self, actor_id other) {
     const auto row = links_.find(self);
-    if (row == links_.end()) return false;
-    const bool found =
-        std::erase_if(row->second, [&](const end& each) { return each.other == other; }) != 0;
+    if (row == links_.end()) return std::nullopt;
+    std::optional<end> removed;
+    // Two actors that link to each other locally store the link twice.
+    std::erase_if(row->second, [&](const end& each) {
+        if (each.other == other && (!removed || each.reliable)) removed = each;
+        return each.other == other;
+    });
     if (row->second.empty()) links_.erase(row);
-    return found;
+    return removed;
 }
 
 void node_links::trap(actor_id actor, bool enable) {
@@ -60,11 +54,6 @@ void node_links::trap(actor_id actor, bool enable) {
     } else {
         trapping_.erase(actor);
     }
-}
-
-void node_links::stop(actor_id from, actor_id to, std::string_view reason,
-                      const send_options& options) {
-    home_.send_plain(from, to, actor_exit_signal{std::string(reason), true}, options);
 }
 
 bool node_links::tolerated(actor_id actor) const {
@@ -76,39 +65,32 @@ bool node_links::tolerated(actor_id actor) const {
                        [&](const end& each) { return tolerant_.contains(each.other); });
 }
 
-bool node_links::take(const envelope& message) {
+void node_links::take(const envelope& message) {
     actor_cell* const cell = home_.find(message.destination);
-    if (*message.type == message_type_of<actor_exit_signal>) {
-        actor_exit_signal notice;
-        if (cell == nullptr || !decode(message.payload, notice)) return true;
-        if (notice.asked || forget(cell->id, message.source)) {
-            signal(*cell, message.source, notice.reason, notice.asked);
-        }
-        return true;
+    if (*message.type == message_type_of<actor_link_request>) return accept(message, cell);
+    if (cell == nullptr) return;
+    if (*message.type == message_type_of<actor_unlink_request>) remove(cell->id, message.source);
+    const auto notice = decoded<actor_exit_signal>(message);
+    if (notice && (notice->asked || remove(cell->id, message.source)))
+        signal(*cell, message.source, notice->reason, notice->asked);
+}
+
+void node_links::accept(const envelope& request, const actor_cell* target) {
+    if (target == nullptr) {
+        return home_.send(request.destination, request.source,
+                          actor_exit_signal{std::string(end_reason::no_actor)});
     }
-    if (*message.type == message_type_of<actor_unlink_request>) {
-        if (cell != nullptr) (void)forget(cell->id, message.source);
-        return true;
-    }
-    if (*message.type != message_type_of<actor_link_request>) return false;
-    if (cell == nullptr) {
-        home_.send_plain(message.destination, message.source,
-                         actor_exit_signal{std::string(end_reason::no_actor), false});
-        return true;
-    }
-    (void)forget(cell->id, message.source);  // in case of a duplicate
-    links_[cell->id].push_back({message.source, message.destination, message.delivery != nullptr});
-    if (message.source.node != home_.id) {
-        home_.watch(message.source.node);
-    }
-    return true;
+    remove(target->id, request.source);  // in case of a duplicate
+    links_[target->id].push_back(
+        {request.source, request.destination, request.delivery != nullptr});
+    if (request.source.node != home_.id) home_.watch(request.source.node);
 }
 
 void node_links::signal(actor_cell& cell, actor_id sender, std::string_view reason,
                         bool is_request) {
     if (is_request && reason == end_reason::kill) return home_.end(cell, end_reason::killed);
     if (trapping_.contains(cell.id)) {
-        return home_.send_plain(sender, cell.id, exited{sender, std::string(reason), is_request});
+        return home_.send(sender, cell.id, exited{sender, std::string(reason), is_request});
     }
     if (is_request) return home_.end(cell, reason);
     if (reason != end_reason::normal) home_.end(cell, over_a_link(reason));
@@ -119,12 +101,9 @@ void node_links::ended(actor_id actor, std::string_view reason) {
     tolerant_.erase(actor);
     const auto row = links_.extract(actor);
     if (!row) return;
-    for (const end& each : row.mapped()) {
-        send_options options;
-        if (each.reliable) options.reliable = true;
-        home_.send_plain(each.self, each.other, actor_exit_signal{std::string(reason), false},
-                         options);
-    }
+    const actor_exit_signal notice{std::string(reason)};
+    for (const end& each : row.mapped())
+        home_.send(each.self, each.other, notice, reliable_if(each.reliable));
 }
 
 bool node_links::concern(node_id other) const {
@@ -142,10 +121,10 @@ void node_links::node_lost(node_id peer) {
         }
     }
     for (const auto& [self, other] : pairs) {
-        const actor_exit_signal notice{std::string(end_reason::node_down), false};
-        home_.send_plain(other, self, notice);
+        const actor_exit_signal notice{std::string(end_reason::node_down)};
+        home_.send(other, self, notice);
         // The peer may still be up and unaware of the disconnect.
-        home_.send_plain(self, other, notice);
+        home_.send(self, other, notice);
     }
 }
 

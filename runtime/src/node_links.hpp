@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -8,23 +9,21 @@
 
 #include <partita/runtime/context_access.hpp>
 
-#include "node_core.hpp"
 #include "node_messages.hpp"
 
 namespace partita::detail {
+
+class live_node;
 
 /// Propagates exits between linked actors and tracks which actors trap exits. Each end stores the
 /// link until it learns that the other has ended.
 class node_links {
    public:
-    explicit node_links(node_core& home) : home_(home) {}
+    explicit node_links(live_node& home) : home_(home) {}
 
-    /// `reason` is the exit reason of `other`, if it ended during the current event.
-    void link(const actor_cell&, actor_id other, std::string_view reason, const send_options&);
+    void link(actor_id self, actor_id other, const send_options&);
     void unlink(actor_id self, actor_id other);
     void trap(actor_id, bool);
-    /// Sends a stop request, which the target may trap.
-    void stop(actor_id from, actor_id to, std::string_view reason, const send_options&);
 
     /// Exceptions in actors linked with or being started by `actor` are not reported as failures.
     void tolerate(actor_id actor) { tolerant_.insert(actor); }
@@ -33,8 +32,8 @@ class node_links {
     }
     [[nodiscard]] bool tolerated(actor_id) const;
 
-    /// Handles a link message. Returns false for other messages.
-    [[nodiscard]] bool take(const envelope&);
+    /// Handles a link message. Requires: is_own().
+    void take(const envelope&);
     [[nodiscard]] static bool is_own(const message_type& type) {
         return type == message_type_of<actor_link_request> ||
                type == message_type_of<actor_unlink_request> ||
@@ -52,10 +51,12 @@ class node_links {
         actor_id self;  ///< the address by which `other` knows this actor
         bool reliable = false;
     };
-    bool forget(actor_id self, actor_id other);
+    /// Removes and returns the link, if there is one.
+    std::optional<end> remove(actor_id self, actor_id other);
+    void accept(const envelope& request, const actor_cell* target);
     void signal(actor_cell&, actor_id sender, std::string_view reason, bool is_request);
 
-    node_core& home_;
+    live_node& home_;
     std::map<actor_id, std::vector<end>> links_;  // by local actor
     std::set<actor_id> trapping_;
     std::set<actor_id> tolerant_;

@@ -29,6 +29,11 @@ struct actor_exit_signal {
 };
 PARTITA_MESSAGE(actor_exit_signal, reason, asked)
 
+/// Requests reliable delivery, or leaves it to the channel.
+[[nodiscard]] inline send_options reliable_if(bool reliable) {
+    return reliable ? send_options{.reliable = true} : send_options{};
+}
+
 /// A hash filter for the types above, `down` and `request_failed`. Rules out about nine in ten
 /// application messages.
 [[nodiscard]] inline bool may_be_runtime_message(const message_type& type) {

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <string>
 
+#include "decoded.hpp"
+#include "live_node.hpp"
 #include "node_messages.hpp"
 
 namespace partita::detail {
@@ -25,12 +27,6 @@ std::vector<node_monitors::monitor> take_out(Table& table, const Key& key, actor
     return result;
 }
 
-send_options options_of(const node_monitors::monitor& entry) {
-    send_options options;
-    if (entry.reliable) options.reliable = true;
-    return options;
-}
-
 }  // namespace
 
 // ---- monitors ----------------------------------------------------------------------------------
@@ -38,14 +34,14 @@ send_options options_of(const node_monitors::monitor& entry) {
 void node_monitors::watch(const monitor& entry, actor_id watched, const send_options& options) {
     watching_[{entry.watcher, watched}].push_back(entry);
     if (watched.node != home_.id) home_.watch(watched.node);
-    home_.send_plain(entry.watcher, watched, monitor_request{watched}, options, entry.number);
+    home_.send(entry.watcher, watched, monitor_request{watched}, options, entry.number);
 }
 
 void node_monitors::unwatch(actor_id watcher, actor_id watched,
                             std::optional<std::uint64_t> number) {
     for (const monitor& each : take_out(watching_, watched_by{watcher, watched}, watcher, number)) {
-        home_.send_plain(watcher, watched, demonitor_request{watched}, options_of(each),
-                         each.number);
+        home_.send(watcher, watched, demonitor_request{watched}, reliable_if(each.reliable),
+                   each.number);
     }
 }
 
@@ -59,30 +55,24 @@ void node_monitors::forget(actor_id watcher) {
 }
 
 bool node_monitors::take(const envelope& message) {
-    if (*message.type == message_type_of<down>) return take_down(message);
-    if (*message.type == message_type_of<monitor_request>) {
-        monitor_request request;
-        if (!decode(message.payload, request)) return true;
-        const monitor entry{message.source, message.correlation, false,
-                            message.delivery != nullptr};
-        if (home_.find(request.watched) == nullptr) {
-            tell(entry, request.watched, end_reason::no_actor, {});
+    if (const auto notice = decoded<down>(message)) return take_down(message, *notice);
+    if (const auto request = decoded<monitor_request>(message)) {
+        const monitor entry{.watcher = message.source,
+                            .number = message.correlation,
+                            .reliable = message.delivery != nullptr};
+        if (home_.find(request->watched) == nullptr) {
+            tell(entry, request->watched, end_reason::no_actor, {});
         } else {
-            watchers_[request.watched].push_back(entry);
+            watchers_[request->watched].push_back(entry);
         }
-        return true;
     }
-    if (*message.type != message_type_of<demonitor_request>) return false;
-    demonitor_request request;
-    if (decode(message.payload, request)) {
-        (void)take_out(watchers_, request.watched, message.source, message.correlation);
-    }
-    return true;
+    if (const auto request = decoded<demonitor_request>(message))
+        take_out(watchers_, request->watched, message.source, message.correlation);
+    return *message.type == message_type_of<monitor_request> ||
+           *message.type == message_type_of<demonitor_request>;
 }
 
-bool node_monitors::take_down(const envelope& message) {
-    down notice;
-    if (!decode(message.payload, notice)) return false;
+bool node_monitors::take_down(const envelope& message, const down& notice) {
     const std::vector<monitor> matches =
         take_out(watching_, watched_by{message.destination, notice.actor}, message.destination,
                  message.correlation);
@@ -91,19 +81,16 @@ bool node_monitors::take_down(const envelope& message) {
     if (!matches.front().for_reply) return false;
     const call_error error =
         notice.reason == end_reason::node_down ? call_error::node_down : call_error::no_actor;
-    envelope_ptr reply =
-        home_.encoded(request_failed{{message.correlation}, error}, message.correlation);
-    reply->is_reply = true;
-    home_.send(notice.actor, message.destination, std::move(reply), {});
+    home_.reply(notice.actor, {message.destination, message.correlation},
+                request_failed{{message.correlation}, error});
     return true;
 }
 
 void node_monitors::tell(const monitor& entry, actor_id watched, std::string_view reason,
                          std::optional<std::uint64_t> partition_key) {
-    send_options options = options_of(entry);
+    send_options options = reliable_if(entry.reliable);
     options.partition_key = partition_key;
-    home_.send_plain(watched, entry.watcher, down{watched, std::string(reason)}, options,
-                     entry.number);
+    home_.send(watched, entry.watcher, down{watched, std::string(reason)}, options, entry.number);
 }
 
 void node_monitors::gone(actor_id address, std::string_view reason, actor_id last) {
@@ -137,8 +124,8 @@ void node_monitors::node_lost(node_id peer) {
         for (const monitor& each : monitors) entries.emplace_back(key.second, each);
     }
     for (const auto& [watched, each] : entries) {
-        home_.send_plain(watched, each.watcher, down{watched, std::string(end_reason::node_down)},
-                         {}, each.number);
+        home_.send(watched, each.watcher, down{watched, std::string(end_reason::node_down)}, {},
+                   each.number);
     }
 }
 
@@ -148,12 +135,12 @@ request_id node_requests::ask(actor_id self, actor_id target, envelope_ptr&& mes
                               duration timeout, const request_options& options) {
     const std::uint64_t correlation = correlation_bit | home_.next_correlation();
     const timer_id timer = home_.start_timer(
-        *home_.clock, self, timeout,
+        *home_.actor_clock, self, timeout,
         home_.encoded(request_failed{{correlation}, call_error::timeout}, correlation));
     questions_[correlation] = {self, target, timer, options.monitored};
     if (options.monitored) {
-        monitors_.watch({self, correlation, true, options.send.reliable.value_or(false)}, target,
-                        options.send);
+        home_.monitors.watch({self, correlation, true, options.send.reliable.value_or(false)},
+                             target, options.send);
     }
     message->correlation = correlation;
     home_.send(self, target, std::move(message), options.send);
@@ -165,8 +152,8 @@ bool node_requests::settle(envelope& message) {
     if (it == questions_.end() || it->second.asker != message.destination) return false;
     const question entry = it->second;
     questions_.erase(it);
-    if (!message.is_timer) home_.clock->cancel_timer(entry.timer);
-    if (entry.monitored) monitors_.unwatch(entry.asker, entry.asked, message.correlation);
+    if (!message.is_timer) home_.actor_clock->cancel_timer(entry.timer);
+    if (entry.monitored) home_.monitors.unwatch(entry.asker, entry.asked, message.correlation);
     message.is_reply = true;  // a timeout too
     return true;
 }

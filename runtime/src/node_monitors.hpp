@@ -7,14 +7,16 @@
 #include <utility>
 #include <vector>
 
-#include "node_core.hpp"
+#include <partita/runtime/context.hpp>
 
 namespace partita::detail {
+
+class live_node;
 
 /// Notifies watchers when an actor ends. A monitor is stored on the nodes of both actors.
 class node_monitors {
    public:
-    explicit node_monitors(node_core& home) : home_(home) {}
+    explicit node_monitors(live_node& home) : home_(home) {}
 
     struct monitor {
         actor_id watcher;
@@ -42,18 +44,17 @@ class node_monitors {
 
     void tell(const monitor&, actor_id watched, std::string_view reason,
               std::optional<std::uint64_t> partition_key);
-    [[nodiscard]] bool take_down(const envelope&);
+    [[nodiscard]] bool take_down(const envelope&, const down&);
 
-    node_core& home_;
+    live_node& home_;
     std::map<actor_id, std::vector<monitor>> watchers_;    // by local watched actor
     std::map<watched_by, std::vector<monitor>> watching_;  // monitors held by local actors
 };
 
-/// The part of a node that keeps the requests of handler actors until they are answered, fail or
-/// time out.
+/// Keeps the requests of handler actors until they are answered, fail or time out.
 class node_requests {
    public:
-    node_requests(node_core& home, node_monitors& monitors) : home_(home), monitors_(monitors) {}
+    explicit node_requests(live_node& home) : home_(home) {}
 
     request_id ask(actor_id self, actor_id target, envelope_ptr&&, duration timeout,
                    const request_options&);
@@ -69,8 +70,7 @@ class node_requests {
         timer_id timer;
         bool monitored = false;
     };
-    node_core& home_;
-    node_monitors& monitors_;
+    live_node& home_;
     std::map<std::uint64_t, question> questions_;  // by correlation
 };
 

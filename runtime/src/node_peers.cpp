@@ -5,6 +5,8 @@
 
 #include <partita/runtime/membership.hpp>
 
+#include "live_node.hpp"
+
 namespace partita::detail {
 
 // ---- the table ---------------------------------------------------------------------------------
@@ -25,10 +27,8 @@ bool peer_table::remove(node_id id) { return up_.erase(id) != 0; }
 
 bool peer_table::add_channel(node_id id, std::uint64_t channel) {
     const auto it = up_.find(id);
-    if (it == up_.end()) return false;
-    auto& channels = it->second.channels;
-    if (std::find(channels.begin(), channels.end(), channel) != channels.end()) return false;
-    channels.push_back(channel);
+    if (it == up_.end() || std::ranges::count(it->second.channels, channel) != 0) return false;
+    it->second.channels.push_back(channel);
     return true;
 }
 
@@ -45,6 +45,12 @@ std::vector<std::uint64_t> peer_table::channels_of(node_id id) const {
 std::vector<std::pair<node_id, std::uint64_t>> peer_table::lives() const {
     std::vector<std::pair<node_id, std::uint64_t>> all;
     for (const auto& [id, each] : up_) all.emplace_back(id, each.incarnation);
+    return all;
+}
+
+std::vector<node_id> peer_table::ids() const {
+    std::vector<node_id> all;
+    for (const auto& [id, each] : up_) all.push_back(id);
     return all;
 }
 
@@ -92,11 +98,19 @@ void peer_table::notify_down(node_id id, std::optional<std::uint64_t> channel,
 
 // ---- connection events -------------------------------------------------------------------------
 
+node_peers::node_peers(live_node& home) : table(home.stopping), home_(home) {}
+
 actor_id node_peers::manager() const { return actor_id::named(home_.id, membership_name); }
 
 template <described Event>
 void node_peers::notify_manager(const Event& event) {
-    if (home_.overlay->dynamic()) home_.send_plain(manager(), manager(), event);
+    if (home_.overlay->dynamic()) home_.send(manager(), manager(), event);
+}
+
+template <described Event>
+void node_peers::notify_watchers(const Event& event) {
+    std::erase_if(watchers_, [&](actor_id actor) { return home_.find(actor) == nullptr; });
+    for (const actor_id watcher : std::vector(watchers_)) home_.send(manager(), watcher, event);
 }
 
 void node_peers::contact_known(const std::string& address, node_id peer) {
@@ -104,92 +118,81 @@ void node_peers::contact_known(const std::string& address, node_id peer) {
 }
 
 void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
-    table_.add(peer.id, incarnation);
-    if (home_.moves) home_.moves->parted.erase(peer.id);
-    tell(node_up{peer.id, incarnation});
+    table.add(peer.id, incarnation);
+    if (switches) switches->retired_peers.erase(peer.id);
+    notify_watchers(node_up{peer.id, incarnation});
     // Only the first thread notifies the membership actor.
     if (home_.options.thread == 0) notify_manager(membership_peer_up{peer, incarnation});
-    table_.notify_up(peer.id, {});
+    table.notify_up(peer.id, {});
 }
 
 void node_peers::down(node_id peer, std::string_view reason) {
-    const bool was_up = table_.contains(peer);
-    if (was_up) forget(peer, reason);
+    const bool was_up = remove(peer, reason);
     if (home_.options.thread != 0) return;  // as in up()
     if (reason == nobody_asks) return notify_manager(membership_peer_parted{peer});
     if (was_up || home_.overlay->writes_letters()) notify_manager(membership_peer_down{peer});
 }
 
-void node_peers::channel_up(node_id peer, std::uint64_t channel) {
-    if (table_.add_channel(peer, channel)) table_.notify_up(peer, channel);
-}
-
-bool node_peers::channel_down(node_id peer, std::uint64_t channel) {
-    if (!table_.remove_channel(peer, channel)) return false;
-    table_.notify_down(peer, channel, "connection lost");
-    return table_.contains(peer) && table_.channels_of(peer).empty();
-}
-
-void node_peers::forget(node_id peer, std::string_view reason) {
-    const std::vector<std::uint64_t> channels = table_.channels_of(peer);
-    if (!table_.remove(peer)) return;
-    tell(node_down{peer, std::string(reason)});
-    for (const std::uint64_t channel : channels) table_.notify_down(peer, channel, reason);
-    table_.notify_down(peer, {}, reason);
+bool node_peers::remove(node_id peer, std::string_view reason) {
+    const std::vector<std::uint64_t> channels = table.channels_of(peer);
+    if (!table.remove(peer)) return false;
+    notify_watchers(node_down{peer, std::string(reason)});
+    for (const std::uint64_t channel : channels) table.notify_down(peer, channel, reason);
+    table.notify_down(peer, {}, reason);
+    return true;
 }
 
 // ---- membership --------------------------------------------------------------------------------
 
 void node_peers::join(const peer_spec& contact) {
     if (home_.overlay->dynamic()) return notify_manager(membership_join{contact, duration{0}});
-    const overlay_actions actions = home_.overlay->handle(join_asked{contact});
-    for (const peer_spec& each : actions.connect)
-        home_.outside.connections->connect(home_.id, each);
-    for (const node_id each : actions.joined) tell(member_joined{each});
+    apply_to_preset(join_asked{contact});
 }
 
 void node_peers::leave(node_id peer) {
     if (home_.overlay->dynamic()) return notify_manager(membership_leave{peer});
-    const overlay_actions actions = home_.overlay->handle(leave_asked{peer});
+    apply_to_preset(leave_asked{peer});
+}
+
+void node_peers::apply_to_preset(const overlay_event& event) {
+    const overlay_actions actions = home_.overlay->handle(event);
+    change_connections(actions);
+    report_members(actions);
+}
+
+void node_peers::change_connections(const overlay_actions& actions) {
+    connection_port& connections = *home_.ports.connections;
+    for (const peer_spec& each : actions.connect) connections.connect(home_.id, each);
     for (const node_id each : actions.disconnect) {
-        home_.outside.connections->disconnect(home_.id, each);
-        forget(each, "disconnected");
+        connections.disconnect(home_.id, each);
+        remove(each, "disconnected");
     }
-    for (const node_id each : actions.left) tell(member_left{each});
+    for (const node_id each : actions.release) connections.release(home_.id, each);
+}
+
+void node_peers::report_members(const overlay_actions& actions) {
+    for (const node_id each : actions.joined) notify_watchers(member_joined{each});
+    for (const node_id each : actions.left) notify_watchers(member_left{each});
 }
 
 // ---- subscriptions -----------------------------------------------------------------------------
 
-/// With preset membership, connections are first requested here.
-void node_peers::ask_for_all() {
-    if (home_.overlay->dynamic() || std::exchange(asked_, true)) return;
+void node_peers::connect_to_preset_members() {
+    if (home_.overlay->dynamic() || std::exchange(preset_connected_, true)) return;
     const std::vector<node_id> members = home_.overlay->members();
     for (const node_id each : members) {
-        if (each != home_.id) {
-            home_.outside.connections->connect(home_.id, peer_spec{each, each.name(), {}, {}});
-        }
+        if (each != home_.id)
+            home_.ports.connections->connect(home_.id, {each, each.name(), {}, {}});
     }
 }
 
 void node_peers::watch(actor_id watcher) {
-    if (std::find(watchers_.begin(), watchers_.end(), watcher) != watchers_.end()) return;
+    if (std::ranges::count(watchers_, watcher) != 0) return;
     watchers_.push_back(watcher);
-    for (const auto& [id, incarnation] : table_.lives()) {
-        home_.send_plain(manager(), watcher, node_up{id, incarnation});
+    for (const auto& [id, incarnation] : table.lives()) {
+        home_.send(manager(), watcher, node_up{id, incarnation});
     }
-    ask_for_all();
-}
-
-event_handle node_peers::on_up(up_callback call, const event_filter& filter) {
-    const event_handle handle = table_.on_up(std::move(call), filter);
-    ask_for_all();
-    return handle;
-}
-
-event_handle node_peers::on_down(down_callback call, const event_filter& filter) {
-    const event_handle handle = table_.on_down(std::move(call), filter);
-    ask_for_all();
-    return handle;
+    connect_to_preset_members();
 }
 
 }  // namespace partita::detail

@@ -8,7 +8,6 @@
 #include <partita/runtime/stack_pool.hpp>
 #include <partita/text/digest_table.hpp>
 
-#include "actors/actor_cell.hpp"
 #include "live_node.hpp"
 
 namespace partita {
@@ -161,7 +160,7 @@ class rehearsal::sandbox final : private clock_port,
         if (!origin.name.empty())
             cell.name_digest = actor_id::named(origin.id.node, origin.name).local;
         cell.take(home, envelopes_.copy(message), event_kind::deliver);
-        if (!cell.alive || home.delivery || home.by_tree) is_isolated_ = false;
+        if (!cell.alive || home.delivery || home.broadcast) is_isolated_ = false;
         if (!is_isolated_) {
             nodes_.erase(origin.id.node);  // discard the side effects
             return {};
@@ -172,16 +171,15 @@ class rehearsal::sandbox final : private clock_port,
     detail::live_node& node_of(node_id id) {
         std::unique_ptr<running_node>& node = nodes_[id];
         if (!node) {
-            ports outside;
-            outside.clock = this;
-            outside.transport = this;
-            outside.connections = this;
-            outside.random = this;
-            outside.storage = this;
-            outside.tasks = this;
-            outside.events = this;
-            outside.envelopes = &envelopes_;
-            node = running_node::make(id, {}, outside,
+            const ports node_ports{.clock = this,
+                                   .transport = this,
+                                   .connections = this,
+                                   .random = this,
+                                   .storage = this,
+                                   .tasks = this,
+                                   .events = this,
+                                   .envelopes = &envelopes_};
+            node = running_node::make(id, {}, node_ports,
                                       std::make_unique<preset_overlay>(id, members_), stacks_);
             node->set_clock(std::make_shared<actor_clock>(*this));
         }

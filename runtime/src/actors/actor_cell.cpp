@@ -21,19 +21,27 @@ random_source& actor_cell::random(random_port& port) {
 
 namespace {
 
+/// Short relative to the time that a half-full queue takes to drain.
+constexpr duration backpressure_pause = std::chrono::milliseconds(1);
+
+/// Replies to request() are treated as ordinary messages.
+bool is_reply_to_call(const envelope& message) {
+    return message.is_reply && (message.correlation & detail::node_requests::correlation_bit) == 0;
+}
+
 /// Runs an actor's user code. An exception is traced and ends the actor.
-template <typename Body, typename Failed>
-void guarded(const Body& body, const Failed& on_failure) {
+template <typename Body>
+void guarded(detail::live_node& home, actor_cell& cell, const Body& body) {
     try {
         body();
     } catch (const detail::fiber_cancelled&) {
         throw;
     } catch (const bound_reached& bound) {
-        on_failure(event_kind::bound, bound.which);
+        home.fail(cell, event_kind::bound, bound.which);
     } catch (const std::exception& error) {
-        on_failure(event_kind::failure, std::string("exception: ") + error.what());
+        home.fail(cell, event_kind::failure, std::string("exception: ") + error.what());
     } catch (...) {
-        on_failure(event_kind::failure, "exception: not a std::exception");
+        home.fail(cell, event_kind::failure, "exception: not a std::exception");
     }
 }
 
@@ -41,17 +49,15 @@ void guarded(const Body& body, const Failed& on_failure) {
 
 void handler_cell::start(detail::live_node& home) {
     context self(home, *this);
-    guarded([&] { body_->on_start(self); },
-            [&](event_kind kind, std::string_view reason) { home.fail(*this, kind, reason); });
+    guarded(home, *this, [&] { body_->on_start(self); });
 }
 
 void handler_cell::take(detail::live_node& home, envelope_ptr&& message, event_kind arrival) {
     remember(*message);
-    home.reached(*this, *message, arrival);
+    home.record_delivery(*message, id, arrival);
     context self(home, *this);
     handling answer = handling::handled;
-    guarded([&] { answer = body_->on_envelope(self, *message); },
-            [&](event_kind kind, std::string_view reason) { home.fail(*this, kind, reason); });
+    guarded(home, *this, [&] { answer = body_->on_envelope(self, *message); });
     if (answer == handling::not_accepted) home.drop(*message, "not accepted by the actor");
     if (answer == handling::undecodable) home.drop(*message, "does not decode");
 }
@@ -69,24 +75,13 @@ void fiber_cell::start(detail::live_node& home) {
     fiber_.emplace(home.stacks, [this, &home] {
         fiber_context self(home, *this);
         // Guard end() too: notifying monitors may hit a bound, and no exception may leave a fiber.
-        guarded(
-            [&] {
-                body_(self);
-                if (alive) home.end(*this, "exit");
-            },
-            [&](event_kind kind, std::string_view reason) { home.fail(*this, kind, reason); });
+        guarded(home, *this, [&] {
+            body_(self);
+            if (alive) home.end(*this, "exit");
+        });
     });
     run(home);
 }
-
-namespace {
-
-/// Replies to request() are treated as ordinary messages.
-bool is_reply_to_call(const envelope& message) {
-    return message.is_reply && (message.correlation & detail::node_requests::correlation_bit) == 0;
-}
-
-}  // namespace
 
 void fiber_cell::expect_replies(std::uint64_t first, std::uint64_t count) {
     replies_from_ = first;
@@ -113,11 +108,11 @@ void fiber_cell::take(detail::live_node& home, envelope_ptr&& message, event_kin
     if (message->type == nullptr) {  // the deadline of a wait
         if (wanted_ == nullptr || message->timer != deadline_) return;
         timed_out_ = true;
-        home.reached(*this, *message, arrival);
+        home.record_delivery(*message, id, arrival);
         return run(home);
     }
     if (wanted_ != nullptr && fits(*wanted_, *message)) [[likely]] {
-        home.reached(*this, *message, arrival);
+        home.record_delivery(*message, id, arrival);
         arrived_ = std::move(message);
         return run(home);
     }
@@ -149,54 +144,46 @@ fiber_cell::waiting_envelope fiber_cell::from_mailbox(const detail::awaited& fil
                                                             std::optional<time_point> deadline) {
     while (!alive) fiber_->suspend();  // ended by exit(): it is resumed only to be unwound
     if (waiting_envelope match = from_mailbox(filter); match.message) {
-        home.reached(*this, *match.message, match.how);
+        home.record_delivery(*match.message, id, match.how);
         remember(*match.message);
         return std::move(match.message);
     }
     if (deadline && !home.stopping) {
-        envelope_ptr wake = home.outside.envelopes->make();
+        envelope_ptr wake = home.ports.envelopes->make();
         wake->source = wake->destination = id;
         wake->is_timer = true;
-        const duration left = std::max(*deadline - home.clock->now(), duration{0});
-        deadline_ = home.clock->start_timer(left, std::move(wake));
+        const duration left = std::max(*deadline - home.actor_clock->now(), duration{0});
+        deadline_ = home.actor_clock->start_timer(left, std::move(wake));
     }
     wanted_ = &filter;
     fiber_->suspend();
     wanted_ = nullptr;
     // A timeout that is already queued must not end a later wait.
     const timer_id deadline_timer = std::exchange(deadline_, {});
-    if (timed_out_) {
-        timed_out_ = false;
-        return nullptr;
-    }
-    if (deadline) home.clock->cancel_timer(deadline_timer);
+    if (std::exchange(timed_out_, false)) return nullptr;
+    if (deadline) home.actor_clock->cancel_timer(deadline_timer);
     if (arrived_) remember(*arrived_);
     return std::move(arrived_);
-}
-
-/// The pause is short relative to the time that a half-full queue takes to drain.
-void fiber_cell::rest(detail::live_node& home) {
-    constexpr duration pause{std::chrono::milliseconds(1)};
-    (void)wait(home, {}, later(home.clock->now(), pause));
 }
 
 void fiber_cell::wait_for_space(detail::live_node& home, actor_id target,
                                 const send_options& options) {
     if (!home.is_reliable(options)) return;
-    while (alive && home.delivery->is_half_full(target.node)) rest(home);
+    while (alive && home.delivery->is_half_full(target.node)) sleep(home, backpressure_pause);
 }
 
-void fiber_cell::hold_back(detail::live_node& home, actor_id target, const send_options& options) {
+void fiber_cell::wait_while_congested(detail::live_node& home, actor_id target,
+                                      const send_options& options) {
     const auto hop = home.overlay->next_hop(target.node);
     if (!hop) return;
     const std::uint64_t partition_key = options.partition_key.value_or(id.local);
-    while (alive && home.outside.transport->congested(*hop, options.channel, partition_key)) {
-        rest(home);
+    while (alive && home.ports.transport->congested(*hop, options.channel, partition_key)) {
+        sleep(home, backpressure_pause);
     }
 }
 
 void fiber_cell::sleep(detail::live_node& home, duration time) {
-    (void)wait(home, {}, later(home.clock->now(), time));
+    (void)wait(home, {}, later(home.actor_clock->now(), time));
 }
 
 // Here, not with the rest of fiber_context, so that wait() is inlined.

@@ -18,6 +18,8 @@ class live_node;
 [[nodiscard]] actor_id origin_of(const envelope&);
 }  // namespace detail
 
+class fiber_cell;
+
 /// A node's record of an actor: address, name, random stream and message handling.
 class actor_cell {
    public:
@@ -27,16 +29,8 @@ class actor_cell {
     virtual void take(detail::live_node&, envelope_ptr&&, event_kind) = 0;
     /// Prefetches the memory that take() needs.
     virtual void expect(unsigned depth) const = 0;
-    /// Backpressure after a send: fibers block while the connection is congested. Messages of
-    /// handlers are dropped when the queue is full.
-    virtual void hold_back(detail::live_node&, actor_id, const send_options&) {}
-    /// Blocks before a send until a reliable message can be buffered. Requires: a delivery layer.
-    virtual void wait_for_space(detail::live_node&, actor_id, const send_options&) {}
-    [[nodiscard]] virtual bool can_wait() const { return false; }
-    /// Whether the caller is running on this actor's fiber.
-    [[nodiscard]] virtual bool runs_here() const { return false; }
-    /// Requires: runs_here().
-    virtual void sleep(detail::live_node&, duration) {}
+    /// Null for a handler actor, which cannot wait.
+    [[nodiscard]] virtual fiber_cell* as_fiber() { return nullptr; }
 
     [[nodiscard]] random_source& random(random_port&);
 
@@ -67,7 +61,8 @@ class handler_cell final : public actor_cell {
     void take(detail::live_node&, envelope_ptr&&, event_kind) override;
     [[nodiscard]] const behaviour& body() const { return *body_; }
     void expect(unsigned depth) const override {
-        depth == 0 ? detail::prefetch(body_.get(), 1) : body_->expect(depth > 1);
+        if (depth == 0) return detail::prefetch(body_.get(), 1);
+        body_->expect(depth > 1);
     }
 
    private:
@@ -84,13 +79,18 @@ class fiber_cell final : public actor_cell {
         if (depth == 0 && fiber_) fiber_->expect();
     }
 
-    void hold_back(detail::live_node&, actor_id target, const send_options&) override;
-    void wait_for_space(detail::live_node&, actor_id target, const send_options&) override;
-    [[nodiscard]] bool can_wait() const override { return true; }
-    [[nodiscard]] bool runs_here() const override { return fiber_ && fiber_->runs_here(); }
-    void sleep(detail::live_node&, duration) override;
+    [[nodiscard]] fiber_cell* as_fiber() override { return this; }
+    /// Whether the caller is running on this actor's fiber.
+    [[nodiscard]] bool runs_here() const { return fiber_ && fiber_->runs_here(); }
 
-    /// Called on the fiber. Returns the first matching envelope, or null at the deadline.
+    // The following four require runs_here().
+
+    /// Blocks before a send until a reliable message can be buffered. Requires: a delivery layer.
+    void wait_for_space(detail::live_node&, actor_id target, const send_options&);
+    /// Backpressure after a send. Messages of handlers are dropped instead when the queue is full.
+    void wait_while_congested(detail::live_node&, actor_id target, const send_options&);
+    void sleep(detail::live_node&, duration);
+    /// Returns the first matching envelope, or null at the deadline.
     [[nodiscard]] envelope_ptr wait(detail::live_node&, const detail::awaited&,
                                     std::optional<time_point>);
     /// Keeps replies in this correlation range during other waits, and drops all other replies.
@@ -103,7 +103,6 @@ class fiber_cell final : public actor_cell {
         event_kind how = event_kind::deliver;
     };
     [[nodiscard]] waiting_envelope from_mailbox(const detail::awaited&);
-    void rest(detail::live_node&);
     [[gnu::always_inline]] void run(detail::live_node&);  // see fiber::resume
 
     fiber_function body_;

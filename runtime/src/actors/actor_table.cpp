@@ -6,10 +6,8 @@ namespace partita::detail {
 namespace {
 
 template <typename Cells>
-auto place_in(Cells& sorted, std::uint64_t ordinal) {
-    const auto it =
-        std::lower_bound(sorted.begin(), sorted.end(), ordinal,
-                         [](const auto& each, std::uint64_t key) { return each.first < key; });
+auto find_ordinal(Cells& sorted, std::uint64_t ordinal) {
+    const auto it = std::ranges::lower_bound(sorted, ordinal, {}, &Cells::value_type::first);
     return it != sorted.end() && it->first == ordinal ? it : sorted.end();
 }
 
@@ -31,8 +29,9 @@ void name_table::put(std::uint64_t digest, actor_cell* actor) {
     many_.insert(digest).value = actor;
 }
 
-bool name_table::erase(std::uint64_t digest, const actor_cell* actor) {
-    if (digest == 0 || find(digest) != actor) return false;
+bool name_table::erase(const actor_cell& cell) {
+    const std::uint64_t digest = cell.name_digest;
+    if (digest == 0 || find(digest) != &cell) return false;
     if (many_.size() != 0) return many_.erase(digest);
     for (entry& each : few_) {
         if (each.digest == digest) each = {};
@@ -40,25 +39,38 @@ bool name_table::erase(std::uint64_t digest, const actor_cell* actor) {
     return true;
 }
 
-void cell_table::add(std::unique_ptr<actor_cell> cell) {
-    if (young_.size() >= young_max && young_alive_ * 4 < young_.size()) grow_old();
+void actor_table::add(std::unique_ptr<actor_cell> cell) {
+    if (young_.size() >= young_max && young_alive_ * 4 < young_.size()) promote_young();
     young_.push_back(std::move(cell));
     ++young_alive_;
 }
 
-actor_cell* cell_table::find_old(std::uint64_t ordinal) const {
-    const auto it = place_in(old_, ordinal);
+actor_cell* actor_table::find_old(std::uint64_t ordinal) const {
+    const auto it = find_ordinal(old_, ordinal);
     return it != old_.end() ? it->second.get() : nullptr;
 }
 
-void cell_table::remove(std::uint64_t ordinal) {
+fiber_cell* actor_table::running_fiber() const {
+    const auto runs_here = [](const std::unique_ptr<actor_cell>& cell) {
+        return cell && cell->as_fiber() != nullptr && cell->as_fiber()->runs_here();
+    };
+    for (const auto& each : young_) {
+        if (runs_here(each)) return each->as_fiber();
+    }
+    for (const auto& [ordinal, each] : old_) {
+        if (runs_here(each)) return each->as_fiber();
+    }
+    return nullptr;
+}
+
+void actor_table::remove(std::uint64_t ordinal) {
     const std::uint64_t index = ordinal - first_;
     if (index < young_.size()) {
         young_alive_ -= young_[index] != nullptr ? 1 : 0;
         young_[index].reset();
         return;
     }
-    const auto it = place_in(old_, ordinal);
+    const auto it = find_ordinal(old_, ordinal);
     if (it == old_.end() || !it->second) return;
     it->second.reset();
     --old_alive_;
@@ -67,7 +79,7 @@ void cell_table::remove(std::uint64_t ordinal) {
     }
 }
 
-void cell_table::grow_old() {
+void actor_table::promote_young() {
     for (std::size_t index = 0; index < young_.size(); ++index) {
         if (!young_[index]) continue;
         old_.emplace_back(first_ + index, std::move(young_[index]));
@@ -78,7 +90,7 @@ void cell_table::grow_old() {
     young_alive_ = 0;
 }
 
-void cell_table::clear() {
+void actor_table::clear() {
     old_.clear();
     for (std::unique_ptr<actor_cell>& each : young_) each.reset();
     first_ += young_.size();

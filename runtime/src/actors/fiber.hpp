@@ -68,7 +68,6 @@ class fiber {
         return std::less_equal<>{}(stack_.bottom, frame) &&
                std::less<>{}(frame, stack_.bottom + stack_.bytes);
     }
-    [[nodiscard]] bool done() const { return !continuation_; }
     /// False after a stack overflow.
     [[nodiscard]] bool stack_intact() const { return stack_pool::intact(stack_); }
 

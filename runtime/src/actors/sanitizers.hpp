@@ -40,7 +40,6 @@ struct switch_record {
     const void* other_bottom = nullptr;  // the resumer's stack, learnt on arrival
     std::size_t other_bytes = 0;
     void* own_fiber = nullptr;
-    void* other_fiber = nullptr;
 };
 
 inline void before_switch_to([[maybe_unused]] switch_record& record,

@@ -8,10 +8,8 @@
 
 #include <partita/runtime/plumtree.hpp>
 
-#include "broadcast/far_watch.hpp"
 #include "broadcast/way_finder.hpp"
-#include "node_core.hpp"
-#include "node_peers.hpp"
+#include "live_node.hpp"
 
 namespace partita::detail {
 
@@ -22,7 +20,9 @@ namespace partita::detail {
 /// treat it like any other.
 class broadcast_layer {
    public:
-    broadcast_layer(node_core&, const peer_table& connected);
+    static constexpr duration probe_interval = std::chrono::seconds(5);
+
+    explicit broadcast_layer(live_node&);
 
     /// Broadcasts to the actors of the same name on other nodes, or to a topic's subscribers.
     /// Requires: source, target (as destination), type, channel and payload are set.
@@ -39,25 +39,26 @@ class broadcast_layer {
     /// The next hop towards a node, if known.
     [[nodiscard]] std::optional<node_id> way_to(node_id) const;
     /// Queues a message until a route to its destination is found.
-    void seek_way(envelope_ptr&&);
-    /// Learns the reverse route from a relayed message.
-    void learn_from(const envelope& message) {
-        ways_.learn(message.source.node, message.link_from);
-    }
-    /// Removes and returns the queued messages that now have a route.
-    [[nodiscard]] std::vector<envelope_ptr> take_movable();
-    [[nodiscard]] std::vector<envelope_ptr> take_waiting() {
-        return ways_.take_if([this](node_id) { return home_.id; });
-    }
+    void await_route(envelope_ptr&&);
 
-    /// Probes the liveness of an unconnected node. Set `at_once` if its connection just ended.
-    void watch(node_id, bool at_once);
+    /// Probes the liveness of an unconnected node periodically, first within `delay`.
+    void probe(node_id, duration delay);
     /// Returns the nodes found to be down since the last call.
     [[nodiscard]] std::vector<node_id> take_lost() { return std::exchange(lost_, {}); }
-    /// Discards the route of a message that looped.
-    void led_astray(const envelope& message) { ways_.forget(message.destination.node); }
+
+    way_finder routes;
 
    private:
+    struct subscriber {
+        actor_id actor;
+        time_point since;
+    };
+    struct probed_node {
+        time_point due;  // of the next probe
+        int unanswered = 0;
+        std::uint64_t incarnation = 0;  // 0: not known yet
+    };
+
     template <described Word>
     [[nodiscard]] bool heard(const envelope&);
     void send_answers();
@@ -72,20 +73,13 @@ class broadcast_layer {
 
     [[nodiscard]] bool is_neighbour(node_id) const;
 
-    node_core& home_;
-    const peer_table& connected_;
+    live_node& home_;
     plumtree tree_;
-    way_finder ways_;
-    far_watch watched_;
+    std::map<node_id, probed_node> probed_;
     std::vector<node_id> lost_;
     std::vector<node_id> wanted_;  // the overlay's neighbours at the last refresh
-    struct subscriber {
-        actor_id who;
-        time_point since;
-    };
     std::map<std::uint64_t, std::vector<subscriber>> subscribers_;  // by topic, in order
-    timer_id timer_;
-    time_point timer_due_;
+    deadline_timer timer_;
 };
 
 }  // namespace partita::detail

@@ -33,7 +33,7 @@ bool way_finder::wait(envelope_ptr&& message) {
     const auto [slot, fresh] = searches_.try_emplace(message->destination.node);
     search& lookup = slot->second;
     if (message->link_from != home_.id) lookup.not_by = message->link_from;
-    if (fresh) lookup.due = later(home_.outside.clock->now(), answer_max);
+    if (fresh) lookup.due = later(home_.now(), answer_max);
     if (lookup.waiting.size() >= waiting_max) {
         home_.drop(*message, "too many wait for a way");
         return false;
@@ -42,12 +42,11 @@ bool way_finder::wait(envelope_ptr&& message) {
     return fresh;
 }
 
-std::vector<envelope_ptr> way_finder::take_if(
-    const std::function<std::optional<node_id>(node_id)>& next_hop) {
+std::vector<envelope_ptr> way_finder::take_routable() {
     std::vector<envelope_ptr> all;
     for (auto it = searches_.begin(); it != searches_.end();) {
         search& lookup = it->second;
-        const auto hop = next_hop(it->first);
+        const auto hop = home_.next_hop(it->first);
         if (!hop || hop == lookup.not_by) {
             ++it;
             continue;
@@ -56,6 +55,12 @@ std::vector<envelope_ptr> way_finder::take_if(
         it = searches_.erase(it);
     }
     return all;
+}
+
+void way_finder::drop_in_crash() {
+    for (const auto& [target, lookup] : std::exchange(searches_, {})) {
+        for (const envelope_ptr& each : lookup.waiting) home_.drop_in_crash(*each);
+    }
 }
 
 std::vector<node_id> way_finder::tick(time_point now) {

@@ -2,14 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
 
-#include <partita/runtime/describe.hpp>
-
-#include "node_core.hpp"
+#include "live_node.hpp"
 
 namespace partita::detail {
 
@@ -28,7 +25,7 @@ PARTITA_MESSAGE(way_answer, life)
 /// discovery and dropped if it fails.
 class way_finder {
    public:
-    explicit way_finder(node_core& home) : home_(home) {}
+    explicit way_finder(live_node& home) : home_(home) {}
 
     /// The last known next hop towards a node.
     [[nodiscard]] std::optional<node_id> way_to(node_id) const;
@@ -38,11 +35,11 @@ class way_finder {
 
     /// Queues a message. Returns true if the caller must send a route request.
     [[nodiscard]] bool wait(envelope_ptr&&);
-    [[nodiscard]] bool idle() const { return searches_.empty(); }
-    /// Removes and returns the messages that `next_hop` can route, in order per destination. A
+    /// Removes and returns the messages that now have a route, in order per destination. A
     /// misrouted message does not return to its previous hop until a new route is learned.
-    [[nodiscard]] std::vector<envelope_ptr> take_if(
-        const std::function<std::optional<node_id>(node_id)>& next_hop);
+    [[nodiscard]] std::vector<envelope_ptr> take_routable();
+    /// Records all queued messages as lost in a crash.
+    void drop_in_crash();
     /// Drops the messages of failed searches and returns the destinations to retry.
     [[nodiscard]] std::vector<node_id> tick(time_point now);
     [[nodiscard]] std::optional<time_point> next_due() const;
@@ -54,7 +51,7 @@ class way_finder {
         int asked = 1;
         node_id not_by;
     };
-    node_core& home_;
+    live_node& home_;
     std::map<node_id, node_id> ways_;
     std::map<node_id, search> searches_;
 };

@@ -5,10 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include <partita/runtime/detail/delivery_stamp.hpp>
-#include "actors/actor_cell.hpp"
-#include "delivery/incarnation.hpp"
-#include "node_peers.hpp"
+#include "decoded.hpp"
 
 namespace partita::detail {
 namespace {
@@ -17,12 +14,14 @@ namespace {
 struct delivery_due {};
 PARTITA_MESSAGE(delivery_due)
 
-/// A node itself, or one thread of it: an actor without an ordinal.
-actor_id address_of(const delivery_end& end) {
-    return {end.node, std::uint64_t{end.thread} << actor_id::thread_shift};
+/// Whether `claim` is a plausible incarnation for a peer, given this node's `own` and the peer's
+/// `latest` known one (0: none). Incarnations count from 1 or are microseconds since 1970, and a
+/// node supersedes one by a small step. A larger claim is bogus and could never be superseded.
+bool is_plausible_incarnation(std::uint64_t claim, std::uint64_t own, std::uint64_t latest) {
+    constexpr std::uint64_t lead_max = std::uint64_t{1} << 51;  // some 70 years
+    constexpr std::uint64_t step = std::uint64_t{1} << 32;
+    return claim <= own || claim - own <= lead_max || (claim > latest && claim - latest <= step);
 }
-
-constexpr const char* too_many = "too many unacknowledged";
 
 std::string_view why_dropped(arrival result) {
     switch (result) {
@@ -60,10 +59,9 @@ std::string why_lost(const delivery_core::given_up& failure) {
 
 }  // namespace
 
-delivery_layer::delivery_layer(node_core& home, const peer_table& connected)
-    : home_(home), core_({home.id, home.options.thread}, home.life, home.options.delivery) {
-    (void)registered_type<acknowledgement>::done;
-    for (const auto& [peer, incarnation] : connected.lives())
+delivery_layer::delivery_layer(live_node& home)
+    : home_(home), core_({home.id, home.options.thread}, home.incarnation, home.options.delivery) {
+    for (const auto& [peer, incarnation] : home.peers.table.lives())
         core_.reconnected(peer, incarnation, {});
 }
 
@@ -75,18 +73,11 @@ void delivery_layer::send(envelope_ptr&& message, bool causal) {
                              target.is_named() ? 0 : target.thread()};
     message->cause = home_.current_event;
     const std::size_t size = message->payload.size();
-    if (size > home_.options.delivery.message_bytes_max) {
-        home_.drop(*message, too_long);
-        return report(*message, 0, std::string(too_long));
-    }
+    if (size > home_.options.delivery.message_bytes_max) return reject(*message, too_long);
     std::size_t& bytes = kept_bytes_[target.node];
     const bool fits = bytes == 0 || bytes + size <= home_.options.delivery.outstanding_bytes_max;
-    const auto sequence =
-        fits ? core_.send(target.node, lane, causal, home_.outside.clock->now()) : std::nullopt;
-    if (!sequence) {
-        home_.drop(*message, too_many);
-        return report(*message, 0, too_many);
-    }
+    const auto sequence = fits ? core_.send(target.node, lane, causal, home_.now()) : std::nullopt;
+    if (!sequence) return reject(*message, "too many unacknowledged");
     bytes += size;
     const sent_id id{target.node, *sequence};
     kept_[id] = std::move(message);
@@ -113,8 +104,7 @@ void delivery_layer::transmit(const sent_id& id) {
     const auto it = kept_.find(id);
     if (it == kept_.end()) return;
     envelope& original = *it->second;
-    envelope_ptr copy = home_.outside.envelopes->copy(original);
-    copy->is_copy = false;
+    envelope_ptr copy = home_.clone(original);
     copy->delivery = core_.stamp_of(id);
     const event_id before = std::exchange(home_.current_event, original.cause);
     if (home_.choose_link(*copy)) {
@@ -124,7 +114,7 @@ void delivery_layer::transmit(const sent_id& id) {
         original.cause = copy->cause;
         home_.put_on_link(std::move(copy));
     } else {
-        home_.seek_way(std::move(copy));
+        home_.await_route(std::move(copy));
     }
     home_.current_event = before;
 }
@@ -134,29 +124,30 @@ void delivery_layer::give_up(const delivery_core::given_up& failure) {
     if (!message) return;
     const std::string reason = why_lost(failure);
     home_.drop(*message, reason);
-    if (wants_to_know(message->source)) report(*message, failure.tries, reason);
-}
-
-bool delivery_layer::wants_to_know(actor_id sender) const {
     const delivery_options& options = home_.options.delivery;
-    const actor_cell* const cell = home_.find(sender);
-    return options.report_undelivered ||
-           (options.report_to_handlers && cell != nullptr && !cell->can_wait());
+    actor_cell* const sender = home_.find(message->source);
+    const bool is_handler = sender != nullptr && sender->as_fiber() == nullptr;
+    if (options.report_undelivered || (options.report_to_handlers && is_handler))
+        report(*message, failure.tries, reason);
 }
 
-void delivery_layer::report(const envelope& message, std::uint32_t tries,
-                            const std::string& reason) {
+void delivery_layer::reject(const envelope& message, std::string_view reason) {
+    home_.drop(message, reason);
+    report(message, 0, reason);
+}
+
+void delivery_layer::report(const envelope& message, std::uint32_t tries, std::string_view reason) {
     if (home_.find(message.source) == nullptr) return;
-    envelope_ptr notice = home_.encoded(
-        undelivered{message.destination, std::string(message.type->name), tries, reason});
+    const undelivered notice{message.destination, std::string(message.type->name), tries,
+                             std::string(reason)};
     const event_id before = std::exchange(home_.current_event, message.cause);
-    home_.send(address_of({home_.id, home_.options.thread}), message.source, std::move(notice), {});
+    home_.send(home_.address(), message.source, notice);
     home_.current_event = before;
 }
 
 void delivery_layer::do_effects() {
     const delivery_core::effects due = core_.take_effects();
-    for (const sent_id& each : due.reached) (void)forget(each);
+    for (const sent_id& each : due.reached) forget(each);
     for (const delivery_core::given_up& each : due.lost) give_up(each);
     for (const reliable_receiver::abandoned& each : due.abandoned) {
         if (const envelope_ptr message = take_held(each.id))
@@ -183,7 +174,7 @@ acknowledgement& delivery_layer::answer_to(const envelope& message, answers& rep
 /// Acknowledges on delivery, even if the actor does not exist: a retry would not help.
 void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
     answer_to(*message, replies).reached.push_back(message->delivery->sequence);
-    home_.hand_over(std::move(message));
+    home_.deliver_released(std::move(message));
 }
 
 void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answers& replies) {
@@ -220,10 +211,9 @@ void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answer
             break;
         case arrival::destination_restarted:
             outlived_by(message->delivery->destination_incarnation);
-            (void)answer_to(*message, replies);
-            break;
+            [[fallthrough]];
         case arrival::incarnation_unknown:
-            (void)answer_to(*message, replies);
+            answer_to(*message, replies);  // reports only the incarnation
             break;
         default:
             break;
@@ -240,10 +230,9 @@ bool delivery_layer::believes(const envelope& message) const {
     };
     const delivery_stamp& stamp = *message.delivery;
     if (!plausible(message.source.node, stamp.incarnation)) return false;
-    return !stamp.causal || std::all_of(stamp.causal->rows.begin(), stamp.causal->rows.end(),
-                                        [&](const causal_row& row) {
-                                            return plausible(row.source, row.incarnation);
-                                        });
+    return !stamp.causal || std::ranges::all_of(stamp.causal->rows, [&](const causal_row& row) {
+        return plausible(row.source, row.incarnation);
+    });
 }
 
 void delivery_layer::receive(envelope_ptr&& message) {
@@ -254,7 +243,7 @@ void delivery_layer::receive(envelope_ptr&& message) {
     answers due;
     core_.may_hold(held_bytes_ + message->payload.size() <=
                    home_.options.delivery.outstanding_bytes_max);
-    take_arrival(core_.arrive(source, stamp, home_.outside.clock->now()), std::move(message), due);
+    take_arrival(core_.arrive(source, stamp, home_.now()), std::move(message), due);
     follow_up(std::move(due), cause);
 }
 
@@ -275,7 +264,7 @@ void delivery_layer::follow_up(answers&& due, event_id cause) {
     if (home_.stopping) return;  // crashed before it could answer
     const event_id before = std::exchange(home_.current_event, cause);
     try {
-        for (auto& [key, reply] : due) send_answer(key.first, std::move(reply));
+        for (const auto& [key, reply] : due) send_answer(key.first, reply);
         if (!home_.stopping) do_effects();
     } catch (const bound_reached& bound) {
         // No actor is running, so the node records the bound.
@@ -284,61 +273,50 @@ void delivery_layer::follow_up(answers&& due, event_id cause) {
     home_.current_event = before;
 }
 
-void delivery_layer::send_answer(const delivery_end& target, answer&& reply) {
+void delivery_layer::send_answer(const delivery_end& target, const answer& reply) {
     if (home_.stopping) return;
-    envelope_ptr fresh = home_.encoded(reply.what);
-    fresh->source = address_of({home_.id, home_.options.thread});
-    fresh->destination = address_of(target);
-    fresh->channel = reply.on;
-    if (home_.choose_link(*fresh)) return home_.put_on_link(std::move(fresh));
-    home_.seek_way(std::move(fresh));
+    envelope_ptr message = home_.encoded(reply.what);
+    message->source = home_.address();
+    message->destination = {target.node, std::uint64_t{target.thread} << actor_id::thread_shift};
+    message->channel = reply.on;
+    home_.route(std::move(message));
 }
 
 bool delivery_layer::is_own(const envelope& message) {
     const bool to_an_actor = message.destination.is_named() || message.destination.ordinal() != 0;
     if (message.type == nullptr || to_an_actor) return false;
-    const std::uint64_t hash = message.type->hash;
-    return hash == message_type_of<acknowledgement>.hash ||
-           (message.is_timer && hash == message_type_of<delivery_due>.hash);
+    return *message.type == message_type_of<acknowledgement> ||
+           (message.is_timer && *message.type == message_type_of<delivery_due>);
 }
 
-/// Requires: is_own().
-bool delivery_layer::take(const envelope& message) {
+void delivery_layer::take(const envelope& message) {
     if (message.is_timer) {
-        timer_ = {};
-        core_.tick(home_.outside.clock->now());
-        follow_up({}, home_.current_event);
-        return true;
+        timer_.id = {};
+        core_.tick(home_.now());
+        return follow_up({}, home_.current_event);
     }
-    acknowledgement ack;
-    if (!decode(message.payload, ack)) {
-        home_.drop(message, "does not decode");
-        return true;
-    }
-    if (ack.sender_incarnation != core_.incarnation()) {
-        outlived_by(ack.sender_incarnation);
-        home_.drop(message, "for another life of this node");
-        return true;
+    const auto ack = decoded<acknowledgement>(message);
+    if (!ack) return home_.drop(message, "does not decode");
+    if (ack->sender_incarnation != core_.incarnation()) {
+        outlived_by(ack->sender_incarnation);
+        return home_.drop(message, why_dropped(arrival::destination_restarted));
     }
     const node_id source = message.source.node;
-    if (!is_plausible_incarnation(ack.incarnation, core_.incarnation(), core_.life_of(source))) {
-        home_.drop(message, "of a life that never was");
-        return true;
-    }
+    if (!is_plausible_incarnation(ack->incarnation, core_.incarnation(), core_.life_of(source)))
+        return home_.drop(message, "of a life that never was");
     const event_id cause =
         home_.record(event_kind::deliver, &message, message.destination, message.cause);
-    core_.acknowledged(message.source.node, ack, home_.outside.clock->now());
+    core_.acknowledged(source, *ack, home_.now());
     follow_up({}, cause);
-    return true;
 }
 
 void delivery_layer::reconnected(node_id peer, std::uint64_t incarnation) {
-    core_.reconnected(peer, incarnation, home_.outside.clock->now());
+    core_.reconnected(peer, incarnation, home_.now());
     follow_up({}, home_.current_event);
 }
 
 void delivery_layer::live_on(std::uint64_t incarnation) {
-    core_.live_on(incarnation, home_.outside.clock->now());
+    core_.live_on(incarnation, home_.now());
     follow_up({}, home_.current_event);
 }
 
@@ -347,22 +325,12 @@ void delivery_layer::outlived_by(std::uint64_t incarnation) const {
         home_.options.outlived_by(incarnation);
 }
 
-// ---- the timer ---------------------------------------------------------------------------------
-
-/// Keeps one timer for the earliest deadline. Firing early is harmless, but an unneeded timer would
-/// keep a simulation from becoming quiescent.
 void delivery_layer::plan_timer() {
-    const auto due = core_.next_due();
-    if (timer_ != timer_id{} && due && timer_due_ <= *due) return;
-    if (timer_ != timer_id{}) home_.outside.clock->cancel_timer(std::exchange(timer_, {}));
-    if (!due || home_.stopping) return;
-    envelope_ptr wake = home_.outside.envelopes->make();
-    wake->type = &message_type_of<delivery_due>;
-    wake->source = wake->destination = address_of({home_.id, home_.options.thread});
-    wake->is_timer = true;
-    timer_due_ = *due;
-    const duration left = std::max(*due - home_.outside.clock->now(), duration{0});
-    timer_ = home_.outside.clock->start_timer(left, std::move(wake));
+    home_.set_deadline(timer_, core_.next_due(), [this] {
+        envelope_ptr message = home_.ports.envelopes->make();
+        message->type = &message_type_of<delivery_due>;
+        return message;
+    });
 }
 
 }  // namespace partita::detail

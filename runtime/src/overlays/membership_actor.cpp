@@ -2,63 +2,54 @@
 
 #include <algorithm>
 
+#include "decoded.hpp"
+
 namespace partita::detail {
-namespace {
 
-template <typename Message>
-bool read(const envelope& message, Message& value) {
-    return message.type->hash == message_type_of<Message>.hash && decode(message.payload, value);
+void membership_actor::on_start(context& self) {
+    address_ = self.self();
+    start(running_.back());
 }
 
-}  // namespace
-
-void membership_actor::on_start(context& self) { start(self, running_.back()); }
-
-void membership_actor::start(context& self, generation& instance) {
-    const std::uint64_t seed = home_.outside.random->seed_of("overlay " + home_.id.name());
+void membership_actor::start(generation& instance) {
+    const std::uint64_t seed = home_.ports.random->seed_of("overlay " + home_.id.name());
     const std::uint64_t epoch = home_.options.incarnation + instance.version;
-    (void)apply(self, instance, overlay_started{mix_bits(seed + epoch)});
+    apply(instance, overlay_started{mix_bits(seed + epoch)});
 }
 
-handling membership_actor::on_envelope(context& self, const envelope& message) {
+handling membership_actor::on_envelope(context&, const envelope& message) {
     // Only local messages are requests. Remote nodes may send only overlay messages.
-    if (message.link_from == node_id{}) return on_request(self, message);
+    if (message.link_from == node_id{}) return on_request(message);
     // Duplicating a walk at every hop would multiply it without bound. Streams never duplicate.
     if (message.is_letter && message.is_copy) return handling::handled;
-    if (*message.type == message_type_of<overlay_change>) return hear(self, message);
-    if (message.correlation == change_.version) begin(self);
+    if (*message.type == message_type_of<overlay_change>) return hear(message);
+    if (message.correlation == change_.version) begin();
     generation* const instance = generation_of(message.correlation);
     if (instance == nullptr) {
-        tell(self, message.source.node, false);  // one side must switch overlays
+        tell(message.source.node);  // one side must switch overlays
         return handling::handled;
     }
     const peer_said event{message.source.node, message.type, &message.payload};
-    return apply(self, *instance, event) ? handling::handled : handling::undecodable;
+    return apply(*instance, event) ? handling::handled : handling::undecodable;
 }
 
-handling membership_actor::on_request(context& self, const envelope& message) {
-    if (message.is_timer) return on_timer(self, message);
-    membership_join join_request;
-    membership_leave leave_request;
-    membership_peer_up up;
-    membership_peer_down loss;
-    membership_peer_parted parted;
-    membership_contact contact;
-    overlay_wish wish;
-    if (read(message, join_request)) {
-        join(self, join_request);
-    } else if (read(message, leave_request)) {
-        leave(self, leave_request.who);
-    } else if (read(message, up)) {
-        found(self, up);
-    } else if (read(message, loss)) {
-        lost(self, {loss.peer});
-    } else if (read(message, parted)) {
-        lost(self, {parted.peer, true});
-    } else if (read(message, contact)) {
-        named(self, {contact.address, contact.who});
-    } else if (read(message, wish)) {
-        change(self, wish);
+handling membership_actor::on_request(const envelope& message) {
+    if (message.is_timer) return on_timer(message);
+    if (const auto request = decoded<membership_join>(message)) {
+        join(*request, {origin_of(message), message.correlation});
+    } else if (const auto removal = decoded<membership_leave>(message)) {
+        leave(removal->who);
+    } else if (const auto up = decoded<membership_peer_up>(message)) {
+        found(*up);
+    } else if (const auto loss = decoded<membership_peer_down>(message)) {
+        lost({loss->peer});
+    } else if (const auto parted = decoded<membership_peer_parted>(message)) {
+        lost({parted->peer, true});
+    } else if (const auto contact = decoded<membership_contact>(message)) {
+        name_waiting({contact->address, contact->who});
+        apply_to_all(contact_known{contact->address, contact->who});
+    } else if (const auto wish = decoded<overlay_wish>(message)) {
+        change(*wish);
     } else {
         return handling::not_accepted;
     }
@@ -66,57 +57,55 @@ handling membership_actor::on_request(context& self, const envelope& message) {
 }
 
 /// Ignores timers of retired overlays.
-handling membership_actor::on_timer(context& self, const envelope& message) {
+handling membership_actor::on_timer(const envelope& message) {
     generation* const instance = generation_of(message.correlation);
-    membership_timer timer;
+    const auto timer = decoded<membership_timer>(message);
     if (*message.type == message_type_of<overlay_review>) {
         review_ = {};
-        review(self);
-    } else if (instance != nullptr && read(message, timer)) {
-        (void)apply(self, *instance, overlay_timer{timer.which});
+        review();
+    } else if (instance != nullptr && timer) {
+        apply(*instance, overlay_timer{timer->which});
     } else if (instance != nullptr) {
         instance->tick = {};
-        (void)apply(self, *instance, overlay_tick{});
+        apply(*instance, overlay_tick{});
     }
     return handling::handled;
 }
 
-void membership_actor::join(context& self, const membership_join& request) {
+void membership_actor::join(const membership_join& request, const caller& requester) {
     has_left_ = false;
-    begin(self);
-    if (self.caller().correlation != 0) {
-        const time_point now = home_.outside.clock->now();
-        waiters_.push_back({self.caller(), request.contact, later(now, request.timeout)});
-    }
-    (void)apply(self, running_.back(), join_asked{request.contact});
+    begin();
+    if (requester.correlation != 0)
+        waiters_.push_back({requester, request.contact, later(home_.now(), request.timeout)});
+    apply(running_.back(), join_asked{request.contact});
 }
 
-void membership_actor::leave(context& self, node_id peer) {
+void membership_actor::leave(node_id peer) {
     has_left_ = has_left_ || peer == home_.id;
     if (peer == home_.id && change_.version != 0) {
-        for (const auto& [id, incarnation] : peers_.connected().lives()) tell(self, id, false);
+        for (const node_id id : home_.peers.table.ids()) tell(id);
     }
-    for (generation& each : running_) (void)apply(self, each, leave_asked{peer});
+    apply_to_all(leave_asked{peer});
 }
 
-void membership_actor::found(context& self, const membership_peer_up& up) {
+void membership_actor::found(const membership_peer_up& up) {
     name_waiting({up.peer.address, up.peer.id});
-    if (change_.version != 0) tell(self, up.peer.id, false);
+    if (change_.version != 0) tell(up.peer.id);
     generation& first = running_.front();
     const peer_found event{up.peer, up.incarnation};
-    if (first.version == 0) (void)apply(self, first, event);
+    if (first.version == 0) apply(first, event);
     if (change_.version == 0) return;
     if (has_left_) {  // the newest overlay must refuse the peer too
-        if (first.version != 0) (void)apply(self, running_.back(), event);
+        if (first.version != 0) apply(running_.back(), event);
         return;
     }
-    meet(self, up.peer.id);
-    plan_review(self);
+    meet(up.peer.id);
+    plan_review();
 }
 
-void membership_actor::lost(context& self, const peer_lost& loss) {
+void membership_actor::lost(const peer_lost& loss) {
     switched_.erase(loss.peer);
-    for (generation& each : running_) (void)apply(self, each, loss);
+    apply_to_all(loss);
 }
 
 /// Fills in the node id for pending joins by address.
@@ -128,81 +117,69 @@ void membership_actor::name_waiting(const contact_known& contact) {
     }
 }
 
-void membership_actor::named(context& self, const contact_known& contact) {
-    name_waiting(contact);
-    for (generation& each : running_) (void)apply(self, each, contact);
+void membership_actor::apply_to_all(const overlay_event& event) {
+    for (generation& each : running_) apply(each, event);
 }
 
-/// False when the event was a message that the overlay could not read.
-bool membership_actor::apply(context& self, generation& instance, const overlay_event& event) {
-    instance.runs->at(home_.outside.clock->now());
+/// Returns false if the event was a message that the overlay could not read.
+bool membership_actor::apply(generation& instance, const overlay_event& event) {
+    instance.runs->at(home_.now());
     overlay_actions actions = instance.runs->handle(event);
     const std::vector<node_id> met =
         change_.version == 0 ? std::vector<node_id>() : reconcile(instance, actions);
-    act(self, instance, actions);
-    answer_waiters(self, actions.disconnect);
+    act(instance, actions);
+    answer_waiters(actions.disconnect);
     const bool connected =
         std::holds_alternative<peer_found>(event) || std::holds_alternative<peer_lost>(event);
     if (connected || !actions.joined.empty() || !actions.left.empty()) home_.neighbours_changed();
     for (const node_id each : met) {
-        tell(self, each, false);
-        meet(self, each);
+        tell(each);
+        meet(each);
     }
     return actions.understood;
 }
 
-void membership_actor::say(context& self, overlay_message&& message, std::uint64_t version) {
-    envelope_ptr fresh = home_.outside.envelopes->make();
-    fresh->type = message.type;
-    fresh->payload = std::move(message.content);
-    fresh->is_letter = message.is_letter;
-    fresh->correlation = version;
+void membership_actor::say(overlay_message&& message, std::uint64_t version) {
+    envelope_ptr outgoing = home_.ports.envelopes->make();
+    outgoing->type = message.type;
+    outgoing->payload = std::move(message.content);
+    outgoing->is_letter = message.is_letter;
+    outgoing->correlation = version;
     if (!message.address.empty())
-        home_.outside.connections->introduce(home_.id, {message.to, {}, message.address, {}});
-    home_.send(self.self(), actor_id::named(message.to, membership_name), std::move(fresh),
+        home_.ports.connections->introduce(home_.id, {message.to, {}, message.address, {}});
+    home_.send(address_, actor_id::named(message.to, membership_name), std::move(outgoing),
                {.channel = membership_channel});
 }
 
-void membership_actor::act(context& self, generation& instance, overlay_actions& actions) {
-    for (overlay_message& each : actions.messages) say(self, std::move(each), instance.version);
-    for (const peer_spec& each : actions.connect) {
-        home_.outside.connections->connect(home_.id, each);
-    }
-    for (const node_id each : actions.disconnect) {
-        home_.outside.connections->disconnect(home_.id, each);
-        peers_.forget(each, "disconnected");
-    }
-    for (const node_id each : actions.release) home_.outside.connections->release(home_.id, each);
+void membership_actor::act(generation& instance, overlay_actions& actions) {
+    for (overlay_message& each : actions.messages) say(std::move(each), instance.version);
+    home_.peers.change_connections(actions);
     for (const auto& [delay, id] : actions.timers) {
-        (void)start_timer(self, delay, home_.encoded(membership_timer{id}, instance.version));
+        start_timer(delay, home_.encoded(membership_timer{id}, instance.version));
     }
-    for (const node_id each : actions.joined) peers_.tell(member_joined{each});
-    for (const node_id each : actions.left) peers_.tell(member_left{each});
+    home_.peers.report_members(actions);
     if (actions.tick && instance.tick == timer_id{}) {
         instance.tick =
-            start_timer(self, *actions.tick, home_.encoded(membership_tick{}, instance.version));
+            start_timer(*actions.tick, home_.encoded(membership_tick{}, instance.version));
     } else if (!actions.tick && instance.tick != timer_id{}) {
-        home_.outside.clock->cancel_timer(instance.tick);
-        instance.tick = {};
+        home_.ports.clock->cancel_timer(std::exchange(instance.tick, {}));
     }
 }
 
-timer_id membership_actor::start_timer(context& self, duration delay, envelope_ptr message) {
+timer_id membership_actor::start_timer(duration delay, envelope_ptr message) {
     message->channel = membership_channel;
-    return home_.start_timer(*home_.outside.clock, self.self(), delay, std::move(message));
+    return home_.start_timer(*home_.ports.clock, address_, delay, std::move(message));
 }
 
-void membership_actor::answer_waiters(context& self, const std::vector<node_id>& refused) {
-    const auto has = [](const std::vector<node_id>& all, node_id id) {
-        return std::find(all.begin(), all.end(), id) != all.end();
-    };
-    const time_point now = home_.outside.clock->now();
+void membership_actor::answer_waiters(const std::vector<node_id>& refused) {
+    const time_point now = home_.now();
     std::erase_if(waiters_, [&](const waiter& each) {
         const node_id id = each.contact.id;
         const bool joined =
-            id == home_.id || (peers_.connected().contains(id) && has(self.members(), id));
-        const bool is_refused = !joined && has(refused, id);
-        if (joined || is_refused) self.reply(each.who, membership_joined{is_refused});
+            id == home_.id ||
+            (is_connected(id) && std::ranges::count(home_.overlay->members(), id) != 0);
+        const bool is_refused = !joined && std::ranges::count(refused, id) != 0;
+        if (joined || is_refused) home_.reply(address_, each.who, membership_joined{is_refused});
         return joined || is_refused || each.deadline <= now;
     });
 }

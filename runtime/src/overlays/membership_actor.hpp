@@ -9,8 +9,7 @@
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/overlay_change.hpp>
 
-#include "node_core.hpp"
-#include "node_peers.hpp"
+#include "live_node.hpp"
 
 namespace partita::detail {
 
@@ -28,8 +27,8 @@ PARTITA_MESSAGE(overlay_review)
 /// old overlay, which ends once all connected peers have switched.
 class membership_actor final : public behaviour {
    public:
-    membership_actor(node_core& home, node_peers& peers)
-        : home_(home), peers_(peers), running_{{.runs = home.overlay.get()}} {}
+    explicit membership_actor(live_node& home)
+        : home_(home), running_{{.runs = home.overlay.get()}} {}
     void on_start(context&) override;
     handling on_envelope(context&, const envelope&) override;
     void expect(bool later) const override { home_.overlay->expect(later); }
@@ -57,45 +56,45 @@ class membership_actor final : public behaviour {
         bool is_asked = false;  // already joined as a possible island
     };
 
-    [[nodiscard]] handling on_request(context&, const envelope&);
-    [[nodiscard]] handling on_timer(context&, const envelope&);
-    void join(context&, const membership_join&);
-    void leave(context&, node_id peer);
-    void found(context&, const membership_peer_up&);
-    void lost(context&, const peer_lost&);
+    [[nodiscard]] handling on_request(const envelope&);
+    [[nodiscard]] handling on_timer(const envelope&);
+    void join(const membership_join&, const caller&);
+    void leave(node_id peer);
+    void found(const membership_peer_up&);
+    void lost(const peer_lost&);
     void name_waiting(const contact_known&);
-    void named(context&, const contact_known&);
-    void start(context&, generation&);
-    [[nodiscard]] bool apply(context&, generation&, const overlay_event&);
-    void act(context&, generation&, overlay_actions&);
-    void say(context&, overlay_message&&, std::uint64_t version);
+    void start(generation&);
+    bool apply(generation&, const overlay_event&);
+    void apply_to_all(const overlay_event&);
+    void act(generation&, overlay_actions&);
+    void say(overlay_message&&, std::uint64_t version);
     /// Uses membership_channel, so that fault plans can exclude the timer.
-    [[nodiscard]] timer_id start_timer(context&, duration, envelope_ptr);
-    void answer_waiters(context&, const std::vector<node_id>& refused);
+    timer_id start_timer(duration, envelope_ptr);
+    void answer_waiters(const std::vector<node_id>& refused);
+    [[nodiscard]] bool is_connected(node_id peer) const { return home_.peers.table.contains(peer); }
 
     // Overlay switching: membership_change.cpp.
-    [[nodiscard]] handling hear(context&, const envelope&);
-    [[nodiscard]] bool adopt(context&, const overlay_change&);
-    void change(context&, const overlay_wish&);
-    void tell(context&, node_id, bool asks);
-    void forget(context&, const leave_asked&);
+    [[nodiscard]] handling hear(const envelope&);
+    bool adopt(const overlay_change&);
+    void change(const overlay_wish&);
+    void tell(node_id, bool asks = false);
     void add_contacts(bool few);
     [[nodiscard]] bool may_be_an_island(node_id other) const;
     [[nodiscard]] bool was_asked_in_vain(node_id other) const;
-    bool join_one_of_another_island(context&);
-    void meet(context&, node_id);
-    void review(context&);
-    void plan_review(context&);
-    void begin(context&);
-    void end_others(context&);
+    bool join_one_of_another_island();
+    void meet(node_id);
+    void review();
+    void plan_review();
+    void begin();
+    void end_others();
     [[nodiscard]] bool has_begun() const { return running_.back().version == change_.version; }
     [[nodiscard]] generation* generation_of(std::uint64_t version);
     [[nodiscard]] bool others_want(const generation&, node_id) const;
     [[nodiscard]] std::vector<node_id> reconcile(generation&, overlay_actions&);
     [[nodiscard]] peer_spec in_its_role(peer_spec) const;
 
-    node_core& home_;
-    node_peers& peers_;
+    live_node& home_;
+    actor_id address_;
     std::vector<waiter> waiters_;
     std::vector<generation> running_;    // the newest last
     overlay_succession* all_ = nullptr;  // the node's overlay during a switch

@@ -8,7 +8,6 @@
 #include <partita/runtime/context_access.hpp>
 #include <partita/text/list.hpp>
 
-#include "live_node.hpp"
 #include "overlays/membership_actor.hpp"
 #include "overlays/overlay_succession.hpp"
 #include "overlays/strategy_overlay.hpp"
@@ -53,37 +52,37 @@ membership_actor::generation* membership_actor::generation_of(std::uint64_t vers
 
 // ---- announcing a switch -----------------------------------------------------------------------
 
-void membership_actor::change(context& self, const overlay_wish& wish) {
+void membership_actor::change(const overlay_wish& wish) {
     overlay_change update;
     update.version = version_after(change_.version, wish, home_.id);
     update.overlay = wish.overlay;
     update.given = wish.servers;
-    const auto options = overlay_for_all(wish.overlay, home_.overlay_changes().known);
+    const auto options = overlay_for_all(wish.overlay, home_.peers.ensure_switches().custom);
     if (!options) return;
     if (row_of(*options).has_roles && update.given.empty()) update.given = {home_.overlay->self()};
     if (row_of(*options).takes_all) {
         for (const node_id each : home_.overlay->members())
             update.given.push_back(contact_named(each.name()));
     }
-    (void)adopt(self, update);
+    adopt(update);
 }
 
 /// Returns false if the overlay is unknown.
-bool membership_actor::adopt(context& self, const overlay_change& update) {
-    const auto options = overlay_for_all(update.overlay, home_.overlay_changes().known);
+bool membership_actor::adopt(const overlay_change& update) {
+    const auto options = overlay_for_all(update.overlay, home_.peers.ensure_switches().custom);
     if (!options) return false;
     next_ = *options;
     change_ = update;
-    home_.overlay_changes().last = update.overlay;
-    changed_ = home_.outside.clock->now();
+    home_.peers.switches->last_target = update.overlay;
+    changed_ = home_.now();
     switched_.clear();
-    peers_.set_changing(true);
-    for (const auto& [id, incarnation] : peers_.connected().lives()) tell(self, id, false);
-    plan_review(self);
+    home_.peers.switches->in_progress = true;
+    for (const node_id id : home_.peers.table.ids()) tell(id);
+    plan_review();
     return true;
 }
 
-handling membership_actor::hear(context& self, const envelope& message) {
+handling membership_actor::hear(const envelope& message) {
     (void)registered_type<overlay_change>::done;
     overlay_change update;
     if (message.link_from != message.source.node || !decode(message.payload, update))
@@ -93,18 +92,22 @@ handling membership_actor::hear(context& self, const envelope& message) {
     if (update.check != check || update.from.id != message.source.node ||
         !may_follow(update.version, change_.version))
         return handling::undecodable;
-    if (update.version > change_.version && !adopt(self, update)) return handling::undecodable;
+    if (update.version > change_.version && !adopt(update)) return handling::undecodable;
     const bool lacks_news =
         update.version < change_.version || update.asks || (has_left_ && !update.leaves);
-    if (lacks_news) tell(self, message.source.node, false);
+    if (lacks_news) tell(message.source.node);
     if (update.version != change_.version || change_.version == 0) return handling::handled;
-    if (update.leaves) return forget(self, {update.from.id, update.life}), handling::handled;
+    if (update.leaves) {
+        // Overlays that the peer does not run would otherwise wait for it.
+        switched_.erase(update.from.id);
+        apply_to_all(leave_asked{update.from.id, update.life});
+        return handling::handled;
+    }
     mover& peer = switched_[update.from.id];
     peer.spec = update.from;
     peer.links = update.links;
-    meet(self, update.from.id);
-    if (was_asked_in_vain(update.from.id))
-        (void)apply(self, running_.back(), join_asked{update.from});
+    meet(update.from.id);
+    if (was_asked_in_vain(update.from.id)) apply(running_.back(), join_asked{update.from});
     return handling::handled;
 }
 
@@ -121,46 +124,40 @@ bool membership_actor::may_be_an_island(node_id other) const {
 /// Whether this node tried to join `other` through an overlay that `other` has retired.
 bool membership_actor::was_asked_in_vain(node_id other) const {
     return may_be_an_island(other) && running_.back().runs->members().size() == 1 &&
-           !peers_.connected().contains(other);
+           !is_connected(other);
 }
 
 /// Returns false if there is no candidate.
-bool membership_actor::join_one_of_another_island(context& self) {
+bool membership_actor::join_one_of_another_island() {
     for (auto& [id, each] : switched_) {
         if (each.is_asked || !may_be_an_island(id)) continue;
         each.is_asked = true;
-        (void)apply(self, running_.back(), join_asked{each.spec});
+        apply(running_.back(), join_asked{each.spec});
         return true;
     }
     return false;
 }
 
-/// Removes the node from all overlays; those that it does not run would otherwise wait for it.
-void membership_actor::forget(context& self, const leave_asked& request) {
-    switched_.erase(request.who);
-    for (generation& each : running_) (void)apply(self, each, request);
-}
-
-void membership_actor::tell(context& self, node_id peer, bool asks) {
+void membership_actor::tell(node_id peer, bool asks) {
     overlay_change update = change_;
     update.leaves = has_left_;
-    update.life = home_.life;
+    update.life = home_.incarnation;
     update.from = home_.overlay->self();
     update.links = has_begun() && running_.back().wanted.contains(peer);
     update.asks = asks && !has_left_;
     overlay_message datagram = overlay_message::of(peer, checked(std::move(update)));
     datagram.is_letter = true;  // there may be no route yet
-    say(self, std::move(datagram), 0);
+    say(std::move(datagram), 0);
 }
 
 /// Reports a connected peer to the newest overlay, if either side has requested the link.
-void membership_actor::meet(context& self, node_id peer) {
+void membership_actor::meet(node_id peer) {
     const auto it = switched_.find(peer);
-    const auto incarnation = peers_.connected().life_of(peer);
+    const auto incarnation = home_.peers.table.life_of(peer);
     if (it == switched_.end() || it->second.is_met || !incarnation || !has_begun()) return;
     if (!it->second.links && !running_.back().wanted.contains(peer)) return;
     it->second.is_met = true;
-    (void)apply(self, running_.back(), peer_found{in_its_role(it->second.spec), *incarnation});
+    apply(running_.back(), peer_found{in_its_role(it->second.spec), *incarnation});
 }
 
 peer_spec membership_actor::in_its_role(peer_spec node) const {
@@ -176,33 +173,33 @@ peer_spec membership_actor::in_its_role(peer_spec node) const {
 
 // ---- switching ---------------------------------------------------------------------------------
 
-void membership_actor::plan_review(context& self) {
+void membership_actor::plan_review() {
     if (review_ != timer_id{}) return;
-    review_ = start_timer(self, review_every, home_.encoded(overlay_review{}));
+    review_ = start_timer(review_every, home_.encoded(overlay_review{}));
 }
 
 /// Repeats unconfirmed announcements and advances the switch when a step is due.
-void membership_actor::review(context& self) {
+void membership_actor::review() {
     if (has_left_) return;  // resumed by the first connection after a rejoin
-    const time_point now = home_.outside.clock->now();
-    const auto connected = peers_.connected().lives();
+    const time_point now = home_.now();
+    const auto connected = home_.peers.table.ids();
     bool all_switched = true;
-    for (const auto& [id, incarnation] : connected) {
+    for (const node_id id : connected) {
         if (switched_.contains(id)) continue;
         all_switched = false;
-        tell(self, id, true);
+        tell(id, true);
     }
-    if (all_switched || now - changed_ >= begin_within) begin(self);
+    if (all_switched || now - changed_ >= begin_within) begin();
     const bool is_time = has_begun() && now - changed_ >= overlap;
     const bool has_formed = is_time && running_.back().runs->members().size() > 1;
     // The initial contacts may be down by now.
     if (is_time && !has_formed && !switched_.empty())
-        (void)apply(self, running_.back(), join_asked{switched_.begin()->second.spec});
+        apply(running_.back(), join_asked{switched_.begin()->second.spec});
     const bool still_joins =
-        all_ != nullptr && now - changed_ >= begin_within && join_one_of_another_island(self);
-    if (all_ != nullptr && all_switched && has_formed && !still_joins) end_others(self);
+        all_ != nullptr && now - changed_ >= begin_within && join_one_of_another_island();
+    if (all_ != nullptr && all_switched && has_formed && !still_joins) end_others();
     // An isolated node needs no timer: the next peer is notified when it connects.
-    if (!connected.empty() && (!all_switched || all_ != nullptr)) plan_review(self);
+    if (!connected.empty() && (!all_switched || all_ != nullptr)) plan_review();
 }
 
 /// Prefers peers that have switched. They may all leave before the overlay forms, so a short list
@@ -226,7 +223,7 @@ void membership_actor::add_contacts(bool few) {
     }
 }
 
-void membership_actor::begin(context& self) {
+void membership_actor::begin() {
     if (has_begun() || has_left_) return;
     const overlay_row& row = row_of(next_);
     next_.contacts = change_.given;
@@ -236,25 +233,25 @@ void membership_actor::begin(context& self) {
     std::unique_ptr<overlay> next = make_overlay(next_, spec, home_.options.incarnation);
     if (all_ == nullptr) {
         auto succession =
-            std::make_unique<overlay_succession>(std::move(home_.overlay), peers_.connected());
+            std::make_unique<overlay_succession>(std::move(home_.overlay), home_.peers.table);
         all_ = succession.get();
         home_.overlay = std::move(succession);
     }
     running_.push_back({.version = change_.version, .runs = next.get()});
     all_->add(std::move(next));
-    start(self, running_.back());
-    for (const auto& [id, incarnation] : peers_.connected().lives()) meet(self, id);
+    start(running_.back());
+    for (const node_id id : home_.peers.table.ids()) meet(id);
 }
 
 /// Retires the old overlays once all connected peers run the newest.
-void membership_actor::end_others(context& self) {
+void membership_actor::end_others() {
     const std::vector<node_id> members = home_.overlay->members();
     std::vector<peer_spec> absent;
     std::set<node_id> held;
-    for (const auto& [id, incarnation] : peers_.connected().lives()) held.insert(id);
+    for (const node_id id : home_.peers.table.ids()) held.insert(id);
     for (generation& each : running_) {
         if (&each == &running_.back()) break;
-        if (each.tick != timer_id{}) home_.outside.clock->cancel_timer(each.tick);
+        if (each.tick != timer_id{}) home_.ports.clock->cancel_timer(each.tick);
         for (peer_spec& down : each.runs->absent()) absent.push_back(std::move(down));
         const std::vector<node_id> wanted = each.runs->neighbours();
         const overlay_actions last = each.runs->handle(leave_asked{home_.id});
@@ -265,26 +262,25 @@ void membership_actor::end_others(context& self) {
     running_.erase(running_.begin(), std::prev(running_.end()));
     home_.overlay = all_->take_last();
     all_ = nullptr;
-    peers_.set_changing(false);
+    home_.peers.switches->in_progress = false;
     generation& newest = running_.back();
     overlay_actions rest;
     if (newest.tick != timer_id{}) rest.tick = duration{0};  // keep the pending tick
     for (const node_id each : held) {
         if (each == home_.id || newest.wanted.contains(each)) continue;
-        peers_.part(each);
+        home_.peers.switches->retired_peers.insert(each);
         (newest.refused.contains(each) ? rest.disconnect : rest.release).push_back(each);
     }
     newest.refused.clear();
     report_difference(members, home_.overlay->members(), rest);
-    act(self, newest, rest);
+    act(newest, rest);
     home_.neighbours_changed();
     for (const node_id each : rest.disconnect) {
         if (home_.is_watched_by_actors(each)) home_.watch(each);
     }
     // Absent members may have no other contact, so they learn of the switch only if dialled.
     for (peer_spec& each : absent) {
-        if (!peers_.connected().contains(each.id))
-            (void)apply(self, newest, join_asked{std::move(each), true});
+        if (!is_connected(each.id)) apply(newest, join_asked{std::move(each), true});
     }
 }
 
@@ -305,7 +301,7 @@ std::vector<node_id> membership_actor::reconcile(generation& instance, overlay_a
         if (each.id == node_id{}) continue;
         instance.refused.erase(each.id);
         const bool fresh = instance.wanted.insert(each.id).second;
-        const bool connected = peers_.connected().contains(each.id);
+        const bool connected = is_connected(each.id);
         if (fresh && connected && instance.version == change_.version) met.push_back(each.id);
     }
     std::erase_if(actions.disconnect, [&](node_id each) {
@@ -354,7 +350,7 @@ tl::expected<void, std::string> switch_overlay(node& instance, std::string_view 
     auto& home = static_cast<detail::live_node&>(instance);
     if (!home.overlay->dynamic())
         return tl::unexpected("node " + home.id.name() + " has no overlay that could change");
-    const auto options = overlay_for_all(overlay, home.overlay_changes().known);
+    const auto options = overlay_for_all(overlay, home.peers.ensure_switches().custom);
     if (!options) return tl::unexpected(options.error());
     if (!servers.empty() && !row_of(*options).has_roles) {
         return tl::unexpected("overlay \"" + std::string(overlay) +
@@ -366,7 +362,7 @@ tl::expected<void, std::string> switch_overlay(node& instance, std::string_view 
                               "to go by full-mesh");
     }
     const actor_id manager = actor_id::named(home.id, membership_name);
-    home.send_plain(manager, manager, overlay_wish{detail::text_of(*options), servers});
+    home.send(manager, manager, overlay_wish{detail::text_of(*options), servers});
     return {};
 }
 
@@ -376,14 +372,14 @@ tl::expected<void, std::string> switch_overlay(context& self, std::string_view o
 }
 
 overlay_state overlay_state_of(const node& instance) {
-    const auto& home = static_cast<const detail::live_node&>(instance);
-    return {home.moves ? home.moves->last : std::string(), home.peers.is_changing()};
+    const auto& switches = static_cast<const detail::live_node&>(instance).peers.switches;
+    return switches ? overlay_state{switches->last_target, switches->in_progress} : overlay_state{};
 }
 
 void know_overlays(node& instance, std::span<const overlay_row> custom) {
     if (custom.empty()) return;
-    static_cast<detail::live_node&>(instance).overlay_changes().known.assign(custom.begin(),
-                                                                             custom.end());
+    auto& home = static_cast<detail::live_node&>(instance);
+    home.peers.ensure_switches().custom.assign(custom.begin(), custom.end());
 }
 
 }  // namespace partita
