@@ -37,8 +37,7 @@ void interposition::stage<Hook>::put(std::string name, Hook hook) {
     auto copy = std::make_shared<hook_list<Hook>>();
     copy->reserve(hooks ? hooks->size() + 1 : 1);
     if (hooks) *copy = *hooks;
-    const auto it = std::find_if(copy->begin(), copy->end(),
-                                 [&](const named<Hook>& each) { return each.name >= name; });
+    const auto it = std::ranges::lower_bound(*copy, name, {}, &named<Hook>::name);
     if (it != copy->end() && it->name == name) {
         it->hook = std::move(hook);
     } else {
@@ -51,10 +50,9 @@ template <typename Hook>
 bool interposition::stage<Hook>::erase(std::string_view name) {
     if (!hooks) return false;
     auto copy = std::make_shared<hook_list<Hook>>(*hooks);
-    const auto rest = std::remove_if(copy->begin(), copy->end(),
-                                     [&](const named<Hook>& each) { return each.name == name; });
-    if (rest == copy->end()) return false;
-    copy->erase(rest, copy->end());
+    const auto it = std::ranges::find(*copy, name, &named<Hook>::name);
+    if (it == copy->end()) return false;
+    copy->erase(it);
     hooks = copy->empty() ? nullptr : std::move(copy);
     return true;
 }

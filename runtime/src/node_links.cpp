@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "containers.hpp"
 #include "decoded.hpp"
 #include "live_node.hpp"
 
@@ -16,7 +17,7 @@ std::string over_a_link(std::string_view reason) {
 
 void node_links::link(actor_id self, actor_id other, const send_options& options) {
     auto& ends = links_[self];
-    if (std::ranges::count(ends, other, &end::other) != 0) return;
+    if (contains(ends, other, &end::other)) return;
     ends.push_back({other, self, options.reliable.value_or(false)});
     if (other.node == home_.id && home_.ports.tasks->threads() == 1) {
         // Link immediately, so that a parent sees the exit of a child that never waits.
@@ -60,9 +61,9 @@ bool node_links::tolerated(actor_id actor) const {
     if (tolerant_.empty()) return false;
     if (tolerant_.contains(starting_)) return true;
     const auto row = links_.find(actor);
-    return row != links_.end() &&
-           std::any_of(row->second.begin(), row->second.end(),
-                       [&](const end& each) { return tolerant_.contains(each.other); });
+    return row != links_.end() && std::ranges::any_of(row->second, [&](const end& each) {
+               return tolerant_.contains(each.other);
+           });
 }
 
 void node_links::take(const envelope& message) {
@@ -107,9 +108,9 @@ void node_links::ended(actor_id actor, std::string_view reason) {
 }
 
 bool node_links::concern(node_id other) const {
-    return std::any_of(links_.begin(), links_.end(), [other](const auto& row) {
-        return std::any_of(row.second.begin(), row.second.end(),
-                           [other](const end& each) { return each.other.node == other; });
+    return std::ranges::any_of(links_, [other](const auto& row) {
+        return std::ranges::any_of(row.second,
+                                   [other](const end& each) { return each.other.node == other; });
     });
 }
 

@@ -101,10 +101,10 @@ void node_monitors::gone(actor_id address, std::string_view reason, actor_id las
 
 bool node_monitors::concern(node_id other) const {
     const auto from_there = [other](const monitor& each) { return each.watcher.node == other; };
-    return std::any_of(watching_.begin(), watching_.end(),
-                       [&](const auto& each) { return each.first.second.node == other; }) ||
-           std::any_of(watchers_.begin(), watchers_.end(), [&](const auto& each) {
-               return std::any_of(each.second.begin(), each.second.end(), from_there);
+    return std::ranges::any_of(watching_,
+                               [&](const auto& each) { return each.first.second.node == other; }) ||
+           std::ranges::any_of(watchers_, [&](const auto& each) {
+               return std::ranges::any_of(each.second, from_there);
            });
 }
 

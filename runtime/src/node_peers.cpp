@@ -5,6 +5,7 @@
 
 #include <partita/runtime/membership.hpp>
 
+#include "containers.hpp"
 #include "live_node.hpp"
 
 namespace partita::detail {
@@ -27,7 +28,7 @@ bool peer_table::remove(node_id id) { return up_.erase(id) != 0; }
 
 bool peer_table::add_channel(node_id id, std::uint64_t channel) {
     const auto it = up_.find(id);
-    if (it == up_.end() || std::ranges::count(it->second.channels, channel) != 0) return false;
+    if (it == up_.end() || detail::contains(it->second.channels, channel)) return false;
     it->second.channels.push_back(channel);
     return true;
 }
@@ -187,7 +188,7 @@ void node_peers::connect_to_preset_members() {
 }
 
 void node_peers::watch(actor_id watcher) {
-    if (std::ranges::count(watchers_, watcher) != 0) return;
+    if (contains(watchers_, watcher)) return;
     watchers_.push_back(watcher);
     for (const auto& [id, incarnation] : table.lives()) {
         home_.send(manager(), watcher, node_up{id, incarnation});

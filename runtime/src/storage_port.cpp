@@ -16,7 +16,7 @@ std::string label_of(const disk_operation& operation) {
     if (!operation.file.empty()) text += operation.file == "batch" ? " ./" : " ";
     for (const char each : operation.file) {
         const bool needs_escape = each == ' ' || each == '\t' || each == '\\';
-        needs_escape ? text += hex_escape(each) : text += each;
+        text += needs_escape ? hex_escape(each) : std::string(1, each);
     }
     return text + " #" + std::to_string(operation.ordinal);
 }
@@ -26,8 +26,13 @@ void conclude(envelope& receipt, std::optional<disk_error> error) {
 }
 
 void storage_port::write(const storage_batch& batch, envelope_ptr receipt, clock_port& clock) {
-    for (const storage_change& each : batch)
-        each.value ? put(each.key, *each.value) : erase(each.key);
+    for (const storage_change& each : batch) {
+        if (each.value) {
+            put(each.key, *each.value);
+        } else {
+            erase(each.key);
+        }
+    }
     std::optional<disk_error> error;
     try {
         sync();

@@ -5,6 +5,8 @@
 
 #include <partita/runtime/context_access.hpp>
 
+#include "containers.hpp"
+
 namespace partita {
 namespace {
 
@@ -58,8 +60,7 @@ void supervisor::on_message(context& self, const exited& notice) {
     if (child != children_.end()) {
         child->actor = {};
         // The exit of a child that was about to be stopped is not a failure.
-        if (std::find(stopping_.begin(), stopping_.end(), child->spec.id) != stopping_.end())
-            return;
+        if (std::ranges::find(stopping_, child->spec.id) != stopping_.end()) return;
         return when_free(self, [this, id = child->spec.id, reason = notice.reason](
                                    context& current) { failed(current, id, reason); });
     }
@@ -101,7 +102,7 @@ void supervisor::restart_with(context& self, place child) {
             each->start_again = true;
             others.push_back(each->spec.id);
         }
-        std::reverse(others.begin(), others.end());
+        std::ranges::reverse(others);
     }
     stop(self, std::move(others), [this](context& current) { start_again(current); });
 }
@@ -118,13 +119,12 @@ void supervisor::start_again(context& self) {
 // ---- starting and stopping ---------------------------------------------------------------------
 
 supervisor::place supervisor::find(std::string_view id) {
-    return std::find_if(children_.begin(), children_.end(),
-                        [&](const kept_child& each) { return each.spec.id == id; });
+    return std::ranges::find_if(children_,
+                                [&](const kept_child& each) { return each.spec.id == id; });
 }
 
 supervisor::place supervisor::find(actor_id actor) {
-    return std::find_if(children_.begin(), children_.end(),
-                        [&](const kept_child& each) { return each.actor == actor; });
+    return std::ranges::find(children_, actor, &kept_child::actor);
 }
 
 std::optional<std::string> supervisor::start(context& self, kept_child& child) {

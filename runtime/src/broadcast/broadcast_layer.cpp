@@ -60,8 +60,8 @@ void broadcast_layer::refresh() {
     std::vector<node_id> current = home_.overlay->members();
     std::erase_if(current, [&](node_id each) { return !is_neighbour(each); });
     for (const node_id each : std::vector(tree_.neighbours())) {
-        const bool is_wanted = std::binary_search(current.begin(), current.end(), each);
-        const bool was_wanted = std::binary_search(wanted_.begin(), wanted_.end(), each);
+        const bool is_wanted = std::ranges::binary_search(current, each);
+        const bool was_wanted = std::ranges::binary_search(wanted_, each);
         // A one-sided neighbour stays as long as it is connected.
         if (!is_wanted && (was_wanted || !is_neighbour(each))) tree_.lost(each);
     }

@@ -2,24 +2,33 @@
 
 #include <algorithm>
 
+#include "containers.hpp"
+
 namespace partita {
 namespace {
 
 /// Far above the number of topics in real use. Bounds the damage of a faulty or malicious peer.
-constexpr std::size_t trees_most = 100'000;
+constexpr std::size_t trees_max = 100'000;
+
+std::chrono::milliseconds age_at(time_point now, time_point sent_at) {
+    return std::chrono::floor<std::chrono::milliseconds>(std::max(now - sent_at, duration{0}));
+}
+
+/// Lists the ids in a set of (time, id).
+template <typename Retained>
+summary summary_of(const Retained& retained) {
+    summary result;
+    for (const auto& [time, id] : retained) result.kept.push_back(id);
+    return result;
+}
 
 }  // namespace
 
 // ---- neighbours --------------------------------------------------------------------------------
 
 void plumtree::found(node_id neighbour) {
-    const auto it = std::lower_bound(neighbours_.begin(), neighbours_.end(), neighbour);
-    if (it != neighbours_.end() && *it == neighbour) return;
-    neighbours_.insert(it, neighbour);
-    if (kept_.empty()) return;
-    summary all;
-    for (const auto& [time, id] : kept_) all.kept.push_back(id);
-    say(neighbour, std::move(all));
+    const bool is_new = detail::set_listed(neighbours_, neighbour, true);
+    if (is_new && !kept_.empty()) say(neighbour, summary_of(kept_));
 }
 
 void plumtree::lost(node_id neighbour) {
@@ -33,9 +42,7 @@ void plumtree::lost(node_id neighbour) {
 
 bool plumtree::is_eager(node_id neighbour, const tree_id& id) const {
     const auto it = trees_.find(id);
-    if (it == trees_.end()) return true;
-    const std::vector<node_id>& lazy = it->second.lazy;
-    return std::find(lazy.begin(), lazy.end(), neighbour) == lazy.end();
+    return it == trees_.end() || !detail::contains(it->second.lazy, neighbour);
 }
 
 void plumtree::make_eager(node_id neighbour, const tree_id& id) {
@@ -43,9 +50,9 @@ void plumtree::make_eager(node_id neighbour, const tree_id& id) {
 }
 
 void plumtree::make_lazy(node_id neighbour, const tree_id& id) {
-    if (trees_.size() >= trees_most && !trees_.contains(id)) return;
+    if (trees_.size() >= trees_max && !trees_.contains(id)) return;
     std::vector<node_id>& lazy = trees_[id].lazy;
-    if (std::find(lazy.begin(), lazy.end(), neighbour) == lazy.end()) lazy.push_back(neighbour);
+    if (!detail::contains(lazy, neighbour)) lazy.push_back(neighbour);
 }
 
 void plumtree::use(const tree_id& id, time_point now) {
@@ -69,8 +76,8 @@ void plumtree::part_from(node_id neighbour, const tree_id& tree) {
 /// Whether this node subscribes, or has an eager neighbour other than `except`.
 bool plumtree::is_needed(const tree_id& tree, node_id except) const {
     if (tree.topic == 0 || subscribed_.contains(tree.topic)) return true;
-    return std::any_of(neighbours_.begin(), neighbours_.end(),
-                       [&](node_id each) { return each != except && is_eager(each, tree); });
+    return std::ranges::any_of(
+        neighbours_, [&](node_id each) { return each != except && is_eager(each, tree); });
 }
 
 void plumtree::subscribe(std::uint64_t topic) {
@@ -85,7 +92,7 @@ void plumtree::come_back(const tree_id& tree) {
     const auto it = trees_.find(tree);
     if (it == trees_.end() || it->second.left == node_id{}) return;
     const node_id parent = std::exchange(it->second.left, node_id{});
-    const bool has_parent = std::binary_search(neighbours_.begin(), neighbours_.end(), parent);
+    const bool has_parent = std::ranges::binary_search(neighbours_, parent);
     for (const node_id each : neighbours_) {
         if (has_parent && each != parent) continue;
         make_eager(each, tree);
@@ -117,7 +124,7 @@ bool plumtree::take(node_id sender, const push& body, time_point now) {
     make_eager(sender, tree);
     const message entry{sender, body.round, body.content, now - body.age};
     shorten(body.id, entry);
-    if (const auto it = missing_.find(body.id); it != missing_.end()) (void)forget_missing(it);
+    if (const auto it = missing_.find(body.id); it != missing_.end()) forget_missing(it);
     keep(body.id, entry, now);
     if (const auto it = trees_.find(tree); it != trees_.end()) it->second.left = {};
     if (!is_needed(tree, sender)) {
@@ -139,14 +146,6 @@ void plumtree::keep(const broadcast_id& id, const message& entry, time_point now
     }
     spread(id, entry, now);
 }
-
-namespace {
-
-std::chrono::milliseconds age_at(time_point now, time_point sent_at) {
-    return std::chrono::floor<std::chrono::milliseconds>(std::max(now - sent_at, duration{0}));
-}
-
-}  // namespace
 
 void plumtree::spread(const broadcast_id& id, const message& entry, time_point now) {
     for (const node_id each : neighbours_) {
@@ -196,8 +195,7 @@ std::optional<node_id> plumtree::way_to(node_id root) const {
     const auto next = known_.upper_bound({root, UINT64_MAX, UINT64_MAX});
     if (next == known_.begin()) return std::nullopt;
     const auto& [id, last] = *std::prev(next);
-    const bool is_neighbour =
-        id.root == root && std::binary_search(neighbours_.begin(), neighbours_.end(), last.from);
+    const bool is_neighbour = id.root == root && std::ranges::binary_search(neighbours_, last.from);
     return is_neighbour ? std::optional(last.from) : std::nullopt;
 }
 
@@ -219,10 +217,8 @@ void plumtree::hear(node_id sender, const i_have& body, time_point now) {
         entry.until = later(now, options_.kept_for);
         entry.pause = options_.graft_again;
     }
-    const auto duplicate =
-        std::find_if(entry.announced.begin(), entry.announced.end(),
-                     [&](const announcement& each) { return each.by == sender; });
-    if (duplicate == entry.announced.end()) entry.announced.push_back({sender, body.round});
+    if (!detail::contains(entry.announced, sender, &announcement::by))
+        entry.announced.push_back({sender, body.round});
 }
 
 void plumtree::hear(node_id sender, const graft& body, time_point now) {
@@ -243,9 +239,9 @@ void plumtree::hear(node_id sender, const prune& body, time_point now) {
 void plumtree::hear(node_id sender, const summary& body, time_point now) {
     for (const broadcast_id& each : body.kept) hear(sender, i_have{each, UINT32_MAX}, now);
     std::vector<broadcast_id> remote = body.kept;
-    std::sort(remote.begin(), remote.end());
+    std::ranges::sort(remote);
     for (const auto& [time, id] : kept_) {
-        if (std::binary_search(remote.begin(), remote.end(), id)) continue;
+        if (std::ranges::binary_search(remote, id)) continue;
         say(sender, i_have{id, known_.at(id).round + 1});
     }
 }
@@ -288,11 +284,9 @@ void plumtree::tick(time_point now) {
     if (neighbours_.empty()) return;
     // Round-robin, so that each neighbour gets a summary while a message is retained.
     if (compared_ == node_id{}) compared_ = neighbours_[random_.below(neighbours_.size())];
-    const auto next = std::upper_bound(neighbours_.begin(), neighbours_.end(), compared_);
+    const auto next = std::ranges::upper_bound(neighbours_, compared_);
     compared_ = next == neighbours_.end() ? neighbours_.front() : *next;
-    summary all;
-    for (const auto& [time, id] : kept_) all.kept.push_back(id);
-    say(compared_, std::move(all));
+    say(compared_, summary_of(kept_));
 }
 
 std::optional<time_point> plumtree::next_due() const {

@@ -65,7 +65,6 @@ class delivery_core {
     [[nodiscard]] std::size_t gaps() const { return receiver_.gaps(); }
     [[nodiscard]] std::size_t outstanding() const;
     [[nodiscard]] std::size_t outstanding(node_id target) const;
-    [[nodiscard]] const causal_order& order() const { return causal_; }
 
    private:
     struct peer {

@@ -12,6 +12,11 @@ constexpr std::uint64_t sequence_max = std::numeric_limits<std::uint64_t>::max()
 /// outstanding_max can reach this.
 constexpr std::size_t gaps_max = 1'000'000;
 
+bool is_well_formed(const delivery_stamp& stamp) {
+    return stamp.sequence != 0 && stamp.sequence <= sequence_max && stamp.incarnation != 0 &&
+           stamp.floor <= stamp.sequence && stamp.after < stamp.sequence;
+}
+
 }  // namespace
 
 // ---- sequence_window ---------------------------------------------------------------------------
@@ -53,33 +58,28 @@ void sequence_window::absorb() {
 
 // ---- what may be delivered ---------------------------------------------------------------------
 
-bool reliable_receiver::well_formed(const delivery_stamp& stamp) {
-    return stamp.sequence != 0 && stamp.sequence <= sequence_max && stamp.incarnation != 0 &&
-           stamp.floor <= stamp.sequence && stamp.after < stamp.sequence;
-}
-
-bool reliable_receiver::met(const need& dependency, bool causally) const {
-    const auto it = sources_.find(dependency.source);
+bool reliable_receiver::is_met(const dependency& needed) const {
+    const stamped_id& id = needed.id;
+    const auto it = sources_.find(id.source);
     if (it == sources_.end()) return false;
     const source_state& source = it->second;
-    if (source.incarnation != dependency.incarnation)
-        return source.incarnation > dependency.incarnation;
-    return source.window.contains(dependency.sequence) ||
-           (causally && dependency.sequence <= source.overtaken);
+    if (source.incarnation != id.incarnation) return source.incarnation > id.incarnation;
+    return source.window.contains(id.sequence) ||
+           (needed.is_causal && id.sequence <= source.overtaken);
 }
 
-std::optional<reliable_receiver::unmet> reliable_receiver::first_unmet(
+std::optional<reliable_receiver::dependency> reliable_receiver::first_unmet(
     const stamped_id& id, const delivery_stamp& stamp) const {
-    const need before{id.source, stamp.incarnation, stamp.after};
-    if (stamp.after != 0 && !met(before, false)) return unmet{before, false};
+    const dependency before{{id.source, stamp.incarnation, stamp.after}, false};
+    if (stamp.after != 0 && !is_met(before)) return before;
     if (!stamp.causal) return std::nullopt;
     for (const causal_row& row : stamp.causal->rows) {
         for (const causal_entry& entry : row.entries) {
             if (entry.destination != self_ || row.source == self_) continue;
             // Ignore messages addressed to another incarnation.
             if (entry.incarnation != 0 && entry.incarnation != incarnation_) continue;
-            const need past{{row.source, 0}, row.incarnation, entry.sequence};
-            if (!met(past, true)) return unmet{past, true};
+            const dependency past{{{row.source, 0}, row.incarnation, entry.sequence}, true};
+            if (!is_met(past)) return past;
         }
     }
     return std::nullopt;
@@ -88,7 +88,7 @@ std::optional<reliable_receiver::unmet> reliable_receiver::first_unmet(
 void reliable_receiver::deliver(const stamped_id& id) {
     source_state& source = sources_[id.source];
     source.window.insert(id.sequence);
-    const need done{id.source, source.incarnation, id.sequence};
+    const stamped_id done{id.source, source.incarnation, id.sequence};
     wake(done, done);
 }
 
@@ -96,7 +96,7 @@ void reliable_receiver::deliver(const stamped_id& id) {
 
 arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointer& stamp,
                                   time_point now) {
-    if (!well_formed(*stamp)) return arrival::malformed;
+    if (!is_well_formed(*stamp)) return arrival::malformed;
     const auto it = sources_.find(sender);
     if (it != sources_.end() && stamp->incarnation < it->second.incarnation) {
         return arrival::source_restarted;
@@ -140,30 +140,21 @@ arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer
         return arrival::deliver;
     }
     if (held_.size() >= options_.held_max || !has_room_) return arrival::full;
-    hold(id, stamp, *wait, now);
+    const time_point deadline = later(now, options_.hold_max);
+    held_[id] = {stamp, *wait, deadline};
+    deadlines_.insert({deadline, id});
+    waiting_.insert({wait->id, id});
     return arrival::hold;
-}
-
-void reliable_receiver::hold(const stamped_id& id, const stamp_pointer& stamp, const unmet& wait,
-                             time_point now) {
-    held_message& entry = held_[id];
-    entry.stamp = stamp;
-    entry.waits_for = wait.what;
-    entry.causally = wait.causally;
-    entry.deadline = later(now, options_.hold_max);
-    deadlines_.insert({entry.deadline, id});
-    waiting_.insert({wait.what, id});
 }
 
 /// Re-evaluates the dependencies of a held message.
 void reliable_receiver::look_again(const stamped_id& id) {
     held_message& entry = held_.at(id);
     if (entry.ready) return;
-    waiting_.erase({entry.waits_for, id});
+    waiting_.erase({entry.waits_for.id, id});
     if (const auto wait = first_unmet(id, *entry.stamp)) {
-        entry.waits_for = wait->what;
-        entry.causally = wait->causally;
-        waiting_.insert({wait->what, id});
+        entry.waits_for = *wait;
+        waiting_.insert({wait->id, id});
         return;
     }
     entry.ready = true;
@@ -172,11 +163,11 @@ void reliable_receiver::look_again(const stamped_id& id) {
 }
 
 /// Re-evaluates the messages that wait for a dependency in [first, last].
-void reliable_receiver::wake(const need& first, const need& last) {
+void reliable_receiver::wake(const stamped_id& first, const stamped_id& last) {
     std::vector<stamped_id> waiters;
-    for (auto it = waiting_.lower_bound({first, {}}); it != waiting_.end() && it->what <= last;
+    for (auto it = waiting_.lower_bound({first, {}}); it != waiting_.end() && it->first <= last;
          ++it) {
-        waiters.push_back(it->who);
+        waiters.push_back(it->second);
     }
     for (const stamped_id& each : waiters) look_again(each);
 }
@@ -197,9 +188,9 @@ std::optional<reliable_receiver::released> reliable_receiver::next_ready() {
 
 // ---- incarnations and deadlines ----------------------------------------------------------------
 
-void reliable_receiver::abandon(const stamped_id& id, reason cause) {
+void reliable_receiver::abandon(stamped_id id, reason cause) {
     const auto it = held_.find(id);
-    waiting_.erase({it->second.waits_for, id});
+    waiting_.erase({it->second.waits_for.id, id});
     deadlines_.erase({it->second.deadline, id});
     held_.erase(it);
     abandoned_.push_back({id, cause});
@@ -207,12 +198,8 @@ void reliable_receiver::abandon(const stamped_id& id, reason cause) {
 
 /// Abandons the held messages of the same sender that precede `end`.
 void reliable_receiver::abandon_below(const stamped_id& end, reason cause) {
-    std::vector<stamped_id> ids;
-    for (auto held = held_.lower_bound({end.source, 0, 0});
-         held != held_.end() && held->first < end; ++held) {
-        ids.push_back(held->first);
-    }
-    for (const stamped_id& each : ids) abandon(each, cause);
+    auto it = held_.lower_bound({end.source, 0, 0});
+    while (it != held_.end() && it->first < end) abandon((it++)->first, cause);
 }
 
 void reliable_receiver::node_started(node_id node, std::uint64_t incarnation) {
@@ -233,12 +220,6 @@ std::optional<time_point> reliable_receiver::next_due() const {
     return deadlines_.begin()->first;
 }
 
-void reliable_receiver::set_deadline(const stamped_id& id, held_message& entry, time_point due) {
-    deadlines_.erase({entry.deadline, id});
-    entry.deadline = due;
-    deadlines_.insert({due, id});
-}
-
 void reliable_receiver::tick(time_point now) {
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
         const stamped_id due = deadlines_.begin()->second;
@@ -250,24 +231,23 @@ void reliable_receiver::tick(time_point now) {
 /// causal dependency's node may be down permanently, so it is skipped and refused later.
 void reliable_receiver::end_waiting(const stamped_id& id, time_point now) {
     held_message& entry = held_.at(id);
-    const need dependency = entry.waits_for;
-    if (!entry.causally) {
-        return abandon(id, reason::waited_too_long);
+    if (!entry.waits_for.is_causal) return abandon(id, reason::waited_too_long);
+    const stamped_id missing = entry.waits_for.id;
+    if (holds_causal(missing)) {  // the dependency is held too and has its own deadline
+        deadlines_.erase({entry.deadline, id});
+        entry.deadline = later(now, std::max(options_.retransmit_interval, duration(1)));
+        deadlines_.insert({entry.deadline, id});
+        return;
     }
-    if (holds_causal(dependency)) {  // the dependency is held too and has its own deadline
-        const duration pause = std::max(options_.retransmit_interval, duration(1));
-        return set_deadline(id, entry, later(now, pause));
-    }
-    node_started(dependency.source.node, dependency.incarnation);
-    source_state& source = sources_[dependency.source];
-    source.overtaken = std::max(source.overtaken, dependency.sequence);
-    wake({dependency.source, 0, 0}, dependency);
+    node_started(missing.source.node, missing.incarnation);
+    source_state& source = sources_[missing.source];
+    source.overtaken = std::max(source.overtaken, missing.sequence);
+    wake({missing.source, 0, 0}, missing);
 }
 
-bool reliable_receiver::holds_causal(const need& limit) const {
-    const stamped_id last{limit.source, limit.incarnation, limit.sequence};
+bool reliable_receiver::holds_causal(const stamped_id& limit) const {
     for (auto held = held_.lower_bound({limit.source, limit.incarnation, 0});
-         held != held_.end() && held->first <= last; ++held) {
+         held != held_.end() && held->first <= limit; ++held) {
         if (held->second.stamp->causal) return true;
     }
     return false;

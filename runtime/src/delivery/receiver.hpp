@@ -106,42 +106,28 @@ class reliable_receiver {
         sequence_window window;
     };
     /// A message that another one must not overtake.
-    struct need {
-        delivery_end source;
-        std::uint64_t incarnation = 0;
-        std::uint64_t sequence = 0;
-        auto operator<=>(const need&) const = default;
+    struct dependency {
+        stamped_id id;
+        bool is_causal = false;  // false: the predecessor in the lane
     };
     struct held_message {
         stamp_pointer stamp;
-        need waits_for;
-        bool causally = false;
-        bool ready = false;
+        dependency waits_for;
         time_point deadline;
-    };
-    struct waiting {
-        need what;
-        stamped_id who;
-        auto operator<=>(const waiting&) const = default;
-    };
-    struct unmet {
-        need what;
-        bool causally = false;
+        bool ready = false;
     };
 
-    [[nodiscard]] static bool well_formed(const delivery_stamp&);
     [[nodiscard]] arrival arrive_here(const stamped_id&, const stamp_pointer&, time_point now);
-    [[nodiscard]] bool met(const need&, bool causally) const;
-    [[nodiscard]] std::optional<unmet> first_unmet(const stamped_id&, const delivery_stamp&) const;
+    [[nodiscard]] bool is_met(const dependency&) const;
+    [[nodiscard]] std::optional<dependency> first_unmet(const stamped_id&,
+                                                        const delivery_stamp&) const;
     void deliver(const stamped_id&);
-    void hold(const stamped_id&, const stamp_pointer&, const unmet&, time_point now);
     void look_again(const stamped_id&);
-    void wake(const need& first, const need& last);
+    void wake(const stamped_id& first, const stamped_id& last);
     void abandon_below(const stamped_id& end, reason);
-    void abandon(const stamped_id&, reason);
-    void set_deadline(const stamped_id&, held_message&, time_point);
+    void abandon(stamped_id, reason);
     void end_waiting(const stamped_id&, time_point now);
-    [[nodiscard]] bool holds_causal(const need& limit) const;
+    [[nodiscard]] bool holds_causal(const stamped_id& limit) const;
 
     node_id self_;
     std::uint64_t incarnation_;
@@ -149,7 +135,8 @@ class reliable_receiver {
     delivery_options options_;
     std::map<delivery_end, source_state> sources_;
     std::map<stamped_id, held_message> held_;
-    std::set<waiting> waiting_;  // one for each held message that is not ready
+    // The dependency and id of each held message that is not ready.
+    std::set<std::pair<stamped_id, stamped_id>> waiting_;
     std::set<std::pair<time_point, stamped_id>> deadlines_;
     std::deque<stamped_id> ready_;
     std::vector<abandoned> abandoned_;

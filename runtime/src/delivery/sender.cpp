@@ -1,19 +1,17 @@
 #include "delivery/sender.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace partita::detail {
 
 std::uint64_t reliable_sender::add(const delivery_lane& lane, bool causal, time_point now) {
     const std::uint64_t sequence = ++last_;
     std::uint64_t& end = lane_end_[lane];
-    item entry;
-    entry.lane = lane;
-    entry.causal = causal;
-    entry.life = incarnation_;
-    entry.before = end;
-    entry.wait = std::max(options_.retransmit_interval, duration(1));
+    const item entry{.lane = lane,
+                     .causal = causal,
+                     .life = incarnation_,
+                     .before = end,
+                     .wait = std::max(options_.retransmit_interval, duration(1))};
     if (end != 0) items_.at(end).behind = sequence;
     end = sequence;
     if (causal) causal_.insert(sequence);
@@ -33,14 +31,14 @@ void reliable_sender::plan(items::value_type& slot, time_point due) {
     schedule_.insert({due, slot.first});
 }
 
-void reliable_sender::send_again(items::value_type& slot, time_point now, changes& out) {
+void reliable_sender::send_again(items::value_type& slot, time_point now) {
     item& entry = slot.second;
     ++entry.tries;
     ++entry.unanswered;
     const duration limit = std::max(options_.retransmit_interval_max, entry.wait);
     entry.wait = entry.wait > limit / 2 ? limit : entry.wait * 2;
     plan(slot, later(now, entry.wait));
-    out.again.push_back(slot.first);
+    changes_.again.push_back(slot.first);
 }
 
 void reliable_sender::remove(items::iterator slot) {
@@ -58,10 +56,10 @@ void reliable_sender::remove(items::iterator slot) {
     items_.erase(slot);
 }
 
-void reliable_sender::give_up(items::iterator slot, loss reason, time_point now, changes& out) {
+void reliable_sender::give_up(items::iterator slot, loss reason, time_point now) {
     const item entry = slot->second;
-    out.given_up.push_back({slot->first, entry.tries, reason});
-    std::erase(out.again, slot->first);
+    changes_.given_up.push_back({slot->first, entry.tries, reason});
+    std::erase(changes_.again, slot->first);
     if (entry.causal && reason == loss::unanswered) {
         causal_lost_ = slot->first;
         reported_from_ = last_ + 1;
@@ -75,25 +73,25 @@ void reliable_sender::give_up(items::iterator slot, loss reason, time_point now,
     plan(*next, now);
 }
 
-void reliable_sender::run_due(time_point now, changes& out) {
+reliable_sender::changes reliable_sender::tick(time_point now) {
     while (!schedule_.empty() && schedule_.begin()->first <= now) {
         const auto it = items_.find(schedule_.begin()->second);
         // The invariant allows giving up only the lowest sequence; the others keep retrying.
         const bool exhausted = it->second.unanswered >= options_.tries_max;
         if (exhausted && it == items_.begin()) {
-            give_up(it, loss::unanswered, now, out);
+            give_up(it, loss::unanswered, now);
         } else {
-            send_again(*it, now, out);
+            send_again(*it, now);
         }
     }
+    return std::exchange(changes_, {});
 }
 
 /// Makes all messages due now. `reset`: the destination has seen none of them.
 void reliable_sender::hurry(time_point now, bool reset) {
     for (auto& each : items_) {
         item& entry = each.second;
-        entry.wait = std::max(options_.retransmit_interval, duration(1)) / 2;
-        entry.wait = std::max(entry.wait, duration(1));
+        entry.wait = std::max(options_.retransmit_interval / 2, duration(1));
         const std::uint32_t limit = options_.tries_max > 0 ? options_.tries_max - 1 : 0;
         entry.unanswered = reset ? 0 : std::min(entry.unanswered, limit);
         if (reset) entry.held = false;
@@ -101,16 +99,11 @@ void reliable_sender::hurry(time_point now, bool reset) {
     }
 }
 
-void reliable_sender::enter_incarnation(std::uint64_t incarnation, time_point now, changes& out) {
+void reliable_sender::enter_incarnation(std::uint64_t incarnation, time_point now) {
     if (incarnation <= incarnation_) return;
-    const bool restarted = incarnation_ != 0;
-    incarnation_ = incarnation;
-    if (restarted) {
-        const std::set<std::uint64_t> bound = causal_;
-        for (const std::uint64_t sequence : bound) {
-            give_up(items_.find(sequence), loss::destination_restarted, now, out);
-        }
-    }
+    const bool restarted = std::exchange(incarnation_, incarnation) != 0;
+    while (restarted && !causal_.empty())
+        give_up(items_.find(*causal_.begin()), loss::destination_restarted, now);
     causal_lost_ = 0;
     for (auto& each : items_) each.second.life = incarnation;
     hurry(now, true);
@@ -118,8 +111,7 @@ void reliable_sender::enter_incarnation(std::uint64_t incarnation, time_point no
 
 reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& answer,
                                                        time_point now) {
-    changes result;
-    if (answer.incarnation < incarnation_) return result;
+    if (answer.incarnation < incarnation_) return {};
     const auto outstanding = [&](std::uint64_t sequence) {
         const auto it = items_.find(sequence);
         const bool counts = it != items_.end() && it->second.life == answer.incarnation;
@@ -129,7 +121,7 @@ reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& an
         const auto it = outstanding(sequence);
         if (it == items_.end()) continue;
         remove(it);
-        result.reached.push_back(sequence);
+        changes_.reached.push_back(sequence);
         if (sequence >= reported_from_) causal_lost_ = 0;
     }
     for (const std::uint64_t sequence : answer.held) {
@@ -140,40 +132,27 @@ reliable_sender::changes reliable_sender::acknowledged(const acknowledgement& an
     }
     for (const std::uint64_t sequence : answer.refused) {
         const auto it = outstanding(sequence);
-        if (it != items_.end()) give_up(it, loss::refused, now, result);
+        if (it != items_.end()) give_up(it, loss::refused, now);
     }
-    enter_incarnation(answer.incarnation, now, result);
-    run_due(now, result);
-    return result;
+    enter_incarnation(answer.incarnation, now);
+    return tick(now);
 }
 
 reliable_sender::changes reliable_sender::reconnected(std::uint64_t incarnation, time_point now) {
-    changes result;
-    enter_incarnation(incarnation, now, result);
+    enter_incarnation(incarnation, now);
     if (incarnation == 0 || incarnation == incarnation_) hurry(now, false);
-    run_due(now, result);
-    return result;
+    return tick(now);
 }
 
 reliable_sender::changes reliable_sender::destination_started(std::uint64_t incarnation,
                                                               time_point now) {
-    changes result;
-    enter_incarnation(incarnation, now, result);
-    run_due(now, result);
-    return result;
+    enter_incarnation(incarnation, now);
+    return tick(now);
 }
 
 reliable_sender::changes reliable_sender::send_all(time_point now) {
-    changes result;
     hurry(now, true);
-    run_due(now, result);
-    return result;
-}
-
-reliable_sender::changes reliable_sender::tick(time_point now) {
-    changes result;
-    run_due(now, result);
-    return result;
+    return tick(now);
 }
 
 }  // namespace partita::detail

@@ -59,6 +59,7 @@ class reliable_sender {
     [[nodiscard]] changes destination_started(std::uint64_t incarnation, time_point now);
     /// Resends all messages after this node's incarnation has changed.
     [[nodiscard]] changes send_all(time_point now);
+    /// Retransmits or gives up the messages that are due.
     [[nodiscard]] changes tick(time_point now);
 
     [[nodiscard]] std::uint64_t floor() const {
@@ -92,17 +93,16 @@ class reliable_sender {
         std::uint32_t tries = 1;
         std::uint32_t unanswered = 1;
         duration wait{};
-        time_point due;
+        time_point due{};
     };
     using items = std::map<std::uint64_t, item>;
 
     void plan(items::value_type&, time_point due);
-    void send_again(items::value_type&, time_point now, changes&);
-    void give_up(items::iterator, loss, time_point now, changes&);
+    void send_again(items::value_type&, time_point now);
+    void give_up(items::iterator, loss, time_point now);
     void remove(items::iterator);
-    void enter_incarnation(std::uint64_t incarnation, time_point now, changes&);
+    void enter_incarnation(std::uint64_t incarnation, time_point now);
     void hurry(time_point now, bool reset);
-    void run_due(time_point now, changes&);
 
     delivery_options options_;
     items items_;                                      // by sequence
@@ -113,6 +113,7 @@ class reliable_sender {
     std::uint64_t reported_from_ = 0;  // first sequence whose floor excludes causal_lost_
     std::uint64_t last_ = 0;
     std::uint64_t incarnation_;
+    changes changes_;  // of the current call
 };
 
 }  // namespace partita::detail

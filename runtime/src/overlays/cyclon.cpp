@@ -4,18 +4,16 @@
 
 #include <partita/runtime/strategy_row.hpp>
 
+#include "overlays/common.hpp"
+
 namespace partita {
 namespace {
 
-constexpr std::uint32_t rounds_of_neighbours = 10;  // between neighbour replacements
+constexpr std::uint32_t rounds_per_renewal = 10;  // shuffles between neighbour replacements
 
 }  // namespace
 
-void cyclon::start() {
-    // Stagger the shuffles of different nodes.
-    const auto spread = static_cast<std::uint64_t>(options_.every.count());
-    wake_after(duration(static_cast<std::int64_t>(random().below(spread))), 0);
-}
+void cyclon::start() { wake_after(detail::random_phase(random(), options_.every), 0); }
 
 std::vector<peer_address> cyclon::known() const {
     std::vector<peer_address> all;
@@ -24,19 +22,12 @@ std::vector<peer_address> cyclon::known() const {
 }
 
 bool cyclon::knows(const peer_address& peer) const {
-    return peer.id == self().id ||
-           std::any_of(entries_.begin(), entries_.end(),
-                       [&](const entry& each) { return each.peer == peer; });
+    return peer.id == self().id || detail::contains(entries_, peer, &entry::peer);
 }
 
 std::vector<cyclon_words::entry> cyclon::some(std::size_t limit) {
-    std::vector<entry> sample;
-    // Partial Fisher-Yates shuffle.
-    for (std::size_t index = 0; index < entries_.size() && index < limit; ++index) {
-        std::swap(entries_[index], entries_[index + random().below(entries_.size() - index)]);
-        sample.push_back(entries_[index]);
-    }
-    return sample;
+    const std::span<const entry> sample = detail::pick_some(random(), entries_, limit);
+    return {sample.begin(), sample.end()};
 }
 
 // ---- joining -----------------------------------------------------------------------------------
@@ -80,9 +71,7 @@ cyclon_words::entry cyclon::take_partner() {
     const auto it =
         options_.basic
             ? entries_.begin() + static_cast<std::ptrdiff_t>(random().below(entries_.size()))
-            : std::max_element(
-                  entries_.begin(), entries_.end(),
-                  [](const entry& one, const entry& other) { return one.age < other.age; });
+            : std::ranges::max_element(entries_, {}, &entry::age);
     const entry partner = *it;
     entries_.erase(it);
     return partner;
@@ -92,7 +81,7 @@ cyclon_words::entry cyclon::take_partner() {
 void cyclon::wake(std::uint32_t) {
     wake_after(options_.every, 0);
     fill();
-    if (++rounds_ % rounds_of_neighbours == 0) renew();
+    if (++rounds_ % rounds_per_renewal == 0) renew();
     if (entries_.empty()) return;
     for (entry& each : entries_) ++each.age;
     const entry partner = take_partner();
@@ -104,8 +93,7 @@ void cyclon::wake(std::uint32_t) {
 
 void cyclon::on(node_id sender, const cyclon_words::shuffle& message) {
     std::vector<entry> sent = some(options_.shuffle);
-    const auto asker = std::find_if(message.nodes.begin(), message.nodes.end(),
-                                    [&](const entry& each) { return each.peer.id == sender; });
+    const auto asker = std::ranges::find(message.nodes, peer_address{sender, {}}, &entry::peer);
     if (asker != message.nodes.end()) say(asker->peer, cyclon_words::shuffle_reply{sent});
     take_in(message.nodes, sent);
 }

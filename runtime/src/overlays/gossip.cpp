@@ -12,8 +12,8 @@ bool same_incarnation(const membership_record& one, const membership_record& oth
 }
 
 bool says_left(const membership_news& message, node_id id) {
-    return std::any_of(message.records.begin(), message.records.end(),
-                       [&](const auto& each) { return each.node.id == id && each.left; });
+    return std::ranges::any_of(message.records,
+                               [&](const auto& each) { return each.node.id == id && each.left; });
 }
 
 /// Limits on a record's numbers. They double for a node's own record, so that it can refute any
@@ -22,14 +22,11 @@ bool says_left(const membership_news& message, node_id id) {
 constexpr std::uint64_t incarnation_max = std::uint64_t{1} << 53;
 constexpr std::uint64_t joinings_most = std::uint64_t{1} << 32;
 
-/// Returns false if the message has another type or is corrupted.
-template <described Message>
-bool read(const peer_said& event, Message& message) {
-    if (event.type->hash != message_type_of<Message>.hash || !decode(*event.content, message))
-        return false;
-    const std::uint64_t check = message.check;
-    message = checked(std::move(message));
-    return message.check == check;
+/// Whether two roles may connect. Two clients may not, and nodes without a role connect only to
+/// each other.
+bool may_connect(overlay_role one, overlay_role other) {
+    if (one == overlay_role::none || other == overlay_role::none) return one == other;
+    return one == overlay_role::server || other == overlay_role::server;
 }
 
 }  // namespace
@@ -40,17 +37,6 @@ std::optional<overlay_role> role_of(const peer_spec& node) {
     if (node.role == "client") return overlay_role::client;
     if (node.role == "guest") return overlay_role::guest;
     return std::nullopt;
-}
-
-bool may_connect(overlay_role one, overlay_role other) {
-    if (one == overlay_role::none || other == overlay_role::none) return one == other;
-    return one == overlay_role::server || other == overlay_role::server;
-}
-
-void set_listed(std::vector<node_id>& ids, node_id id, bool listed) {
-    const auto it = std::lower_bound(ids.begin(), ids.end(), id);
-    const bool present = it != ids.end() && *it == id;
-    if (present != listed) listed ? (void)ids.insert(it, id) : (void)ids.erase(it);
 }
 
 bool newer(const membership_record& one, const membership_record& other) {
@@ -102,8 +88,7 @@ std::optional<node_id> gossip_overlay::server_for(node_id destination) const {
     for (const auto& [id, each] : peers_) {
         const membership_record* const current = member(id);
         if (each.role != overlay_role::server || current == nullptr) continue;
-        const auto& clients = current->clients;
-        const bool serves = std::binary_search(clients.begin(), clients.end(), destination);
+        const bool serves = std::ranges::binary_search(current->clients, destination);
         if (!serves && role_ == overlay_role::server) continue;
         best = std::max(best, {serves, mix_bits(id.bits() ^ mix_bits(destination.bits())), id});
     }
@@ -161,8 +146,7 @@ void gossip_overlay::on(const overlay_started&, overlay_actions& out) {
 
 void gossip_overlay::on(const join_asked& request, overlay_actions& out) {
     const node_id id = request.contact.id;
-    if (id == self_.id) return;
-    if (id == node_id{} && request.contact.address == self_.address) return;
+    if (is_self(request.contact, self_)) return;
     if (gone()) {
         membership_record record = own();
         record.left = false;
@@ -196,7 +180,8 @@ void gossip_overlay::on(const peer_found& event, overlay_actions& out) {
     if (!role || !may_connect(role_, *role)) return drop(id, out);
     forget(id);
     if (*role == overlay_role::guest) {
-        welcome(id);
+        guests_[id] = {};  // the guest starts the exchange
+        meet(id);
         return attach(id, true, out);
     }
     peer& fresh = peers_[id];
@@ -228,17 +213,14 @@ void gossip_overlay::on(const overlay_tick&, overlay_actions&) {
 }
 
 void gossip_overlay::on(const peer_said& event, overlay_actions& out) {
-    (void)registered_type<membership_news>::done;
-    (void)registered_type<membership_equal>::done;
-    membership_news news;
-    membership_equal equal;
     event_peer_ = event.from;
     if (event.from == hub_.second) without_hub_ = false;
     // Verify checksums: a corrupted member would be dialled and gossiped indefinitely.
-    if (read(event, news)) {
-        gone() ? on_message_after_leave(event.from, news, out) : hear(event.from, news, out);
-    } else if (read(event, equal)) {
-        hear(event.from, equal);
+    if (const auto news = verified<membership_news>(*event.type, *event.content)) {
+        if (gone()) return on_message_after_leave(event.from, *news, out);
+        hear(event.from, *news, out);
+    } else if (const auto equal = verified<membership_equal>(*event.type, *event.content)) {
+        hear(event.from, *equal);
     } else {
         out.understood = false;
     }
@@ -392,15 +374,11 @@ void gossip_overlay::hear(node_id source, const membership_equal& message) {
 /// Updates the list of connected clients in a server's record.
 void gossip_overlay::attach(node_id client, bool connected, overlay_actions& out) {
     if (role_ != overlay_role::server || gone()) return;
-    const std::vector<node_id>& clients = own().clients;
-    const auto pos = std::lower_bound(clients.begin(), clients.end(), client);
-    const bool listed = pos != clients.end() && *pos == client;
     const bool serves =
         connected && (guests_.contains(client) || peers_.at(client).role == overlay_role::client);
-    if (listed == serves) return;
+    if (std::ranges::binary_search(own().clients, client) == serves) return;
     membership_record record = own();
-    const auto it = record.clients.begin() + (pos - clients.begin());
-    serves ? (void)record.clients.insert(it, client) : (void)record.clients.erase(it);
+    set_listed(record.clients, client, serves);
     ++record.version;
     keep(std::move(record), {}, out);
 }
@@ -416,7 +394,7 @@ void gossip_overlay::knows(peer& other, position all) {
 /// Whether the hub has confirmed that this member reached the current state.
 bool gossip_overlay::vouched_for(node_id id) const {
     return vouched_.digest == digest_ && member(id) != nullptr &&
-           !std::binary_search(vouched_.besides.begin(), vouched_.besides.end(), id);
+           !std::ranges::binary_search(vouched_.besides, id);
 }
 
 void gossip_overlay::follow(const hub_rank& hub) {

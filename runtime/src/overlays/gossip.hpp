@@ -8,22 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include <partita/runtime/membership.hpp>
-#include <partita/runtime/overlay.hpp>
+#include "overlays/common.hpp"
 
 namespace partita::detail {
 
 /// The node's advertised role, or nullopt if it is not recognised.
 [[nodiscard]] std::optional<overlay_role> role_of(const peer_spec&);
-[[nodiscard]] constexpr bool is_client(overlay_role role) {
-    return role == overlay_role::client || role == overlay_role::guest;
-}
-/// Whether two roles may connect. Two clients may not, and nodes without a role connect only to
-/// each other.
-[[nodiscard]] bool may_connect(overlay_role, overlay_role);
-
-/// Inserts the id into a sorted list, or removes it. Idempotent.
-void set_listed(std::vector<node_id>& ids, node_id, bool listed);
 
 /// Whether the first record supersedes the second, for the same node.
 [[nodiscard]] bool newer(const membership_record&, const membership_record&);
@@ -93,7 +83,7 @@ class gossip_overlay final : public overlay {
     /// The lowest rank is the hub. Servers precede clients, whose only peers are servers.
     using hub_rank = std::pair<bool, node_id>;
     [[nodiscard]] static hub_rank rank_of(overlay_role role, node_id id) {
-        return {is_client(role), id};
+        return {role == overlay_role::client || role == overlay_role::guest, id};
     }
 
     void on(const overlay_started&, overlay_actions&);
@@ -141,7 +131,6 @@ class gossip_overlay final : public overlay {
     void vouch(overlay_actions&);
 
     // Guests of this server: gossip_guests.cpp.
-    void welcome(node_id);
     bool forget_guest(node_id);
     void note_change(node_id, const membership_record& before, const membership_record& now);
     [[nodiscard]] std::uint64_t common_with(node_id) const;

@@ -26,12 +26,6 @@ std::uint64_t digest_for_guests(const membership_record& record) {
 
 }  // namespace
 
-/// The guest starts the exchange.
-void gossip_overlay::welcome(node_id id) {
-    guests_[id] = {};
-    meet(id);
-}
-
 bool gossip_overlay::forget_guest(node_id id) {
     const auto it = guests_.find(id);
     if (it == guests_.end()) return false;
@@ -41,8 +35,9 @@ bool gossip_overlay::forget_guest(node_id id) {
 }
 
 void gossip_overlay::set_agreeing(guest& state, bool agrees) {
-    if (std::exchange(state.agrees, agrees) == agrees) return;
-    agrees ? ++guests_agreeing_ : --guests_agreeing_;
+    if (state.agrees) --guests_agreeing_;
+    state.agrees = agrees;
+    if (state.agrees) ++guests_agreeing_;
 }
 
 void gossip_overlay::doubt(node_id id) {

@@ -4,6 +4,8 @@
 
 #include <partita/runtime/strategy_row.hpp>
 
+#include "overlays/common.hpp"
+
 namespace partita {
 
 void hyparview::start() {
@@ -12,12 +14,8 @@ void hyparview::start() {
     number_ = incarnation() >> 32 == 0 ? incarnation() << 32 : incarnation();
     bear_tag(options_.tag);
     // Stagger the timers, because concurrent exchanges interfere.
-    const auto jitter = [this](duration period) {
-        const auto spread = static_cast<std::uint64_t>(period.count());
-        return duration(static_cast<std::int64_t>(random().below(spread)));
-    };
-    if (options_.xbot) wake_after(jitter(options_.xbot_every), xbot_timer);
-    wake_after(jitter(options_.shuffle_every), shuffle_timer);
+    if (options_.xbot) wake_after(detail::random_phase(random(), options_.xbot_every), xbot_timer);
+    wake_after(detail::random_phase(random(), options_.shuffle_every), shuffle_timer);
 }
 
 void hyparview::join(const peer_address& contact) { say(contact, hyparview_words::join{self()}); }
@@ -50,9 +48,7 @@ void hyparview::add(const peer_address& peer) {
         std::erase(expected_, peer.id);
         std::erase(warm_, peer.id);
     }
-    const auto it = std::find_if(links_.begin(), links_.end(),
-                                 [&](const link& each) { return each.peer == peer.id; });
-    greet(peer, it->ours);
+    greet(peer, std::ranges::find(links_, peer.id, &link::peer)->ours);
 }
 
 void hyparview::greet(const peer_address& peer, std::uint64_t number) {
@@ -61,8 +57,7 @@ void hyparview::greet(const peer_address& peer, std::uint64_t number) {
 
 void hyparview::part_with(const peer_address& peer) {
     const peer_address former = peer;  // copy: `peer` may point into the view
-    const auto it = std::find_if(links_.begin(), links_.end(),
-                                 [&](const link& each) { return each.peer == former.id; });
+    const auto it = std::ranges::find(links_, former.id, &link::peer);
     say(former, hyparview_words::parting{it->ours});
     const std::uint64_t number = it->theirs;
     drop(former);
@@ -75,44 +70,37 @@ void hyparview::drop(const peer_address& peer) {
 }
 
 std::size_t hyparview::places_left() const {
-    const auto count = static_cast<std::size_t>(
-        std::count_if(view().begin(), view().end(),
-                      [&](const peer_address& each) { return each.tag == options_.reserve; }));
+    const auto count =
+        static_cast<std::size_t>(std::ranges::count(view(), options_.reserve, &peer_address::tag));
     return options_.reserved - std::min<std::size_t>(options_.reserved, count);
 }
 
 bool hyparview::has_room_for(const peer_address& peer) const {
-    const bool is_expected =
-        std::find(expected_.begin(), expected_.end(), peer.id) != expected_.end();
-    std::size_t count = view().size() + expected_.size() - (is_expected ? 1 : 0);
+    std::size_t count = view().size() + expected_.size();
+    if (detail::contains(expected_, peer.id)) --count;
     if (options_.reserved != 0 && peer.tag != options_.reserve) count += places_left();
     return count < options_.active;
 }
 
 /// Picks at random, sparing the bridge and holders of reserved slots if possible.
 const peer_address& hyparview::least_wanted(const peer_address& newcomer) {
-    std::vector<const peer_address*> free;
-    const peer_address* bridge = nullptr;
-    const bool has_spare = options_.reserved == 0 || newcomer.tag == options_.reserve;
-    for (const peer_address& each : view()) {
-        if (!has_spare && each.tag == options_.reserve) continue;
-        each.id == bridge_ ? void(bridge = &each) : free.push_back(&each);
-    }
-    if (free.empty() && bridge != nullptr) return *bridge;
-    return free.empty() ? view()[random().below(view().size())]
-                        : *free[random().below(free.size())];
+    const bool may_take_reserved = options_.reserved == 0 || newcomer.tag == options_.reserve;
+    const auto is_evictable = [&](const peer_address& each) {
+        return may_take_reserved || each.tag != options_.reserve;
+    };
+    const auto is_preferred = [&](const peer_address& each) {
+        return is_evictable(each) && each.id != bridge_;
+    };
+    if (const peer_address* const choice = detail::pick_if(random(), view(), is_preferred))
+        return *choice;
+    const auto bridge = std::ranges::find_if(view(), is_evictable);
+    return bridge != view().end() ? *bridge : view()[random().below(view().size())];
 }
 
 const peer_address* hyparview::any_but(node_id one, node_id other) {
-    std::size_t candidates = 0;
-    const auto fits = [&](const peer_address& each) { return each.id != one && each.id != other; };
-    for (const peer_address& each : view()) candidates += fits(each) ? 1 : 0;
-    if (candidates == 0) return nullptr;
-    std::size_t index = random().below(candidates);
-    for (const peer_address& each : view()) {
-        if (fits(each) && index-- == 0) return &each;
-    }
-    return nullptr;
+    return detail::pick_if(random(), view(), [&](const peer_address& each) {
+        return each.id != one && each.id != other;
+    });
 }
 
 void hyparview::on(node_id, const hyparview_words::join& message) {
@@ -134,8 +122,7 @@ void hyparview::on(node_id sender, const hyparview_words::forward_join& message)
 void hyparview::on(node_id sender, const hyparview_words::neighbour& message) {
     const bool was_awaited = awaited_ == sender;
     if (was_awaited) awaited_ = {};
-    const auto it = std::find_if(spares_.begin(), spares_.end(),
-                                 [&](const spare& each) { return each.peer.id == sender; });
+    const auto it = std::ranges::find(spares_, peer_address{sender, {}}, &spare::peer);
     if (it != spares_.end() && message.number <= it->ended) return;
     const bool is_islander = islander_ == sender;
     if (is_islander) {
@@ -154,12 +141,9 @@ void hyparview::on(node_id sender, const hyparview_words::neighbour& message) {
 }
 
 void hyparview::on(node_id sender, const hyparview_words::parting& message) {
-    const auto it = std::find_if(links_.begin(), links_.end(),
-                                 [&](const link& each) { return each.peer == sender; });
+    const auto it = std::ranges::find(links_, sender, &link::peer);
     if (it == links_.end() || message.number < it->theirs) return;
-    const auto peer = std::find_if(view().begin(), view().end(),
-                                   [&](const peer_address& each) { return each.id == sender; });
-    const peer_address former = *peer;
+    const peer_address former = *std::ranges::find(view(), sender, &peer_address::id);
     drop(former);
     remember(former, message.number);
     // Otherwise wait for the next shuffle, to avoid chains of evictions while many nodes join.
@@ -182,10 +166,9 @@ void hyparview::fill() {
     std::vector<peer_address> ready;
     for (const spare& each : spares_) {
         const node_id id = each.peer.id;
-        if (!has_room_for(each.peer) || std::find(asked_.begin(), asked_.end(), id) != asked_.end())
-            continue;
+        if (!has_room_for(each.peer) || detail::contains(asked_, id)) continue;
         candidates.push_back(each.peer);
-        if (std::find(warm_.begin(), warm_.end(), id) != warm_.end()) ready.push_back(each.peer);
+        if (detail::contains(warm_, id)) ready.push_back(each.peer);
     }
     if (!ready.empty()) candidates = std::move(ready);
     if (candidates.empty()) return;
@@ -213,10 +196,9 @@ void hyparview::on(node_id sender, const hyparview_words::refusal&) {
 
 void hyparview::remember(const peer_address& peer, std::uint64_t ended) {
     if (peer.id == self().id || connects_to(peer)) return;
-    for (spare& each : spares_) {
-        if (each.peer == peer) return void(each.ended = std::max(each.ended, ended));
-    }
-    if (spares_.size() >= options_.passive) {
+    if (const auto it = std::ranges::find(spares_, peer, &spare::peer); it != spares_.end()) {
+        it->ended = std::max(it->ended, ended);
+    } else if (spares_.size() >= options_.passive) {
         spares_[random().below(spares_.size())] = {peer, ended};
     } else {
         spares_.push_back({peer, ended});
@@ -225,26 +207,21 @@ void hyparview::remember(const peer_address& peer, std::uint64_t ended) {
 
 std::vector<peer_address> hyparview::some_spares(std::size_t limit) {
     std::vector<peer_address> sample;
-    // Partial Fisher-Yates shuffle.
-    for (std::size_t index = 0; index < spares_.size() && index < limit; ++index) {
-        std::swap(spares_[index], spares_[index + random().below(spares_.size() - index)]);
-        sample.push_back(spares_[index].peer);
-    }
+    for (const spare& each : detail::pick_some(random(), spares_, limit))
+        sample.push_back(each.peer);
     return sample;
 }
 
 void hyparview::keep_some_warm() {
     std::erase_if(warm_, [&](node_id each) {
-        const bool is_known = std::any_of(spares_.begin(), spares_.end(), [&](const spare& other) {
-            return other.peer.id == each;
-        });
+        const bool is_known = detail::contains(spares_, peer_address{each, {}}, &spare::peer);
         if (!is_known) release({each, {}});
         return !is_known;
     });
     if (warm_.size() >= options_.warm) return;
     for (const peer_address& each : some_spares(spares_.size())) {
         if (warm_.size() >= options_.warm) return;
-        if (std::find(warm_.begin(), warm_.end(), each.id) != warm_.end()) continue;
+        if (detail::contains(warm_, each.id)) continue;
         warm_.push_back(each.id);
         keep_warm(each);
     }
@@ -278,7 +255,7 @@ void hyparview::look_for_islands() {
 
 void hyparview::heard_of_way_to(std::span<const peer_address> nodes) {
     for (spare& each : spares_) {
-        if (std::find(nodes.begin(), nodes.end(), each.peer) != nodes.end()) each.unheard = 0;
+        if (detail::contains(nodes, each.peer)) each.unheard = 0;
     }
 }
 
@@ -308,9 +285,7 @@ void hyparview::on(node_id sender, hyparview_words::shuffle& message) {
     if (message.origin.id == sender && !connects_to(message.origin)) {
         say(message.origin, hyparview_words::parting{++number_});
     } else if (!connects_to({sender, {}})) {
-        const auto it = std::find_if(spares_.begin(), spares_.end(), [sender](const spare& each) {
-            return each.peer.id == sender;
-        });
+        const auto it = std::ranges::find(spares_, peer_address{sender, {}}, &spare::peer);
         if (it != spares_.end()) say(it->peer, hyparview_words::parting{++number_});
     }
     if (spares_.size() < options_.passive) {
@@ -339,10 +314,9 @@ void hyparview::on(node_id, const hyparview_words::shuffle_reply& message) {
 
 void hyparview::take_in(const std::vector<peer_address>& nodes, std::vector<node_id>& sent) {
     for (const peer_address& each : nodes) {
-        const bool is_known = each.id == self().id || connects_to(each) ||
-                              std::any_of(spares_.begin(), spares_.end(),
-                                          [&](const spare& other) { return other.peer == each; });
-        if (is_known) continue;
+        if (each.id == self().id || connects_to(each) ||
+            detail::contains(spares_, each, &spare::peer))
+            continue;
         while (spares_.size() >= options_.passive && !sent.empty()) {
             const node_id former = sent.back();
             sent.pop_back();

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "decoded.hpp"
+#include "overlays/common.hpp"
 
 namespace partita::detail {
 
@@ -176,9 +176,8 @@ void membership_actor::answer_waiters(const std::vector<node_id>& refused) {
     std::erase_if(waiters_, [&](const waiter& each) {
         const node_id id = each.contact.id;
         const bool joined =
-            id == home_.id ||
-            (is_connected(id) && std::ranges::count(home_.overlay->members(), id) != 0);
-        const bool is_refused = !joined && std::ranges::count(refused, id) != 0;
+            id == home_.id || (is_connected(id) && contains(home_.overlay->members(), id));
+        const bool is_refused = !joined && contains(refused, id);
         if (joined || is_refused) home_.reply(address_, each.who, membership_joined{is_refused});
         return joined || is_refused || each.deadline <= now;
     });

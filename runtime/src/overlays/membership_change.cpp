@@ -10,7 +10,6 @@
 
 #include "overlays/membership_actor.hpp"
 #include "overlays/overlay_succession.hpp"
-#include "overlays/strategy_overlay.hpp"
 
 namespace partita {
 namespace detail {
@@ -45,8 +44,7 @@ bool may_follow(std::uint64_t version, std::uint64_t last) {
 }  // namespace
 
 membership_actor::generation* membership_actor::generation_of(std::uint64_t version) {
-    const auto it = std::find_if(running_.begin(), running_.end(),
-                                 [&](const generation& each) { return each.version == version; });
+    const auto it = std::ranges::find(running_, version, &generation::version);
     return it == running_.end() ? nullptr : &*it;
 }
 
@@ -83,14 +81,10 @@ bool membership_actor::adopt(const overlay_change& update) {
 }
 
 handling membership_actor::hear(const envelope& message) {
-    (void)registered_type<overlay_change>::done;
-    overlay_change update;
-    if (message.link_from != message.source.node || !decode(message.payload, update))
-        return handling::undecodable;
-    const std::uint64_t check = update.check;
-    update = checked(std::move(update));
-    if (update.check != check || update.from.id != message.source.node ||
-        !may_follow(update.version, change_.version))
+    const auto received = verified<overlay_change>(*message.type, message.payload);
+    if (!received || message.link_from != message.source.node) return handling::undecodable;
+    const overlay_change& update = *received;
+    if (update.from.id != message.source.node || !may_follow(update.version, change_.version))
         return handling::undecodable;
     if (update.version > change_.version && !adopt(update)) return handling::undecodable;
     const bool lacks_news =
@@ -116,9 +110,8 @@ bool membership_actor::may_be_an_island(node_id other) const {
     if (!has_begun() || has_left_) return false;
     const overlay& newest = *running_.back().runs;
     const membership_strategy* const strategy = newest.strategy();
-    if (strategy != nullptr) return partita::may_be_an_island(*strategy, other);
-    const std::vector<node_id>& members = newest.members();
-    return newest.knows_all() && std::find(members.begin(), members.end(), other) == members.end();
+    if (strategy != nullptr) return detail::may_be_an_island(*strategy, other);
+    return newest.knows_all() && !contains(newest.members(), other);
 }
 
 /// Whether this node tried to join `other` through an overlay that `other` has retired.
@@ -163,10 +156,9 @@ void membership_actor::meet(node_id peer) {
 peer_spec membership_actor::in_its_role(peer_spec node) const {
     node.role.clear();
     if (!row_of(next_).has_roles) return node;
-    const bool serves =
-        std::any_of(change_.given.begin(), change_.given.end(), [&](const peer_spec& each) {
-            return each.id != node_id{} ? each.id == node.id : each.address == node.address;
-        });
+    const bool serves = std::ranges::any_of(change_.given, [&](const peer_spec& each) {
+        return each.id != node_id{} ? each.id == node.id : each.address == node.address;
+    });
     node.role = serves ? "server" : "client";
     return node;
 }
@@ -218,8 +210,7 @@ void membership_actor::add_contacts(bool few) {
             return one.id == each.id && (each.id != node_id{} || one.address == each.address);
         };
         if (contacts.size() >= 2 * contacts_few) return;
-        if (std::none_of(contacts.begin(), contacts.end(), matches))
-            contacts.push_back(std::move(each));
+        if (std::ranges::none_of(contacts, matches)) contacts.push_back(std::move(each));
     }
 }
 
@@ -245,7 +236,7 @@ void membership_actor::begin() {
 
 /// Retires the old overlays once all connected peers run the newest.
 void membership_actor::end_others() {
-    const std::vector<node_id> members = home_.overlay->members();
+    std::vector<node_id> members = home_.overlay->members();
     std::vector<peer_spec> absent;
     std::set<node_id> held;
     for (const node_id id : home_.peers.table.ids()) held.insert(id);
@@ -272,7 +263,7 @@ void membership_actor::end_others() {
         (newest.refused.contains(each) ? rest.disconnect : rest.release).push_back(each);
     }
     newest.refused.clear();
-    report_difference(members, home_.overlay->members(), rest);
+    update_members(members, home_.overlay->members(), rest);
     act(newest, rest);
     home_.neighbours_changed();
     for (const node_id each : rest.disconnect) {
@@ -285,11 +276,10 @@ void membership_actor::end_others() {
 }
 
 bool membership_actor::others_want(const generation& one, node_id peer) const {
-    return std::any_of(running_.begin(), running_.end(), [&](const generation& each) {
+    return std::ranges::any_of(running_, [&](const generation& each) {
         if (&each == &one) return false;
-        if (each.version != 0) return each.wanted.contains(peer);
-        const std::vector<node_id> wanted = each.runs->neighbours();
-        return std::find(wanted.begin(), wanted.end(), peer) != wanted.end();
+        return each.version != 0 ? each.wanted.contains(peer)
+                                 : contains(each.runs->neighbours(), peer);
     });
 }
 
@@ -336,7 +326,7 @@ tl::expected<overlay_options, std::string> overlay_for_all(std::string_view text
     const std::string_view name = text.substr(0, text.find(':'));
     auto options = parse_overlay(text, custom);
     if (options && !row_of(*options).has_roles) return options;
-    if (std::find(names.begin(), names.end(), name) == names.end()) {
+    if (!detail::contains(names, name)) {
         return tl::unexpected("overlay \"" + std::string(text) + "\": expected one of " +
                               joined(names));
     }

@@ -6,19 +6,20 @@
 
 #include <partita/text/list.hpp>
 
+#include "containers.hpp"
+
 namespace partita {
 
 preset_overlay::preset_overlay(node_id self, std::vector<node_id> members) {
     members.push_back(self);
-    std::sort(members.begin(), members.end());
+    std::ranges::sort(members);
     members.erase(std::unique(members.begin(), members.end()), members.end());
     members_ = std::make_shared<const std::vector<node_id>>(std::move(members));
 }
 
 std::optional<node_id> preset_overlay::next_hop(node_id destination) const {
     if (destination != last_ || destination == node_id{}) {
-        if (!std::binary_search(members_->begin(), members_->end(), destination))
-            return std::nullopt;
+        if (!std::ranges::binary_search(*members_, destination)) return std::nullopt;
         last_ = destination;
     }
     return destination;
@@ -41,9 +42,7 @@ overlay_actions preset_overlay::handle(const overlay_event& event) {
 
 void preset_overlay::join(node_id node) {
     std::vector<node_id> copy = *members_;
-    const auto it = std::lower_bound(copy.begin(), copy.end(), node);
-    if (it != copy.end() && *it == node) return;
-    copy.insert(it, node);
+    if (!detail::set_listed(copy, node, true)) return;
     members_ = std::make_shared<const std::vector<node_id>>(std::move(copy));
 }
 
@@ -58,8 +57,8 @@ void preset_overlay::leave(node_id node) {
 
 namespace {
 
-/// Client and server need a role, the others have none.
-overlay_role role_in(const overlay_options& options) {
+/// The role that applies: none in an overlay without roles, otherwise client by default.
+overlay_role effective_role(const overlay_options& options) {
     if (!row_of(options).has_roles) return overlay_role::none;
     return options.role == overlay_role::none ? overlay_role::client : options.role;
 }
@@ -96,17 +95,8 @@ overlay_role client_among(std::size_t nodes) {
 }
 
 std::string_view role_text(const overlay_options& options) {
-    switch (role_in(options)) {
-        case overlay_role::none:
-            return "";
-        case overlay_role::server:
-            return "server";
-        case overlay_role::client:
-            return "client";
-        case overlay_role::guest:
-            return "guest";
-    }
-    return "";
+    constexpr std::array<std::string_view, 4> names{"", "server", "client", "guest"};
+    return names.at(static_cast<std::size_t>(effective_role(options)));
 }
 
 std::string to_text(const overlay_options& options) {
@@ -128,13 +118,13 @@ tl::expected<overlay_options, std::string> parse_overlay(std::string_view text,
                 : std::vector{overlay_role::none};
         for (const overlay_role role : roles) all.push_back({.kind = kind, .role = role});
     }
-    const std::size_t sign = text.find(':');
+    const std::size_t colon = text.find(':');
     for (overlay_options& each : all) {
         if (to_text(each) == text) return each;
         const overlay_row& row = row_of(each);
-        if (row.settings == nullptr || sign == text.npos || row.name != text.substr(0, sign))
+        if (row.settings == nullptr || colon == text.npos || row.name != text.substr(0, colon))
             continue;
-        const auto settings = row.settings(text.substr(sign + 1));
+        const auto settings = row.settings(text.substr(colon + 1));
         if (!settings)
             return tl::unexpected("overlay " + std::string(row.name) + ": " + settings.error());
         each.settings = *settings;
@@ -146,7 +136,7 @@ tl::expected<overlay_options, std::string> parse_overlay(std::string_view text,
 
 std::unique_ptr<overlay> make_overlay(const overlay_options& config, peer_spec self,
                                       std::uint64_t incarnation) {
-    const overlay_role role = role_in(config);
+    const overlay_role role = effective_role(config);
     self.role = role_text(config);
     // Avoid copying the options: each of many nodes may have many contacts.
     if (role == config.role) return row_of(config).make(std::move(self), incarnation, config);

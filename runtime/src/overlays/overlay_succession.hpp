@@ -1,11 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <vector>
 
-#include <partita/runtime/overlay.hpp>
-
 #include "node_peers.hpp"
+#include "overlays/common.hpp"
 
 namespace partita::detail {
 
@@ -21,29 +21,58 @@ class overlay_succession final : public overlay {
     /// Releases the newest overlay.
     [[nodiscard]] std::unique_ptr<overlay> take_last() { return std::move(all_.back()); }
     /// Recomputes the combined members and stores the difference in `out`.
-    void refresh(overlay_actions& out);
+    void refresh(overlay_actions& out) {
+        update_members(members_, union_of(&overlay::members), out);
+    }
 
     [[nodiscard]] const std::vector<node_id>& members() const override { return members_; }
-    [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override;
-    [[nodiscard]] std::vector<node_id> neighbours() const override;
+    [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override {
+        if (connected_.contains(destination)) return destination;
+        std::optional<node_id> fallback;
+        for (auto each = all_.rbegin(); each != all_.rend(); ++each) {
+            const auto hop = (*each)->next_hop(destination);
+            if (hop && connected_.contains(*hop)) return hop;
+            if (!fallback) fallback = hop;
+        }
+        return fallback;
+    }
+    [[nodiscard]] std::vector<node_id> neighbours() const override {
+        return union_of(&overlay::neighbours);
+    }
     [[nodiscard]] overlay_actions handle(const overlay_event&) override { return {}; }
-    [[nodiscard]] bool knows_all() const override;
+    [[nodiscard]] bool knows_all() const override {
+        return std::ranges::all_of(all_, &overlay::knows_all);
+    }
     [[nodiscard]] peer_spec self() const override { return all_.back()->self(); }
-    [[nodiscard]] std::size_t relays_most() const override;
-    [[nodiscard]] bool writes_letters() const override;
+    [[nodiscard]] std::size_t relays_most() const override {
+        std::size_t limit = 0;
+        for (const auto& each : all_) limit = std::max(limit, each->relays_most());
+        return limit;
+    }
+    [[nodiscard]] bool writes_letters() const override {
+        return std::ranges::any_of(all_, &overlay::writes_letters);
+    }
     void expect(bool later) const override { all_.back()->expect(later); }
     [[nodiscard]] const membership_strategy* strategy() const override {
         return all_.back()->strategy();
     }
 
    private:
+    template <typename List>
+    [[nodiscard]] std::vector<node_id> union_of(List (overlay::*list)() const) const {
+        std::vector<node_id> result;
+        for (const auto& each : all_) {
+            const std::vector<node_id>& part = (*each.*list)();
+            result.insert(result.end(), part.begin(), part.end());
+        }
+        std::ranges::sort(result);
+        result.erase(std::unique(result.begin(), result.end()), result.end());
+        return result;
+    }
+
     const peer_table& connected_;
     std::vector<std::unique_ptr<overlay>> all_;  // the newest last
     std::vector<node_id> members_;
 };
-
-/// Sets `out.joined` and `out.left` to the difference between two sorted lists.
-void report_difference(const std::vector<node_id>& before, const std::vector<node_id>& now,
-                       overlay_actions& out);
 
 }  // namespace partita::detail

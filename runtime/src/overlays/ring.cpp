@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include <partita/runtime/overlay.hpp>
+#include "overlays/common.hpp"
 
 namespace partita {
 namespace {
@@ -20,7 +20,7 @@ class ring final : public overlay {
 
     [[nodiscard]] const std::vector<node_id>& members() const override { return members_; }
     [[nodiscard]] std::vector<node_id> neighbours() const override {
-        return {asked_.begin(), asked_.end()};
+        return {requested_.begin(), requested_.end()};
     }
     /// The farthest connected node that is not past the destination.
     [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override {
@@ -58,15 +58,15 @@ class ring final : public overlay {
     void on(const leave_asked& request, overlay_actions& out) {
         if (!left_.insert(request.who).second) return;
         if (request.who == self_.id) {
-            for (const node_id each : std::vector(members_)) forget(each, out);
+            for (const node_id each : std::vector(members_)) remove(each, out);
         } else {
-            forget(request.who, out);
+            remove(request.who, out);
         }
     }
-    void forget(node_id id, overlay_actions& out) {
+    void remove(node_id id, overlay_actions& out) {
         if (id == self_.id || specs_.erase(id) == 0) return;
         std::erase(members_, id);
-        for (auto* const each : {&connected_, &asked_, &missing_}) each->erase(id);
+        for (auto* const each : {&connected_, &requested_, &missing_}) each->erase(id);
         out.left.push_back(id);
         out.disconnect.push_back(id);
     }
@@ -85,16 +85,16 @@ class ring final : public overlay {
     void on(const peer_said&, overlay_actions& out) { out.understood = false; }  // no protocol
     void on(const overlay_timer&, overlay_actions&) {}
     void on(const overlay_tick&, overlay_actions&) {
-        missing_.insert(asked_.begin(), asked_.end());
+        missing_.insert(requested_.begin(), requested_.end());
     }
 
     /// Connects to successors up to the first that is not missing. Requests stay active, so that a
     /// recovered node is found again.
     void keep_connected(overlay_actions& out) {
-        const std::size_t index = place_of(self_.id);
+        const std::size_t index = index_of(self_.id);
         for (std::size_t step = 1; step < members_.size(); ++step) {
             const node_id next = members_[(index + step) % members_.size()];
-            if (asked_.insert(next).second) out.connect.push_back(specs_.at(next));
+            if (requested_.insert(next).second) out.connect.push_back(specs_.at(next));
             if (connected_.contains(next)) return;
             if (missing_.contains(next)) continue;
             out.tick = options_.exchange_every;
@@ -104,16 +104,14 @@ class ring final : public overlay {
 
     bool add(const peer_spec& node) {
         if (node.id == node_id{} || !specs_.emplace(node.id, node).second) return false;
-        members_.insert(std::lower_bound(members_.begin(), members_.end(), node.id), node.id);
-        return true;
+        return detail::set_listed(members_, node.id, true);
     }
-    [[nodiscard]] std::size_t place_of(node_id id) const {
-        return static_cast<std::size_t>(std::lower_bound(members_.begin(), members_.end(), id) -
-                                        members_.begin());
+    [[nodiscard]] std::size_t index_of(node_id id) const {
+        return static_cast<std::size_t>(std::ranges::lower_bound(members_, id) - members_.begin());
     }
     /// The distance along the ring. Requires: `id` is another member.
     [[nodiscard]] std::size_t steps_to(node_id id) const {
-        return (place_of(id) + members_.size() - place_of(self_.id)) % members_.size();
+        return (index_of(id) + members_.size() - index_of(self_.id)) % members_.size();
     }
 
     peer_spec self_;
@@ -121,7 +119,7 @@ class ring final : public overlay {
     std::map<node_id, peer_spec> specs_;
     std::vector<node_id> members_;  // the same, in order
     std::set<node_id> connected_;
-    std::set<node_id> asked_;
+    std::set<node_id> requested_;
     std::set<node_id> missing_;  // requested, but unreachable
     std::set<node_id> left_;     // may include this node
 };

@@ -4,6 +4,8 @@
 
 #include <partita/runtime/strategy_row.hpp>
 
+#include "overlays/common.hpp"
+
 namespace partita {
 namespace {
 
@@ -13,15 +15,14 @@ enum timer : std::uint32_t { beat_timer, lease_timer, survey_timer };
 constexpr std::uint32_t contact_steps = 10;
 
 /// Larger than any view. Bounds the damage of a faulty or malicious member.
-constexpr std::uint32_t copies_most = 1'000;
+constexpr std::uint32_t copies_max = 1'000;
 
 constexpr duration survey_time = std::chrono::seconds(1);
 
 }  // namespace
 
 void scamp::start() {
-    const auto spread = static_cast<std::uint64_t>(options_.beat.count());
-    wake_after(duration(static_cast<std::int64_t>(random().below(spread))), beat_timer);
+    wake_after(detail::random_phase(random(), options_.beat), beat_timer);
     if (options_.lease != duration{0}) wake_after(options_.lease, lease_timer);
 }
 
@@ -36,21 +37,14 @@ void scamp::keep(const peer_address& peer, std::uint32_t level) {
 
 void scamp::drop(const peer_address& peer, std::uint32_t level) {
     const peer_address former = peer;
-    const auto matches = [&](const held& each) { return each.peer == former; };
-    std::erase_if(at(level).out, matches);
-    const auto& other = at(1 - level).out;
-    if (std::none_of(other.begin(), other.end(), matches)) release(former);
+    std::erase_if(at(level).out, [&](const held& each) { return each.peer == former; });
+    if (!detail::contains(at(1 - level).out, former, &held::peer)) release(former);
 }
 
 const peer_address* scamp::any_but(const peer_address& except, const views& lists) {
-    std::size_t left = lists.out.size();
-    for (const held& each : lists.out) left -= each.peer == except ? 1 : 0;
-    if (left == 0) return nullptr;
-    std::size_t index = random().below(left);
-    for (const held& each : lists.out) {
-        if (!(each.peer == except) && index-- == 0) return &each.peer;
-    }
-    return nullptr;
+    const held* const choice =
+        detail::pick_if(random(), lists.out, [&](const held& each) { return each.peer != except; });
+    return choice != nullptr ? &choice->peer : nullptr;
 }
 
 // ---- subscriptions -----------------------------------------------------------------------------
@@ -63,9 +57,9 @@ void scamp::on(node_id sender, const scamp_words::subscribe& message) {
     views& lists = at(message.level);
     const peer_address* next = any_but(message.who, lists);
     // Only some nodes have an inter-cluster view.
-    const bool knows_no_way = message.level == 1 && lists.out.empty() && sender == message.who.id;
-    if (knows_no_way) next = any_but(message.who, at(0));
-    if (next != nullptr && (message.steps != 0 || knows_no_way)) {
+    const bool lacks_view = message.level == 1 && lists.out.empty() && sender == message.who.id;
+    if (lacks_view) next = any_but(message.who, at(0));
+    if (next != nullptr && (message.steps != 0 || lacks_view)) {
         return say(*next, scamp_words::subscribe{message.who, message.level,
                                                  std::clamp(message.steps, 1U, contact_steps) - 1,
                                                  message.copies});
@@ -77,10 +71,10 @@ void scamp::on(node_id sender, const scamp_words::subscribe& message) {
         return;
     }
     const scamp_words::forwarded copy{message.who, message.level, options_.walk};
-    std::size_t copies = std::min(message.copies, copies_most);
+    std::size_t copies = std::min(message.copies, copies_max);
     if (copies == 0) {
         for (const held& each : lists.out) {
-            if (!(each.peer == message.who)) say(each.peer, copy);
+            if (each.peer != message.who) say(each.peer, copy);
         }
         copies = options_.copies;
     }
@@ -89,18 +83,15 @@ void scamp::on(node_id sender, const scamp_words::subscribe& message) {
 
 void scamp::on(node_id, const scamp_words::accepted& message) {
     heard_ = now();
-    const auto& out = at(message.level).out;
-    const bool is_known = std::any_of(out.begin(), out.end(),
-                                      [&](const held& each) { return each.peer == message.who; });
-    if (!is_known) keep(message.who, message.level);
+    if (!detail::contains(at(message.level).out, message.who, &held::peer))
+        keep(message.who, message.level);
 }
 
 bool scamp::keeps(const views& lists) { return random().below(lists.out.size() + 1) == 0; }
 
 void scamp::on(node_id, const scamp_words::forwarded& message) {
     views& lists = at(message.level);
-    const auto it = std::find_if(lists.out.begin(), lists.out.end(),
-                                 [&](const held& each) { return each.peer == message.who; });
+    const auto it = std::ranges::find(lists.out, message.who, &held::peer);
     if (it != lists.out.end() && options_.lease != duration{0} &&
         now() - it->since > options_.lease / 2) {
         it->since = now();  // renew the lease
@@ -117,8 +108,7 @@ void scamp::on(node_id, const scamp_words::forwarded& message) {
 void scamp::on(node_id sender, const scamp_words::kept& message) {
     heard_ = now();
     auto& holders = at(message.level).in;
-    if (std::find(holders.begin(), holders.end(), sender) == holders.end())
-        holders.push_back(sender);
+    if (!detail::contains(holders, sender)) holders.push_back(sender);
 }
 
 void scamp::renew() {
@@ -152,15 +142,13 @@ void scamp::leave() {
 }
 
 void scamp::on(node_id sender, const scamp_words::replace& message) {
-    auto& out = at(message.level).out;
-    std::erase(at(message.level).in, sender);
-    const auto has = [&](node_id id) {
-        return std::any_of(out.begin(), out.end(),
-                           [&](const held& each) { return each.peer.id == id; });
-    };
-    if (!has(sender)) return;
-    drop({sender, {}}, message.level);
-    if (message.by && !has(message.by->id)) keep(*message.by, message.level);
+    views& lists = at(message.level);
+    std::erase(lists.in, sender);
+    const peer_address leaver{sender, {}};
+    if (!detail::contains(lists.out, leaver, &held::peer)) return;
+    drop(leaver, message.level);
+    if (message.by && !detail::contains(lists.out, *message.by, &held::peer))
+        keep(*message.by, message.level);
 }
 
 void scamp::lost(const peer_address& peer) {
@@ -236,15 +224,12 @@ void scamp::settle_down() {
 
 namespace {
 
-scamp_options second_version() {
-    scamp_options result;
-    result.indirect = true;
-    result.lease = std::chrono::seconds(1000);
-    return result;
+scamp_options scamp_v2_defaults() {
+    return {.indirect = true, .lease = std::chrono::seconds(1000)};
 }
 
-scamp_options in_clusters() {
-    scamp_options result = second_version();
+scamp_options hiscamp_defaults() {
+    scamp_options result = scamp_v2_defaults();
     result.near = std::chrono::milliseconds(10);
     return result;
 }
@@ -252,7 +237,7 @@ scamp_options in_clusters() {
 }  // namespace
 
 constinit const overlay_row scamp_overlay = strategy_row<scamp>("scamp");
-constinit const overlay_row scamp_v2_overlay = strategy_row<scamp, &second_version>("scamp-v2");
-constinit const overlay_row hiscamp_overlay = strategy_row<scamp, &in_clusters>("hiscamp");
+constinit const overlay_row scamp_v2_overlay = strategy_row<scamp, &scamp_v2_defaults>("scamp-v2");
+constinit const overlay_row hiscamp_overlay = strategy_row<scamp, &hiscamp_defaults>("hiscamp");
 
 }  // namespace partita

@@ -8,21 +8,21 @@
 namespace partita {
 
 std::optional<duration> hyparview::distance_to(const peer_address& peer) const {
-    const auto it = std::find_if(distances_.begin(), distances_.end(),
-                                 [&](const auto& each) { return each.first == peer.id; });
+    const auto it =
+        std::ranges::find_if(distances_, [&](const auto& each) { return each.first == peer.id; });
     return it == distances_.end() ? std::nullopt : std::optional(it->second);
 }
 
 /// The farthest neighbours are exempt, because they keep paths short.
 const peer_address* hyparview::worst() const {
-    std::vector<std::pair<duration, const peer_address*>> far;
+    std::vector<std::pair<duration, const peer_address*>> candidates;
     for (const peer_address& each : view()) {
         const auto distance = distance_to(each);
-        if (distance && each.id != bridge_) far.emplace_back(*distance, &each);
+        if (distance && each.id != bridge_) candidates.emplace_back(*distance, &each);
     }
-    if (far.size() <= options_.unbiased) return nullptr;
-    const auto it = far.begin() + static_cast<std::ptrdiff_t>(options_.unbiased);
-    std::nth_element(far.begin(), it, far.end(),
+    if (candidates.size() <= options_.unbiased) return nullptr;
+    const auto it = candidates.begin() + static_cast<std::ptrdiff_t>(options_.unbiased);
+    std::nth_element(candidates.begin(), it, candidates.end(),
                      [](const auto& one, const auto& other) { return one.first > other.first; });
     return it->second;
 }
@@ -51,9 +51,9 @@ void hyparview::measured(const peer_address& peer, duration distance) {
     distances_.emplace_back(peer.id, distance);
     if (!considered_ || !(considered_->old == peer)) return;
     hyparview_words::exchange proposal = *std::exchange(considered_, std::nullopt);
-    const auto now = distance_to(proposal.fresh);
+    const auto current = distance_to(proposal.fresh);
     using step = hyparview_words::exchange::step;
-    const bool is_nearer = now && distance < *now && connects_to(proposal.fresh);
+    const bool is_nearer = current && distance < *current && connects_to(proposal.fresh);
     proposal.at = is_nearer ? step::to_old : step::from_other;
     say(is_nearer ? proposal.old : proposal.fresh, proposal);
 }
