@@ -108,7 +108,7 @@ void context::record_note(const envelope& message) {
 
 request_id context::send_request(actor_id target, envelope_ptr&& message, duration timeout,
                                  const request_options& options) {
-    return home_->requests.ask(cell_->id, target, std::move(message), timeout, options);
+    return home_->requests.start(cell_->id, target, std::move(message), timeout, options);
 }
 request_id context::answered() const {
     const std::uint64_t correlation = cell_->caller.correlation;

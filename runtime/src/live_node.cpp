@@ -127,10 +127,10 @@ void live_node::end(actor_cell& cell, std::string_view reason) {
     const bool had_name = actors.names.erase(cell);
     if (had_name) ports.tasks->name_changed(cell.name_digest, false);
     ended_.push_back({&cell, std::string(reason)});
-    monitors.gone(cell.id, reason, cell.id);
-    if (had_name) monitors.gone(actor_id{id, cell.name_digest}, reason, cell.id);
+    monitors.notify_watchers(cell.id, reason, cell.id);
+    if (had_name) monitors.notify_watchers(actor_id{id, cell.name_digest}, reason, cell.id);
     if (links) links->ended(cell.id, reason);
-    monitors.forget(cell.id);
+    monitors.unwatch_all(cell.id);
 }
 
 void live_node::fail(actor_cell& cell, event_kind kind, std::string_view reason) {
@@ -173,7 +173,7 @@ void live_node::unregister_name(actor_cell& cell) {
     if (!actors.names.erase(cell)) return;
     const actor_id address{id, std::exchange(cell.name_digest, 0)};
     ports.tasks->name_changed(address.local, false);
-    monitors.gone(address, end_reason::no_actor, cell.id);
+    monitors.notify_watchers(address, end_reason::no_actor, cell.id);
 }
 
 // ---- components --------------------------------------------------------------------------------
@@ -209,7 +209,7 @@ void live_node::watch(node_id other) {
 }
 
 bool live_node::is_watched_by_actors(node_id other) const {
-    return monitors.concern(other) || (links && links->concern(other));
+    return monitors.involves(other) || (links && links->involves(other));
 }
 
 void live_node::node_lost(node_id other) {
@@ -284,7 +284,7 @@ void live_node::route(envelope_ptr&& message) {
 
 std::optional<node_id> live_node::next_hop(node_id destination) const {
     const auto hop = overlay->next_hop(destination);
-    return hop || !broadcast ? hop : broadcast->way_to(destination);
+    return hop || !broadcast ? hop : broadcast->next_hop(destination);
 }
 
 void live_node::await_route(envelope_ptr&& message) {
@@ -462,8 +462,8 @@ void live_node::pass_receive_hooks(envelope_ptr&& message) {
         record_disposition(*message, answer);
     }
     const auto pass = [this](envelope_ptr each, const disposition& action) {
-        const bool free = action.delay == duration{0} && !action.ticket && held.empty();
-        if (free || !held.keep(each, action)) receive(std::move(each), event_kind::deliver);
+        const bool is_free = action.delay == duration{0} && !action.ticket && held.empty();
+        if (is_free || !held.hold(each, action)) receive(std::move(each), event_kind::deliver);
     };
     if (answer.copies != 0) {
         disposition later = answer;
@@ -517,7 +517,7 @@ void running_node::deliver_local(envelope_ptr message) {
 void running_node::deliver_timer(envelope_ptr message) {
     auto& self = static_cast<detail::live_node&>(*this);
     const event_kind kind = message->is_timer ? event_kind::fire : event_kind::deliver;
-    if (!message->is_timer && !self.held.empty()) self.held.came_back(*message);
+    if (!message->is_timer && !self.held.empty()) self.held.on_timer(*message);
     if (gate_ != nullptr && message->source.node == self.id) gate_->before_local(*message);
     self.receive(std::move(message), kind);
     if (gate_ != nullptr) gate_->handled(self.id);

@@ -113,7 +113,7 @@ void running_node::crash() {
 void running_node::peer_up(const peer_spec& peer, std::uint64_t incarnation) {
     detail::live_node& self = live(*this);
     if (self.stopping) return;
-    if (const auto previous = self.peers.table.life_of(peer.id)) {
+    if (const auto previous = self.peers.table.incarnation_of(peer.id)) {
         if (*previous == incarnation) return;
         peer_down(peer.id, restarted);
     }

@@ -7,77 +7,77 @@
 
 namespace partita::detail {
 
-node_held::lane_name node_held::name_of(const envelope& message) const {
+node_held::lane_key node_held::key_of(const envelope& message) const {
     return {message.source.node, message.channel.hash,
             lane_of(message.partition_key, home_.channels.of(message.channel).parallelism)};
 }
 
-bool node_held::keep(envelope_ptr& message, const disposition& answer) {
+bool node_held::hold(envelope_ptr& message, const disposition& action) {
     const time_point now = home_.now();
-    const time_point due = later(now, answer.delay);
-    lane_name name = name_of(*message);
-    if (answer.ticket && answer.overtakable) name.alone = mix_bits(*answer.ticket) | 1;
-    const auto it = lanes_.find(name);
+    const time_point due = later(now, action.delay);
+    lane_key key = key_of(*message);
+    if (action.ticket && action.overtakable) key.own_lane = mix_bits(*action.ticket) | 1;
+    const auto it = lanes_.find(key);
     // Messages due at this instant may not have been delivered yet.
     const bool blocked =
-        it != lanes_.end() && !answer.overtakable &&
+        it != lanes_.end() && !action.overtakable &&
         (it->second.until >= now || it->second.last != timer_id{} || !it->second.waiting.empty());
-    if (answer.ticket || (blocked && !it->second.waiting.empty())) {
+    if (action.ticket || (blocked && !it->second.waiting.empty())) {
         if (waiting_ >= home_.options.mailbox_max) {
             home_.drop(*message, "too many held back");
             message.reset();
             return true;
         }
         ++waiting_;
-        lanes_[name].waiting.push_back({std::move(message), answer.ticket, due});
+        lanes_[key].waiting.push_back({std::move(message), action.ticket, due});
         return true;
     }
     if (due == now && !blocked) {
-        if (it != lanes_.end() && !answer.overtakable) lanes_.erase(it);
+        if (it != lanes_.end() && !action.overtakable) lanes_.erase(it);
         return false;
     }
     const time_point until = blocked ? std::max(due, it->second.until) : due;
-    if (answer.overtakable) {
+    if (action.overtakable) {
         home_.ports.clock->start_timer(until - now, std::move(message));
     } else {
-        give_to_clock(lanes_[name], until - now, std::move(message));
+        schedule(lanes_[key], until - now, std::move(message));
     }
     return true;
 }
 
 /// A real clock advances during the call, so read it again for the lane's deadline.
-void node_held::give_to_clock(lane& queue, duration wait, envelope_ptr message) {
+void node_held::schedule(lane& queue, duration wait, envelope_ptr message) {
     // A simulated clock delivers a relayed message to its destination, not to this node.
-    const bool comes_back = message->destination.node == home_.id;
+    const bool returns_here = message->destination.node == home_.id;
     const timer_id timer = home_.ports.clock->start_timer(wait, std::move(message));
-    if (comes_back) queue.last = timer;
+    if (returns_here) queue.last = timer;
     queue.until = later(home_.now(), wait);
 }
 
-void node_held::came_back(const envelope& message) {
-    const auto it = lanes_.find(name_of(message));
+void node_held::on_timer(const envelope& message) {
+    const auto it = lanes_.find(key_of(message));
     if (it != lanes_.end() && it->second.last == message.timer) it->second.last = {};
 }
 
 bool node_held::release(std::uint64_t ticket) {
     bool found = false;
-    for (auto& [name, each] : lanes_) {
+    for (auto& [key, each] : lanes_) {
         for (waiting_envelope& entry : each.waiting) {
             if (entry.ticket != ticket) continue;
             entry.ticket.reset();
             found = true;
         }
-        send_held(each);
+        schedule_released(each);
     }
     std::erase_if(lanes_, [](const auto& each) {
-        return each.first.alone != 0 && each.second.waiting.empty();
+        return each.first.own_lane != 0 && each.second.waiting.empty();
     });
     return found;
 }
 
 /// Schedules the leading messages that have no ticket. The lane stays occupied, so that a message
 /// arriving at this instant cannot overtake them.
-void node_held::send_held(lane& queue) {
+void node_held::schedule_released(lane& queue) {
     const time_point now = home_.now();
     while (!queue.waiting.empty() && !queue.waiting.front().ticket) {
         waiting_envelope first = std::move(queue.waiting.front());
@@ -88,7 +88,7 @@ void node_held::send_held(lane& queue) {
         if (in_event_ && queue.until == now && !overdue) {
             ready_.push_back(std::move(first.message));
         } else {
-            give_to_clock(queue, queue.until - now, std::move(first.message));
+            schedule(queue, queue.until - now, std::move(first.message));
         }
     }
 }
@@ -106,7 +106,7 @@ envelope_ptr node_held::take_ready() {
 void node_held::drop_in_crash() {
     for (const envelope_ptr& each : ready_) home_.drop_in_crash(*each);
     ready_.clear();
-    for (const auto& [name, each] : lanes_) {
+    for (const auto& [key, each] : lanes_) {
         for (const waiting_envelope& entry : each.waiting) home_.drop_in_crash(*entry.message);
     }
     lanes_.clear();

@@ -24,9 +24,9 @@ class node_held {
     [[nodiscard]] bool empty() const { return lanes_.empty(); }
     /// Takes the message if it must wait, for later delivery through running_node::deliver_timer.
     /// Otherwise returns false.
-    [[nodiscard]] bool keep(envelope_ptr&, const disposition&);
+    [[nodiscard]] bool hold(envelope_ptr&, const disposition&);
     /// Called before handling a message whose delay has expired.
-    void came_back(const envelope&);
+    void on_timer(const envelope&);
     /// Returns false if no message has this ticket.
     bool release(std::uint64_t ticket);
     /// Messages released during an event follow it immediately; otherwise they use the clock.
@@ -37,12 +37,12 @@ class node_held {
     void drop_in_crash();
 
    private:
-    struct lane_name {
+    struct lane_key {
         node_id source;
         std::uint64_t channel = 0;
         std::uint32_t index = 0;
-        std::uint64_t alone = 0;  // ticket hash: a separate lane for overtakable messages
-        auto operator<=>(const lane_name&) const = default;
+        std::uint64_t own_lane = 0;  // ticket hash: a separate lane for overtakable messages
+        auto operator<=>(const lane_key&) const = default;
     };
     struct waiting_envelope {
         envelope_ptr message;
@@ -54,12 +54,12 @@ class node_held {
         timer_id last;     // its timer while pending; a real clock may fire late
         std::deque<waiting_envelope> waiting;
     };
-    [[nodiscard]] lane_name name_of(const envelope&) const;
-    void give_to_clock(lane&, duration wait, envelope_ptr);
-    void send_held(lane&);
+    [[nodiscard]] lane_key key_of(const envelope&) const;
+    void schedule(lane&, duration wait, envelope_ptr);
+    void schedule_released(lane&);
 
     live_node& home_;
-    std::map<lane_name, lane> lanes_;
+    std::map<lane_key, lane> lanes_;
     std::uint32_t waiting_ = 0;
     bool in_event_ = false;
     std::vector<envelope_ptr> ready_;  // usually empty; an empty deque would allocate

@@ -107,7 +107,7 @@ void node_links::ended(actor_id actor, std::string_view reason) {
         home_.send(each.self, each.other, notice, reliable_if(each.reliable));
 }
 
-bool node_links::concern(node_id other) const {
+bool node_links::involves(node_id other) const {
     return std::ranges::any_of(links_, [other](const auto& row) {
         return std::ranges::any_of(row.second,
                                    [other](const end& each) { return each.other.node == other; });

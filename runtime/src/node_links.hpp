@@ -43,7 +43,7 @@ class node_links {
     void ended(actor_id, std::string_view reason);
     void node_lost(node_id);
     /// Whether any link involves that node.
-    [[nodiscard]] bool concern(node_id) const;
+    [[nodiscard]] bool involves(node_id) const;
 
    private:
     struct end {

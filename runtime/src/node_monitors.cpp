@@ -13,8 +13,8 @@ namespace {
 
 /// Removes and returns the monitor with `number`, or all of the watcher's monitors.
 template <typename Table, typename Key>
-std::vector<node_monitors::monitor> take_out(Table& table, const Key& key, actor_id watcher,
-                                             std::optional<std::uint64_t> number) {
+std::vector<node_monitors::monitor> extract_monitors(Table& table, const Key& key, actor_id watcher,
+                                                     std::optional<std::uint64_t> number) {
     std::vector<node_monitors::monitor> result;
     const auto it = table.find(key);
     if (it == table.end()) return result;
@@ -39,13 +39,14 @@ void node_monitors::watch(const monitor& entry, actor_id watched, const send_opt
 
 void node_monitors::unwatch(actor_id watcher, actor_id watched,
                             std::optional<std::uint64_t> number) {
-    for (const monitor& each : take_out(watching_, watched_by{watcher, watched}, watcher, number)) {
+    for (const monitor& each :
+         extract_monitors(watching_, watch_key{watcher, watched}, watcher, number)) {
         home_.send(watcher, watched, demonitor_request{watched}, reliable_if(each.reliable),
                    each.number);
     }
 }
 
-void node_monitors::forget(actor_id watcher) {
+void node_monitors::unwatch_all(actor_id watcher) {
     std::vector<actor_id> watched;
     for (auto it = watching_.lower_bound({watcher, actor_id{}});
          it != watching_.end() && it->first.first == watcher; ++it) {
@@ -61,21 +62,21 @@ bool node_monitors::take(const envelope& message) {
                             .number = message.correlation,
                             .reliable = message.delivery != nullptr};
         if (home_.find(request->watched) == nullptr) {
-            tell(entry, request->watched, end_reason::no_actor, {});
+            notify(entry, request->watched, end_reason::no_actor, {});
         } else {
             watchers_[request->watched].push_back(entry);
         }
     }
     if (const auto request = decoded<demonitor_request>(message))
-        take_out(watchers_, request->watched, message.source, message.correlation);
+        extract_monitors(watchers_, request->watched, message.source, message.correlation);
     return *message.type == message_type_of<monitor_request> ||
            *message.type == message_type_of<demonitor_request>;
 }
 
 bool node_monitors::take_down(const envelope& message, const down& notice) {
     const std::vector<monitor> matches =
-        take_out(watching_, watched_by{message.destination, notice.actor}, message.destination,
-                 message.correlation);
+        extract_monitors(watching_, watch_key{message.destination, notice.actor},
+                         message.destination, message.correlation);
     // No such monitor: a duplicate, or a race with demonitor.
     if (matches.empty()) return true;
     if (!matches.front().for_reply) return false;
@@ -86,25 +87,25 @@ bool node_monitors::take_down(const envelope& message, const down& notice) {
     return true;
 }
 
-void node_monitors::tell(const monitor& entry, actor_id watched, std::string_view reason,
-                         std::optional<std::uint64_t> partition_key) {
+void node_monitors::notify(const monitor& entry, actor_id watched, std::string_view reason,
+                           std::optional<std::uint64_t> partition_key) {
     send_options options = reliable_if(entry.reliable);
     options.partition_key = partition_key;
     home_.send(watched, entry.watcher, down{watched, std::string(reason)}, options, entry.number);
 }
 
-void node_monitors::gone(actor_id address, std::string_view reason, actor_id last) {
+void node_monitors::notify_watchers(actor_id address, std::string_view reason, actor_id last) {
     const auto row = watchers_.extract(address);
     if (!row) return;
-    for (const monitor& each : row.mapped()) tell(each, address, reason, last.local);
+    for (const monitor& each : row.mapped()) notify(each, address, reason, last.local);
 }
 
-bool node_monitors::concern(node_id other) const {
-    const auto from_there = [other](const monitor& each) { return each.watcher.node == other; };
+bool node_monitors::involves(node_id other) const {
+    const auto is_from_other = [other](const monitor& each) { return each.watcher.node == other; };
     return std::ranges::any_of(watching_,
                                [&](const auto& each) { return each.first.second.node == other; }) ||
            std::ranges::any_of(watchers_, [&](const auto& each) {
-               return std::ranges::any_of(each.second, from_there);
+               return std::ranges::any_of(each.second, is_from_other);
            });
 }
 
@@ -131,13 +132,13 @@ void node_monitors::node_lost(node_id peer) {
 
 // ---- requests ----------------------------------------------------------------------------------
 
-request_id node_requests::ask(actor_id self, actor_id target, envelope_ptr&& message,
-                              duration timeout, const request_options& options) {
+request_id node_requests::start(actor_id self, actor_id target, envelope_ptr&& message,
+                                duration timeout, const request_options& options) {
     const std::uint64_t correlation = correlation_bit | home_.next_correlation();
     const timer_id timer = home_.start_timer(
         *home_.actor_clock, self, timeout,
         home_.encoded(request_failed{{correlation}, call_error::timeout}, correlation));
-    questions_[correlation] = {self, target, timer, options.monitored};
+    pending_[correlation] = {self, target, timer, options.monitored};
     if (options.monitored) {
         home_.monitors.watch({self, correlation, true, options.send.reliable.value_or(false)},
                              target, options.send);
@@ -148,12 +149,12 @@ request_id node_requests::ask(actor_id self, actor_id target, envelope_ptr&& mes
 }
 
 bool node_requests::settle(envelope& message) {
-    const auto it = questions_.find(message.correlation);
-    if (it == questions_.end() || it->second.asker != message.destination) return false;
-    const question entry = it->second;
-    questions_.erase(it);
+    const auto it = pending_.find(message.correlation);
+    if (it == pending_.end() || it->second.requester != message.destination) return false;
+    const pending_request entry = it->second;
+    pending_.erase(it);
     if (!message.is_timer) home_.actor_clock->cancel_timer(entry.timer);
-    if (entry.monitored) home_.monitors.unwatch(entry.asker, entry.asked, message.correlation);
+    if (entry.monitored) home_.monitors.unwatch(entry.requester, entry.target, message.correlation);
     message.is_reply = true;  // a timeout too
     return true;
 }

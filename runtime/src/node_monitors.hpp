@@ -32,23 +32,23 @@ class node_monitors {
     /// Handles a monitor message. Returns false if it must be delivered to the actor.
     [[nodiscard]] bool take(const envelope&);
     /// Notifies the watchers of `address`, after the messages of its former holder `last`.
-    void gone(actor_id address, std::string_view reason, actor_id last);
+    void notify_watchers(actor_id address, std::string_view reason, actor_id last);
     /// Cancels all monitors of this watcher.
-    void forget(actor_id watcher);
+    void unwatch_all(actor_id watcher);
     void node_lost(node_id);
     /// Whether any monitor involves that node.
-    [[nodiscard]] bool concern(node_id) const;
+    [[nodiscard]] bool involves(node_id) const;
 
    private:
-    using watched_by = std::pair<actor_id, actor_id>;  // watcher, watched
+    using watch_key = std::pair<actor_id, actor_id>;  // watcher, watched
 
-    void tell(const monitor&, actor_id watched, std::string_view reason,
-              std::optional<std::uint64_t> partition_key);
+    void notify(const monitor&, actor_id watched, std::string_view reason,
+                std::optional<std::uint64_t> partition_key);
     [[nodiscard]] bool take_down(const envelope&, const down&);
 
     live_node& home_;
-    std::map<actor_id, std::vector<monitor>> watchers_;    // by local watched actor
-    std::map<watched_by, std::vector<monitor>> watching_;  // monitors held by local actors
+    std::map<actor_id, std::vector<monitor>> watchers_;   // by local watched actor
+    std::map<watch_key, std::vector<monitor>> watching_;  // monitors held by local actors
 };
 
 /// Keeps the requests of handler actors until they are answered, fail or time out.
@@ -56,22 +56,22 @@ class node_requests {
    public:
     explicit node_requests(live_node& home) : home_(home) {}
 
-    request_id ask(actor_id self, actor_id target, envelope_ptr&&, duration timeout,
-                   const request_options&);
+    request_id start(actor_id self, actor_id target, envelope_ptr&&, duration timeout,
+                     const request_options&);
     /// Completes a request with its reply, failure or timeout. Returns false if it is not pending.
     [[nodiscard]] bool settle(envelope&);
     /// Set in the correlations of requests, but not of calls.
     static constexpr std::uint64_t correlation_bit = 1ULL << 63;
 
    private:
-    struct question {
-        actor_id asker;
-        actor_id asked;
+    struct pending_request {
+        actor_id requester;
+        actor_id target;
         timer_id timer;
         bool monitored = false;
     };
     live_node& home_;
-    std::map<std::uint64_t, question> questions_;  // by correlation
+    std::map<std::uint64_t, pending_request> pending_;  // by correlation
 };
 
 }  // namespace partita::detail

@@ -13,12 +13,12 @@ namespace partita::detail {
 // ---- the table ---------------------------------------------------------------------------------
 
 void peer_table::add(node_id id, std::uint64_t incarnation) {
-    entry& fresh = up_[id];
-    fresh = {incarnation, {}};
-    fresh.channels.reserve(2);  // the count when none are declared
+    entry& peer = up_[id];
+    peer = {incarnation, {}};
+    peer.channels.reserve(2);  // the count when none are declared
 }
 
-std::optional<std::uint64_t> peer_table::life_of(node_id id) const {
+std::optional<std::uint64_t> peer_table::incarnation_of(node_id id) const {
     const auto it = up_.find(id);
     if (it == up_.end()) return std::nullopt;
     return it->second.incarnation;
@@ -43,7 +43,7 @@ std::vector<std::uint64_t> peer_table::channels_of(node_id id) const {
     return it == up_.end() ? std::vector<std::uint64_t>{} : it->second.channels;
 }
 
-std::vector<std::pair<node_id, std::uint64_t>> peer_table::lives() const {
+std::vector<std::pair<node_id, std::uint64_t>> peer_table::incarnations() const {
     std::vector<std::pair<node_id, std::uint64_t>> all;
     for (const auto& [id, each] : up_) all.emplace_back(id, each.incarnation);
     return all;
@@ -67,13 +67,13 @@ event_handle peer_table::on_down(down_callback call, const event_filter& filter)
     return {last_handle_};
 }
 
-bool peer_table::callback::wants(node_id id, std::optional<std::uint64_t> channel) const {
+bool peer_table::callback::matches(node_id id, std::optional<std::uint64_t> channel) const {
     if (filter.node && *filter.node != id) return false;
     return filter.channel ? channel == filter.channel->hash : !channel;
 }
 
 template <typename Call>
-void peer_table::each_callback(const Call& call) {
+void peer_table::for_each_callback(const Call& call) {
     const std::uint64_t last = last_handle_;
     for (auto it = callbacks_.begin(); it != callbacks_.end() && it->first <= last;) {
         if (stopping_) return;  // the node crashed in a callback
@@ -85,15 +85,15 @@ void peer_table::each_callback(const Call& call) {
 }
 
 void peer_table::notify_up(node_id id, std::optional<std::uint64_t> channel) {
-    each_callback([&](const callback& each) {
-        if (each.up && each.wants(id, channel)) each.up(id);
+    for_each_callback([&](const callback& each) {
+        if (each.up && each.matches(id, channel)) each.up(id);
     });
 }
 
 void peer_table::notify_down(node_id id, std::optional<std::uint64_t> channel,
                              std::string_view reason) {
-    each_callback([&](const callback& each) {
-        if (each.down && each.wants(id, channel)) each.down(id, reason);
+    for_each_callback([&](const callback& each) {
+        if (each.down && each.matches(id, channel)) each.down(id, reason);
     });
 }
 
@@ -101,21 +101,24 @@ void peer_table::notify_down(node_id id, std::optional<std::uint64_t> channel,
 
 node_peers::node_peers(live_node& home) : table(home.stopping), home_(home) {}
 
-actor_id node_peers::manager() const { return actor_id::named(home_.id, membership_name); }
+actor_id node_peers::membership_address() const {
+    return actor_id::named(home_.id, membership_name);
+}
 
 template <described Event>
-void node_peers::notify_manager(const Event& event) {
-    if (home_.overlay->dynamic()) home_.send(manager(), manager(), event);
+void node_peers::notify_membership(const Event& event) {
+    if (home_.overlay->dynamic()) home_.send(membership_address(), membership_address(), event);
 }
 
 template <described Event>
 void node_peers::notify_watchers(const Event& event) {
     std::erase_if(watchers_, [&](actor_id actor) { return home_.find(actor) == nullptr; });
-    for (const actor_id watcher : std::vector(watchers_)) home_.send(manager(), watcher, event);
+    for (const actor_id watcher : std::vector(watchers_))
+        home_.send(membership_address(), watcher, event);
 }
 
 void node_peers::contact_known(const std::string& address, node_id peer) {
-    notify_manager(membership_contact{address, peer});
+    notify_membership(membership_contact{address, peer});
 }
 
 void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
@@ -123,15 +126,15 @@ void node_peers::up(const peer_spec& peer, std::uint64_t incarnation) {
     if (switches) switches->retired_peers.erase(peer.id);
     notify_watchers(node_up{peer.id, incarnation});
     // Only the first thread notifies the membership actor.
-    if (home_.options.thread == 0) notify_manager(membership_peer_up{peer, incarnation});
+    if (home_.options.thread == 0) notify_membership(membership_peer_up{peer, incarnation});
     table.notify_up(peer.id, {});
 }
 
 void node_peers::down(node_id peer, std::string_view reason) {
     const bool was_up = remove(peer, reason);
     if (home_.options.thread != 0) return;  // as in up()
-    if (reason == nobody_asks) return notify_manager(membership_peer_parted{peer});
-    if (was_up || home_.overlay->writes_letters()) notify_manager(membership_peer_down{peer});
+    if (reason == nobody_asks) return notify_membership(membership_peer_parted{peer});
+    if (was_up || home_.overlay->writes_letters()) notify_membership(membership_peer_down{peer});
 }
 
 bool node_peers::remove(node_id peer, std::string_view reason) {
@@ -146,12 +149,12 @@ bool node_peers::remove(node_id peer, std::string_view reason) {
 // ---- membership --------------------------------------------------------------------------------
 
 void node_peers::join(const peer_spec& contact) {
-    if (home_.overlay->dynamic()) return notify_manager(membership_join{contact, duration{0}});
+    if (home_.overlay->dynamic()) return notify_membership(membership_join{contact, duration{0}});
     apply_to_preset(join_asked{contact});
 }
 
 void node_peers::leave(node_id peer) {
-    if (home_.overlay->dynamic()) return notify_manager(membership_leave{peer});
+    if (home_.overlay->dynamic()) return notify_membership(membership_leave{peer});
     apply_to_preset(leave_asked{peer});
 }
 
@@ -190,8 +193,8 @@ void node_peers::connect_to_preset_members() {
 void node_peers::watch(actor_id watcher) {
     if (contains(watchers_, watcher)) return;
     watchers_.push_back(watcher);
-    for (const auto& [id, incarnation] : table.lives()) {
-        home_.send(manager(), watcher, node_up{id, incarnation});
+    for (const auto& [id, incarnation] : table.incarnations()) {
+        home_.send(membership_address(), watcher, node_up{id, incarnation});
     }
     connect_to_preset_members();
 }

@@ -26,15 +26,15 @@ class peer_table {
 
     void add(node_id, std::uint64_t incarnation);
     /// The incarnation of a connected peer.
-    [[nodiscard]] std::optional<std::uint64_t> life_of(node_id) const;
-    /// False when it was not up.
+    [[nodiscard]] std::optional<std::uint64_t> incarnation_of(node_id) const;
+    /// Returns false if the peer was not up.
     bool remove(node_id);
-    /// False when it was up already, or the node is not.
+    /// Returns false if the channel was up already, or the peer is not up.
     bool add_channel(node_id, std::uint64_t channel);
     bool remove_channel(node_id, std::uint64_t channel);
     [[nodiscard]] std::vector<std::uint64_t> channels_of(node_id) const;
     [[nodiscard]] bool contains(node_id id) const { return up_.contains(id); }
-    [[nodiscard]] std::vector<std::pair<node_id, std::uint64_t>> lives() const;
+    [[nodiscard]] std::vector<std::pair<node_id, std::uint64_t>> incarnations() const;
     /// The connected peers, sorted.
     [[nodiscard]] std::vector<node_id> ids() const;
 
@@ -53,10 +53,10 @@ class peer_table {
         event_filter filter;
         up_callback up;
         down_callback down;
-        [[nodiscard]] bool wants(node_id, std::optional<std::uint64_t> channel) const;
+        [[nodiscard]] bool matches(node_id, std::optional<std::uint64_t> channel) const;
     };
     template <typename Call>
-    void each_callback(const Call&);
+    void for_each_callback(const Call&);
 
     static constexpr bool never_stopping = false;
     const bool& stopping_;
@@ -109,9 +109,9 @@ class node_peers {
 
    private:
     /// The membership actor, which exists only for dynamic overlays.
-    [[nodiscard]] actor_id manager() const;
+    [[nodiscard]] actor_id membership_address() const;
     template <described Event>
-    void notify_manager(const Event&);
+    void notify_membership(const Event&);
     template <described Event>
     void notify_watchers(const Event&);
     /// Like down, but does not notify the overlay. Returns false if the peer was not up.

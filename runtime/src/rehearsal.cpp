@@ -106,22 +106,24 @@ class rehearsal::sandbox final : private clock_port,
     bool commutes_anywhere(state before, const envelope& message,
                            std::span<const envelope* const> others) {
         constexpr std::size_t others_max = 16;
-        constexpr std::size_t places_max = 4'096;
-        struct place {
-            state now = 0;
-            std::uint32_t taken = 0;  // bit set of delivered `others`
+        constexpr std::size_t positions_max = 4'096;
+        struct position {
+            state current = 0;
+            std::uint32_t delivered = 0;  // bit set of delivered `others`
         };
         if (others.size() > others_max) return false;
-        std::vector<place> open{{before}};
+        std::vector<position> frontier{{before}};
         digest_table<bool> visited;
-        for (std::size_t index = 0; index < open.size(); ++index) {
-            if (open.size() > places_max) return false;
-            const place origin = open[index];
+        for (std::size_t index = 0; index < frontier.size(); ++index) {
+            if (frontier.size() > positions_max) return false;
+            const position origin = frontier[index];
             for (std::size_t bit = 0; bit < others.size(); ++bit) {
-                if ((origin.taken >> bit & 1) != 0) continue;
-                if (!commute_in(origin.now, message, *others[bit])) return false;
-                const place next{take(origin.now, *others[bit]).after, origin.taken | 1U << bit};
-                if (visited.insert(mix_bits(next.now ^ next.taken)).fresh) open.push_back(next);
+                if ((origin.delivered >> bit & 1) != 0) continue;
+                if (!commute_in(origin.current, message, *others[bit])) return false;
+                const position next{reaction_to(origin.current, *others[bit]).after,
+                                    origin.delivered | 1U << bit};
+                if (visited.insert(mix_bits(next.current ^ next.delivered)).fresh)
+                    frontier.push_back(next);
             }
         }
         return true;
@@ -130,16 +132,16 @@ class rehearsal::sandbox final : private clock_port,
     /// Without `one`, the other may only change the state: an answer to anything that it sent could
     /// overtake `one`.
     bool commute_in(state before, const envelope& one, const envelope& other) {
-        const reaction first = take(before, one);
-        const reaction then_other = take(first.after, other);
-        const reaction other_first = take(before, other);
-        const reaction then_one = take(other_first.after, one);
+        const reaction first = reaction_to(before, one);
+        const reaction then_other = reaction_to(first.after, other);
+        const reaction other_first = reaction_to(before, other);
+        const reaction then_one = reaction_to(other_first.after, one);
         return then_other.after != 0 && then_other.after == then_one.after &&
                other_first.effects == 0 && first.effects + then_other.effects == then_one.effects &&
                (first.effects == 0 || then_other.effects == 0);
     }
 
-    reaction take(state before, const envelope& message) {
+    reaction reaction_to(state before, const envelope& message) {
         if (before == 0) return {};
         const auto slot = reactions_.insert(mix_bits(before ^ digest_of_content(message)));
         if (slot.fresh) slot.value = react(*states_.find(before), message);

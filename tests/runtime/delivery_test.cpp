@@ -139,14 +139,14 @@ TEST(reliable_sender, resends_to_a_new_incarnation_except_messages_bound_to_the_
     (void)sender.destination_started(3, at(0s));
     (void)sender.add(lane_a, false, at(0s));
     (void)sender.add(lane_a, true, at(0s));
-    EXPECT_EQ(sender.life_of(2), 3U);
+    EXPECT_EQ(sender.incarnation_of(2), 3U);
     EXPECT_TRUE(sender.reconnected(2, at(1ms)).again.empty()) << "old news";
     EXPECT_EQ(sender.reconnected(3, at(2ms)).again, (sequences{1, 2}));
     const auto result = sender.acknowledged(reached(4, {}), at(5ms));
     EXPECT_EQ(result.again, (sequences{1}));
     ASSERT_EQ(result.given_up.size(), 1U);
     EXPECT_EQ(result.given_up[0].why, loss::destination_restarted);
-    EXPECT_EQ(sender.life(), 4U);
+    EXPECT_EQ(sender.incarnation(), 4U);
     EXPECT_TRUE(sender.acknowledged(reached(3, {1}), at(6ms)).reached.empty())
         << "the old life had it, but is gone";
     EXPECT_EQ(sender.acknowledged(reached(4, {1}), at(7ms)).reached, (sequences{1}));
@@ -155,9 +155,9 @@ TEST(reliable_sender, resends_to_a_new_incarnation_except_messages_bound_to_the_
 TEST(reliable_sender, binds_a_message_to_the_first_known_incarnation) {
     reliable_sender sender(unknown_incarnations());
     (void)sender.add(lane_a, true, at(0s));
-    EXPECT_EQ(sender.life_of(1), 0U);
+    EXPECT_EQ(sender.incarnation_of(1), 0U);
     EXPECT_EQ(sender.acknowledged(reached(9, {}), at(1ms)).again, (sequences{1}));
-    EXPECT_EQ(sender.life_of(1), 9U);
+    EXPECT_EQ(sender.incarnation_of(1), 9U);
 }
 
 // ---- the receiver ------------------------------------------------------------------------------
@@ -383,7 +383,7 @@ TEST(delivery_core, resends_and_keeps_its_receive_state_after_raising_its_incarn
     const auto first = behind.send(b.node, lane_a, true, at(0s));
     EXPECT_EQ(other.arrive(a, behind.stamp_of({b.node, *first}), at(0s)),
               arrival::source_restarted);
-    EXPECT_EQ(other.life_of(a.node), 9U) << "which is what it says in answer";
+    EXPECT_EQ(other.incarnation_of(a.node), 9U) << "which is what it says in answer";
 
     const auto got = other.send(a.node, lane_a, false, at(0s));
     other.acknowledged(a.node, {12, 1, {}, {}, {}}, at(0s));

@@ -31,11 +31,11 @@ struct listener {
 
 TEST(peer_table, tracks_connected_peers_and_their_incarnations) {
     detail::peer_table table;
-    EXPECT_FALSE(table.life_of(node_id("n1")));
+    EXPECT_FALSE(table.incarnation_of(node_id("n1")));
     table.add(node_id("n2"), 3);
     table.add(node_id("n1"), 1);
-    EXPECT_EQ(table.life_of(node_id("n2")), 3U);
-    EXPECT_EQ(table.lives().front().first, node_id("n1"));
+    EXPECT_EQ(table.incarnation_of(node_id("n2")), 3U);
+    EXPECT_EQ(table.incarnations().front().first, node_id("n1"));
     EXPECT_TRUE(table.remove(node_id("n2")));
     EXPECT_FALSE(table.remove(node_id("n2")));
     EXPECT_FALSE(table.contains(node_id("n2")));

@@ -46,10 +46,10 @@ void begin_turn(context* actor) {
 /// Wraps a callback that may wait for the disk, while other actors run. A fiber cancelled there
 /// gets an error code, because exceptions must not propagate through SQLite.
 template <auto* function>
-struct called;
+struct guarded;
 template <typename... Arguments, int (*function)(Arguments...)>
-struct called<function> {
-    static int by_sqlite(Arguments... arguments) {
+struct guarded<function> {
+    static int call(Arguments... arguments) {
         context* const actor = current;
         int code = SQLITE_IOERR;
         try {
@@ -72,14 +72,14 @@ struct open_database {
     std::vector<std::unique_ptr<std::byte[]>> index;
 };
 
-struct open_file : sqlite3_file {
+struct file_handle : sqlite3_file {
     std::unique_ptr<disk_file> file;
     std::shared_ptr<open_database> database;
     int lock = SQLITE_LOCK_NONE;
     bool syncs_names = false;
 };
 
-open_file& of(sqlite3_file* file) { return *static_cast<open_file*>(file); }
+file_handle& handle_of(sqlite3_file* file) { return *static_cast<file_handle*>(file); }
 
 /// Returns SQLITE_OK, SQLITE_FULL for a full disk, or `fallback`.
 template <typename T>
@@ -105,14 +105,14 @@ std::shared_ptr<open_database> database_of(const file_port& disk, std::string_vi
 // ---- an open file ------------------------------------------------------------------------------
 
 int close_file(sqlite3_file* file) {
-    of(file).~open_file();
+    handle_of(file).~file_handle();
     return SQLITE_OK;
 }
 
 int read_file(sqlite3_file* file, void* buffer, int count, sqlite3_int64 offset) {
     const std::span<std::byte> bytes(static_cast<std::byte*>(buffer),
                                      static_cast<std::size_t>(count));
-    const auto size = of(file).file->read(static_cast<std::uint64_t>(offset), bytes);
+    const auto size = handle_of(file).file->read(static_cast<std::uint64_t>(offset), bytes);
     if (!size) return SQLITE_IOERR_READ;
     std::ranges::fill(bytes.subspan(*size), std::byte{0});
     return *size == bytes.size() ? SQLITE_OK : SQLITE_IOERR_SHORT_READ;
@@ -120,30 +120,31 @@ int read_file(sqlite3_file* file, void* buffer, int count, sqlite3_int64 offset)
 
 int write_file(sqlite3_file* file, const void* buffer, int count, sqlite3_int64 offset) {
     const std::span bytes(static_cast<const std::byte*>(buffer), static_cast<std::size_t>(count));
-    return code_of(of(file).file->write(static_cast<std::uint64_t>(offset), bytes),
+    return code_of(handle_of(file).file->write(static_cast<std::uint64_t>(offset), bytes),
                    SQLITE_IOERR_WRITE);
 }
 
 int resize_file(sqlite3_file* file, sqlite3_int64 bytes) {
-    return code_of(of(file).file->resize(static_cast<std::uint64_t>(bytes)), SQLITE_IOERR_TRUNCATE);
+    return code_of(handle_of(file).file->resize(static_cast<std::uint64_t>(bytes)),
+                   SQLITE_IOERR_TRUNCATE);
 }
 
 int sync_file(sqlite3_file* file, int) {
-    open_file& self = of(file);
+    file_handle& self = handle_of(file);
     if (!self.file->sync()) return SQLITE_IOERR_FSYNC;
     if (!std::exchange(self.syncs_names, false) || current == nullptr) return SQLITE_OK;
     return code_of(current->files().sync_names(), SQLITE_IOERR_DIR_FSYNC);
 }
 
 int size_of_file(sqlite3_file* file, sqlite3_int64* bytes) {
-    const auto size = of(file).file->size();
+    const auto size = handle_of(file).file->size();
     *bytes = static_cast<sqlite3_int64>(size.value_or(0));
     return code_of(size, SQLITE_IOERR_FSTAT);
 }
 
 /// See "File Locking And Concurrency In SQLite Version 3", section 3.
 int lock_file(sqlite3_file* file, int level) {
-    open_file& self = of(file);
+    file_handle& self = handle_of(file);
     if (self.lock >= level || !self.database) return SQLITE_OK;
     open_database& shared = *self.database;
     if (level == SQLITE_LOCK_SHARED) {
@@ -163,7 +164,7 @@ int lock_file(sqlite3_file* file, int level) {
 }
 
 int unlock_file(sqlite3_file* file, int level) {
-    open_file& self = of(file);
+    file_handle& self = handle_of(file);
     if (self.lock <= level || !self.database) return SQLITE_OK;
     open_database& shared = *self.database;
     if (shared.writer == file) {
@@ -177,7 +178,7 @@ int unlock_file(sqlite3_file* file, int level) {
 
 int lock_index(sqlite3_file* file, int first, int count, int flags) {
     const std::span locks =
-        std::span(of(file).database->index_locks)
+        std::span(handle_of(file).database->index_locks)
             .subspan(static_cast<std::size_t>(first), static_cast<std::size_t>(count));
     const bool exclusive = (flags & SQLITE_SHM_EXCLUSIVE) != 0;
     const bool is_lock = (flags & SQLITE_SHM_LOCK) != 0;
@@ -188,7 +189,7 @@ int lock_index(sqlite3_file* file, int first, int count, int flags) {
 }
 
 int map_index(sqlite3_file* file, int region, int bytes, int extend, void volatile** address) {
-    auto& index = of(file).database->index;
+    auto& index = handle_of(file).database->index;
     const auto slot = static_cast<std::size_t>(region);
     while (extend != 0 && index.size() <= slot)
         index.push_back(std::make_unique<std::byte[]>(static_cast<std::size_t>(bytes)));
@@ -197,23 +198,24 @@ int map_index(sqlite3_file* file, int region, int bytes, int extend, void volati
 }
 
 int unmap_index(sqlite3_file* file, int discard) {
-    if (discard != 0) of(file).database->index.clear();
+    if (discard != 0) handle_of(file).database->index.clear();
     return SQLITE_OK;
 }
 
 constexpr sqlite3_io_methods file_methods{
     .iVersion = 2,  // without memory mapping
     .xClose = close_file,
-    .xRead = called<read_file>::by_sqlite,
-    .xWrite = called<write_file>::by_sqlite,
-    .xTruncate = called<resize_file>::by_sqlite,
-    .xSync = called<sync_file>::by_sqlite,
-    .xFileSize = called<size_of_file>::by_sqlite,
+    .xRead = guarded<read_file>::call,
+    .xWrite = guarded<write_file>::call,
+    .xTruncate = guarded<resize_file>::call,
+    .xSync = guarded<sync_file>::call,
+    .xFileSize = guarded<size_of_file>::call,
     .xLock = lock_file,
     .xUnlock = unlock_file,
     .xCheckReservedLock =
         [](sqlite3_file* file, int* is_locked) {
-            *is_locked = of(file).database && of(file).database->writer != nullptr ? 1 : 0;
+            *is_locked =
+                handle_of(file).database && handle_of(file).database->writer != nullptr ? 1 : 0;
             return SQLITE_OK;
         },
     .xFileControl = [](sqlite3_file*, int, void*) { return SQLITE_NOTFOUND; },
@@ -240,7 +242,7 @@ std::shared_ptr<open_database> reserve_temporary_name(const file_port& disk) {
     }
 }
 
-int full_name(sqlite3_vfs*, const char* name, int size, char* output) {
+int full_path(sqlite3_vfs*, const char* name, int size, char* output) {
     if (!real_directory.empty())
         return system_vfs->xFullPathname(
             system_vfs, (std::filesystem::path(real_directory) / name).c_str(), size, output);
@@ -248,15 +250,15 @@ int full_name(sqlite3_vfs*, const char* name, int size, char* output) {
     return SQLITE_OK;
 }
 
-int open_named(sqlite3_vfs*, const char* name, sqlite3_file* memory, int flags, int* flags_now) {
+int open_file(sqlite3_vfs*, const char* name, sqlite3_file* memory, int flags, int* out_flags) {
     if (!real_directory.empty()) {
         // Private, as all files of a node. Closing a descriptor would release the process's locks.
         constexpr int new_database = SQLITE_OPEN_MAIN_DB | SQLITE_OPEN_CREATE;
         if (name != nullptr && (flags & new_database) == new_database)
             (void)::mknod(name, S_IFREG | S_IRUSR | S_IWUSR, 0);
-        return system_vfs->xOpen(system_vfs, name, memory, flags, flags_now);
+        return system_vfs->xOpen(system_vfs, name, memory, flags, out_flags);
     }
-    auto* const handle = new (memory) open_file{};
+    auto* const handle = new (memory) file_handle{};
     if (current == nullptr) return SQLITE_CANTOPEN;
     file_port& disk = current->files();
     const bool is_temporary = name == nullptr || (flags & SQLITE_OPEN_DELETEONCLOSE) != 0;
@@ -271,11 +273,11 @@ int open_named(sqlite3_vfs*, const char* name, sqlite3_file* memory, int flags, 
     handle->syncs_names = creates && (flags & journals) != 0;
     if ((flags & SQLITE_OPEN_MAIN_DB) != 0) handle->database = database_of(disk, path);
     handle->pMethods = &file_methods;
-    if (flags_now != nullptr) *flags_now = flags;
+    if (out_flags != nullptr) *out_flags = flags;
     return SQLITE_OK;
 }
 
-int remove_named(sqlite3_vfs*, const char* name, int sync) {
+int remove_file(sqlite3_vfs*, const char* name, int sync) {
     if (current == nullptr) return SQLITE_IOERR_DELETE;
     if (!is_simulated()) return system_vfs->xDelete(system_vfs, name, sync);
     const auto status = current->files().remove(name);
@@ -285,7 +287,7 @@ int remove_named(sqlite3_vfs*, const char* name, int sync) {
 }
 
 /// As on Unix, an empty file counts as missing.
-int find_named(sqlite3_vfs*, const char* name, int flags, int* exists) {
+int access_file(sqlite3_vfs*, const char* name, int flags, int* exists) {
     if (current == nullptr) return SQLITE_IOERR_ACCESS;
     if (!is_simulated()) return system_vfs->xAccess(system_vfs, name, flags, exists);
     const auto size =
@@ -307,12 +309,12 @@ bool register_vfs() {
     system_vfs = sqlite3_vfs_find(nullptr);
     static sqlite3_vfs vfs = *system_vfs;
     vfs.iVersion = 2;
-    vfs.szOsFile = std::max<int>(sizeof(open_file), system_vfs->szOsFile);
+    vfs.szOsFile = std::max<int>(sizeof(file_handle), system_vfs->szOsFile);
     vfs.zName = sqlite_vfs;
-    vfs.xOpen = called<open_named>::by_sqlite;
-    vfs.xDelete = called<remove_named>::by_sqlite;
-    vfs.xAccess = called<find_named>::by_sqlite;
-    vfs.xFullPathname = called<full_name>::by_sqlite;
+    vfs.xOpen = guarded<open_file>::call;
+    vfs.xDelete = guarded<remove_file>::call;
+    vfs.xAccess = guarded<access_file>::call;
+    vfs.xFullPathname = guarded<full_path>::call;
     vfs.xSleep = [](sqlite3_vfs*, int microseconds) {
         return real_directory.empty() ? 0 : system_vfs->xSleep(system_vfs, microseconds);
     };

@@ -53,7 +53,7 @@ void handler_cell::start(detail::live_node& home) {
 }
 
 void handler_cell::take(detail::live_node& home, envelope_ptr&& message, event_kind arrival) {
-    remember(*message);
+    set_origin(*message);
     home.record_delivery(*message, id, arrival);
     context self(home, *this);
     handling answer = handling::handled;
@@ -86,13 +86,13 @@ void fiber_cell::start(detail::live_node& home) {
 void fiber_cell::expect_replies(std::uint64_t first, std::uint64_t count) {
     replies_from_ = first;
     replies_expected_ = count;
-    if (count == 0 && std::exchange(reply_waits_, false)) {
+    if (count == 0 && std::exchange(has_queued_reply_, false)) {
         std::erase_if(mailbox_,
                       [](const waiting_envelope& each) { return is_reply_to_call(*each.message); });
     }
 }
 
-bool fiber_cell::fits(const detail::awaited& filter, const envelope& message) {
+bool fiber_cell::matches(const detail::awaited& filter, const envelope& message) {
     if (message.type == nullptr) return false;
     const bool to_call = is_reply_to_call(message);
     if (to_call || filter.correlation != 0) {
@@ -106,12 +106,12 @@ bool fiber_cell::fits(const detail::awaited& filter, const envelope& message) {
 
 void fiber_cell::take(detail::live_node& home, envelope_ptr&& message, event_kind arrival) {
     if (message->type == nullptr) {  // the deadline of a wait
-        if (wanted_ == nullptr || message->timer != deadline_) return;
+        if (awaited_ == nullptr || message->timer != deadline_) return;
         timed_out_ = true;
         home.record_delivery(*message, id, arrival);
         return run(home);
     }
-    if (wanted_ != nullptr && fits(*wanted_, *message)) [[likely]] {
+    if (awaited_ != nullptr && matches(*awaited_, *message)) [[likely]] {
         home.record_delivery(*message, id, arrival);
         arrived_ = std::move(message);
         return run(home);
@@ -119,7 +119,7 @@ void fiber_cell::take(detail::live_node& home, envelope_ptr&& message, event_kin
     if (is_reply_to_call(*message)) {
         if (message->correlation - replies_from_ >= replies_expected_)
             return home.drop(*message, "late reply");
-        reply_waits_ = true;
+        has_queued_reply_ = true;
     }
     if (mailbox_.size() >= home.options.mailbox_max) {
         home.drop(*message, "mailbox full");
@@ -128,9 +128,9 @@ void fiber_cell::take(detail::live_node& home, envelope_ptr&& message, event_kin
     mailbox_.push_back({std::move(message), arrival});
 }
 
-fiber_cell::waiting_envelope fiber_cell::from_mailbox(const detail::awaited& filter) {
+fiber_cell::waiting_envelope fiber_cell::take_from_mailbox(const detail::awaited& filter) {
     for (auto it = mailbox_.begin(); it != mailbox_.end(); ++it) {
-        if (!fits(filter, *it->message)) continue;
+        if (!matches(filter, *it->message)) continue;
         waiting_envelope match = std::move(*it);
         mailbox_.erase(it);
         return match;
@@ -143,9 +143,9 @@ fiber_cell::waiting_envelope fiber_cell::from_mailbox(const detail::awaited& fil
                                                             const detail::awaited& filter,
                                                             std::optional<time_point> deadline) {
     while (!alive) fiber_->suspend();  // ended by exit(): it is resumed only to be unwound
-    if (waiting_envelope match = from_mailbox(filter); match.message) {
-        home.record_delivery(*match.message, id, match.how);
-        remember(*match.message);
+    if (waiting_envelope match = take_from_mailbox(filter); match.message) {
+        home.record_delivery(*match.message, id, match.arrival);
+        set_origin(*match.message);
         return std::move(match.message);
     }
     if (deadline && !home.stopping) {
@@ -155,14 +155,14 @@ fiber_cell::waiting_envelope fiber_cell::from_mailbox(const detail::awaited& fil
         const duration left = std::max(*deadline - home.actor_clock->now(), duration{0});
         deadline_ = home.actor_clock->start_timer(left, std::move(wake));
     }
-    wanted_ = &filter;
+    awaited_ = &filter;
     fiber_->suspend();
-    wanted_ = nullptr;
+    awaited_ = nullptr;
     // A timeout that is already queued must not end a later wait.
     const timer_id deadline_timer = std::exchange(deadline_, {});
     if (std::exchange(timed_out_, false)) return nullptr;
     if (deadline) home.actor_clock->cancel_timer(deadline_timer);
-    if (arrived_) remember(*arrived_);
+    if (arrived_) set_origin(*arrived_);
     return std::move(arrived_);
 }
 

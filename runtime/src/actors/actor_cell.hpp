@@ -44,7 +44,7 @@ class actor_cell {
     partita::caller caller;
 
    protected:
-    void remember(const envelope& message) {
+    void set_origin(const envelope& message) {
         sender = message.delivery ? detail::origin_of(message) : message.source;
         caller = partita::caller{sender, message.correlation};
         is_answer = message.is_reply;
@@ -97,12 +97,12 @@ class fiber_cell final : public actor_cell {
     void expect_replies(std::uint64_t first, std::uint64_t count);
 
    private:
-    [[nodiscard]] static bool fits(const detail::awaited&, const envelope&);
+    [[nodiscard]] static bool matches(const detail::awaited&, const envelope&);
     struct waiting_envelope {
         envelope_ptr message;
-        event_kind how = event_kind::deliver;
+        event_kind arrival = event_kind::deliver;
     };
-    [[nodiscard]] waiting_envelope from_mailbox(const detail::awaited&);
+    [[nodiscard]] waiting_envelope take_from_mailbox(const detail::awaited&);
     [[gnu::always_inline]] void run(detail::live_node&);  // see fiber::resume
 
     fiber_function body_;
@@ -110,9 +110,9 @@ class fiber_cell final : public actor_cell {
     std::vector<waiting_envelope> mailbox_;
     std::uint64_t replies_from_ = 0;
     std::uint64_t replies_expected_ = 0;
-    bool reply_waits_ = false;                 // in the mailbox
-    const detail::awaited* wanted_ = nullptr;  // while the fiber waits
-    envelope_ptr arrived_;                     // what ends the wait
+    bool has_queued_reply_ = false;
+    const detail::awaited* awaited_ = nullptr;  // while the fiber waits
+    envelope_ptr arrived_;                      // the message that ends the wait
     timer_id deadline_;
     bool timed_out_ = false;
 };

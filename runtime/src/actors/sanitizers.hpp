@@ -62,24 +62,14 @@ inline void after_switch([[maybe_unused]] switch_record& record,
 #endif
 }
 
-[[nodiscard]] inline void* make_tsan_fiber() {
 #if defined(PARTITA_TSAN)
-    return __tsan_create_fiber(0);
+[[nodiscard]] inline void* make_tsan_fiber() { return __tsan_create_fiber(0); }
+[[nodiscard]] inline void* current_tsan_fiber() { return __tsan_get_current_fiber(); }
+inline void destroy_tsan_fiber(void* fiber) { __tsan_destroy_fiber(fiber); }
 #else
-    return nullptr;
+[[nodiscard]] inline void* make_tsan_fiber() { return nullptr; }
+[[nodiscard]] inline void* current_tsan_fiber() { return nullptr; }
+inline void destroy_tsan_fiber(void*) {}
 #endif
-}
-[[nodiscard]] inline void* current_tsan_fiber() {
-#if defined(PARTITA_TSAN)
-    return __tsan_get_current_fiber();
-#else
-    return nullptr;
-#endif
-}
-inline void destroy_tsan_fiber([[maybe_unused]] void* fiber) {
-#if defined(PARTITA_TSAN)
-    if (fiber != nullptr) __tsan_destroy_fiber(fiber);
-#endif
-}
 
 }  // namespace partita::detail

@@ -13,15 +13,15 @@
 namespace partita {
 namespace {
 
-constexpr std::size_t stack_bytes_least = 16u << 10;
-constexpr std::size_t stack_bytes_most = 16u << 20;
+constexpr std::size_t stack_bytes_min = 16u << 10;
+constexpr std::size_t stack_bytes_max = 16u << 20;
 constexpr std::size_t slab_bytes = 17u << 20;  // one stack of maximum size, or 256 of default size
 constexpr std::uint64_t canary = 0x7061727469746121ULL;
 constexpr std::size_t canary_words = 8;
 constexpr std::size_t line_bytes = 64;
 // Stack tops are 24 to 64 cache lines above a page boundary, so that the typical kilobyte used by a
 // waiting fiber fits in one page.
-constexpr std::size_t colour_least = 24;
+constexpr std::size_t colour_min = 24;
 constexpr std::size_t colours = 41;
 
 std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
@@ -32,9 +32,9 @@ std::size_t rounded_up(std::size_t bytes, std::size_t unit) {
 
 stack_pool::stack_pool(const options& config)
     : options_(config), page_bytes_(static_cast<std::size_t>(sysconf(_SC_PAGESIZE))) {
-    options_.stack_bytes = rounded_up(
-        std::clamp<std::size_t>(options_.stack_bytes, stack_bytes_least, stack_bytes_most),
-        page_bytes_);
+    options_.stack_bytes =
+        rounded_up(std::clamp<std::size_t>(options_.stack_bytes, stack_bytes_min, stack_bytes_max),
+                   page_bytes_);
     // An odd number of pages; the last one is room for the colour.
     const std::size_t pages = options_.stack_bytes / page_bytes_ + 1;
     stride_ = (pages | 1) * page_bytes_;
@@ -57,7 +57,7 @@ void stack_pool::map_slab() {
 /// The stack starts `colour` bytes after `base`. About its lowest page is the guard page or lies
 /// below the canary.
 stack_pool::stack stack_pool::carve(std::byte* base, std::size_t number) const {
-    const std::size_t colour = (colour_least + number % colours) * line_bytes;
+    const std::size_t colour = (colour_min + number % colours) * line_bytes;
     stack result{base + colour, options_.stack_bytes, nullptr};
     const bool guarded =
         number < options_.guarded_max && mprotect(base, page_bytes_, PROT_NONE) == 0;

@@ -38,8 +38,8 @@ broadcast_content_ptr content_of(const envelope& message, actor_id origin) {
 }  // namespace
 
 actor_id origin_of(const envelope& message) {
-    const bool by_tree = message.delivery && message.delivery->tree;
-    return by_tree ? message.delivery->tree->origin : message.source;
+    const bool is_broadcast = message.delivery && message.delivery->tree;
+    return is_broadcast ? message.delivery->tree->origin : message.source;
 }
 
 broadcast_layer::broadcast_layer(live_node& home)
@@ -67,7 +67,7 @@ void broadcast_layer::refresh() {
     }
     for (const node_id each : current) tree_.found(each);
     wanted_ = std::move(current);
-    send_answers();
+    flush();
 }
 
 // ---- the application's messages ----------------------------------------------------------------
@@ -75,7 +75,7 @@ void broadcast_layer::refresh() {
 void broadcast_layer::start(const envelope& message, std::uint64_t topic) {
     tree_.start({home_.id, home_.next_correlation(), topic}, content_of(message, message.source),
                 home_.now());
-    send_answers();
+    flush();
     const auto it = subscribers_.find(topic);
     if (it == subscribers_.end()) return;
     for (const subscriber& each : std::vector(it->second))
@@ -90,7 +90,7 @@ std::vector<actor_id> broadcast_layer::receive(const envelope& message) {
     const time_point now = home_.now();
     const bool is_new = tree_.take(message.link_from, push, now);
     const event_id before = std::exchange(home_.current_event, message.cause);
-    send_answers();
+    flush();
     home_.current_event = before;
     if (!is_new) {
         home_.drop(message, "came by another way before");
@@ -118,7 +118,7 @@ void broadcast_layer::subscribe(actor_id actor, std::uint64_t topic, bool enable
     } else {
         tree_.subscribe(topic);
     }
-    send_answers();
+    flush();
 }
 
 void broadcast_layer::send(node_id peer, const plumtree::push& push) {
@@ -134,33 +134,33 @@ void broadcast_layer::send(node_id peer, const plumtree::push& push) {
     stamp->tree = {content.origin, push.id.number, push.id.topic, push.round,
                    static_cast<std::uint64_t>(push.age.count())};
     copy->delivery = std::move(stamp);
-    depart(std::move(copy));
+    transmit(std::move(copy));
 }
 
 // ---- control messages --------------------------------------------------------------------------
 
-template <described Word>
-void broadcast_layer::send(node_id peer, const Word& body) {
+template <described Message>
+void broadcast_layer::send(node_id peer, const Message& body) {
     envelope_ptr message = home_.encoded(body);
     message->source = home_.address();
     message->destination = {peer, 0};
     message->channel = broadcast_channel;
-    depart(std::move(message));
+    transmit(std::move(message));
 }
 
 /// Drops the message if its destination is no longer reachable.
-void broadcast_layer::depart(envelope_ptr&& message) {
+void broadcast_layer::transmit(envelope_ptr&& message) {
     if (home_.choose_link(*message)) return home_.put_on_link(std::move(message));
     message->cause = home_.current_event;
     home_.drop(*message, "no route");
 }
 
-void broadcast_layer::send_answers() {
+void broadcast_layer::flush() {
     for (const plumtree::answer& each : tree_.take_answers()) {
         if (home_.stopping) return;  // crashed while sending
         std::visit([&](const auto& body) { send(each.to, body); }, each.what);
     }
-    plan_timer();
+    update_timer();
 }
 
 bool broadcast_layer::is_own(const envelope& message) {
@@ -168,9 +168,9 @@ bool broadcast_layer::is_own(const envelope& message) {
            message.channel == broadcast_channel;
 }
 
-template <described Word>
-bool broadcast_layer::heard(const envelope& message) {
-    const auto body = decoded<Word>(message);
+template <described Message>
+bool broadcast_layer::pass_to_tree(const envelope& message) {
+    const auto body = decoded<Message>(message);
     if (body) tree_.hear(message.source.node, *body, home_.now());
     return body.has_value();
 }
@@ -181,33 +181,34 @@ void broadcast_layer::take(const envelope& message) {
         timer_.id = {};
         const time_point now = home_.now();
         tree_.tick(now);
-        for (const node_id each : routes.tick(now)) ask_for(each);
-        ask_watched(now);
+        for (const node_id each : routes.tick(now)) request_route(each);
+        send_probes(now);
     } else {
         home_.record_delivery(message, message.destination, event_kind::deliver);
-        if (!heard<i_have>(message) && !heard<graft>(message) && !heard<prune>(message) &&
-            !heard<summary>(message) && !answer(message)) {
+        if (!pass_to_tree<i_have>(message) && !pass_to_tree<graft>(message) &&
+            !pass_to_tree<prune>(message) && !pass_to_tree<summary>(message) &&
+            !handle_route_message(message)) {
             home_.drop(message, "does not decode");
         }
     }
-    send_answers();
+    flush();
     home_.current_event = before;
 }
 
 // ---- routes to non-neighbours ------------------------------------------------------------------
 
-std::optional<node_id> broadcast_layer::way_to(node_id target) const {
-    const auto hop = routes.way_to(target);
+std::optional<node_id> broadcast_layer::next_hop(node_id target) const {
+    const auto hop = routes.next_hop(target);
     return hop && is_neighbour(*hop) ? hop : tree_.way_to(target);
 }
 
 void broadcast_layer::await_route(envelope_ptr&& message) {
     const node_id target = message->destination.node;
-    if (routes.wait(std::move(message))) ask_for(target);
-    plan_timer();
+    if (routes.wait(std::move(message))) request_route(target);
+    update_timer();
 }
 
-void broadcast_layer::ask_for(node_id target) {
+void broadcast_layer::request_route(node_id target) {
     const envelope_ptr question = home_.encoded(way_question{target});
     question->source = question->destination = home_.address();
     question->channel = broadcast_channel;
@@ -215,7 +216,7 @@ void broadcast_layer::ask_for(node_id target) {
 }
 
 /// Returns false if the message is neither a way_question nor a way_answer.
-bool broadcast_layer::answer(const envelope& message) {
+bool broadcast_layer::handle_route_message(const envelope& message) {
     if (const auto question = decoded<way_question>(message)) {
         if (question->wanted == home_.id)
             send(origin_of(message).node, way_answer{home_.options.incarnation});
@@ -237,10 +238,10 @@ void broadcast_layer::probe(node_id peer, duration delay) {
     const time_point due = later(home_.now(), delay);
     probed_node& state = probed_.try_emplace(peer, probed_node{due}).first->second;
     state.due = std::min(state.due, due);
-    plan_timer();
+    update_timer();
 }
 
-void broadcast_layer::ask_watched(time_point now) {
+void broadcast_layer::send_probes(time_point now) {
     // Move all deadlines first, because sending sets the timer.
     std::vector<std::pair<node_id, int>> due;
     for (auto& [peer, state] : probed_) {
@@ -253,14 +254,14 @@ void broadcast_layer::ask_watched(time_point now) {
         if (unanswered == unanswered_max || !home_.is_watched_by_actors(peer)) {
             probed_.erase(peer);
         } else if (unanswered != 0 || !home_.next_hop(peer)) {
-            ask_for(peer);
+            request_route(peer);
         } else {
             send(peer, way_question{peer});
         }
     }
 }
 
-void broadcast_layer::plan_timer() {
+void broadcast_layer::update_timer() {
     std::optional<time_point> due = earlier(tree_.next_due(), routes.next_due());
     for (const auto& [peer, state] : probed_) due = earlier(due, state.due);
     home_.set_deadline(timer_, due, [this] {

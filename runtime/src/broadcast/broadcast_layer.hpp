@@ -8,7 +8,7 @@
 
 #include <partita/runtime/plumtree.hpp>
 
-#include "broadcast/way_finder.hpp"
+#include "broadcast/route_finder.hpp"
 #include "live_node.hpp"
 
 namespace partita::detail {
@@ -30,14 +30,14 @@ class broadcast_layer {
     /// Forwards a tree message and returns its local recipients; none for a duplicate.
     [[nodiscard]] std::vector<actor_id> receive(const envelope&);
     void subscribe(actor_id, std::uint64_t topic, bool enable);
-    /// Takes a message to the node itself. Requires: is_own().
+    /// Handles a message to the node itself. Requires: is_own().
     void take(const envelope&);
     [[nodiscard]] static bool is_own(const envelope&);
-    /// Connections or neighbours changed.
+    /// Called when connections or neighbours have changed.
     void refresh();
 
     /// The next hop towards a node, if known.
-    [[nodiscard]] std::optional<node_id> way_to(node_id) const;
+    [[nodiscard]] std::optional<node_id> next_hop(node_id) const;
     /// Queues a message until a route to its destination is found.
     void await_route(envelope_ptr&&);
 
@@ -46,7 +46,7 @@ class broadcast_layer {
     /// Returns the nodes found to be down since the last call.
     [[nodiscard]] std::vector<node_id> take_lost() { return std::exchange(lost_, {}); }
 
-    way_finder routes;
+    route_finder routes;
 
    private:
     struct subscriber {
@@ -59,18 +59,18 @@ class broadcast_layer {
         std::uint64_t incarnation = 0;  // 0: not known yet
     };
 
-    template <described Word>
-    [[nodiscard]] bool heard(const envelope&);
-    void send_answers();
+    template <described Message>
+    [[nodiscard]] bool pass_to_tree(const envelope&);
+    /// Sends the output of the tree and updates the timer.
+    void flush();
     void send(node_id peer, const plumtree::push&);
-    template <described Word>
-    void send(node_id peer, const Word&);
-    void depart(envelope_ptr&&);
-    void ask_for(node_id);
-    [[nodiscard]] bool answer(const envelope& message);
-    void ask_watched(time_point now);
-    void plan_timer();
-
+    template <described Message>
+    void send(node_id peer, const Message&);
+    void transmit(envelope_ptr&&);
+    void request_route(node_id);
+    [[nodiscard]] bool handle_route_message(const envelope& message);
+    void send_probes(time_point now);
+    void update_timer();
     [[nodiscard]] bool is_neighbour(node_id) const;
 
     live_node& home_;

@@ -24,21 +24,21 @@ void causal_order::outstanding(node_id peer, std::uint64_t incarnation, std::uin
         if (it == local.entries.end()) return;
         local.entries.erase(it);
     } else {
-        const sent now{incarnation, sequence};
-        if (it != local.entries.end() && it->second == now) return;
-        local.entries[peer] = now;
+        const sent last{incarnation, sequence};
+        if (it != local.entries.end() && it->second == last) return;
+        local.entries[peer] = last;
     }
     ++local.version;
 }
 
-bool causal_order::matters(const causal_entry& entry) const {
+bool causal_order::is_relevant(const causal_entry& entry) const {
     if (entry.destination == self_) return false;  // delivered before the carrying message
     const auto latest = incarnations_.find(entry.destination);
     return entry.incarnation == 0 || latest == incarnations_.end() ||
            entry.incarnation >= latest->second;
 }
 
-void causal_order::take_over(const causal_row& remote) {
+void causal_order::merge(const causal_row& remote) {
     row& local = rows_[remote.source];
     local.announced = local.announced || remote.announced;
     if (std::pair(remote.incarnation, remote.version) <=
@@ -49,7 +49,8 @@ void causal_order::take_over(const causal_row& remote) {
     local.version = remote.version;
     local.entries.clear();
     for (const causal_entry& entry : remote.entries) {
-        if (matters(entry)) local.entries[entry.destination] = {entry.incarnation, entry.sequence};
+        if (is_relevant(entry))
+            local.entries[entry.destination] = {entry.incarnation, entry.sequence};
     }
 }
 
@@ -57,7 +58,7 @@ void causal_order::learn(const std::vector<causal_row>& past) {
     for (const causal_row& remote : past) {
         if (remote.source != self_) {
             node_started(remote.source, remote.incarnation);
-            take_over(remote);
+            merge(remote);
             continue;
         }
         // A node that waits for a message of an earlier incarnation must learn of this one.

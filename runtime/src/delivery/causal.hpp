@@ -22,11 +22,11 @@ class causal_order {
         rows_[self].version = 1;
     }
 
-    /// What a message sent now must not overtake.
+    /// The messages that a message sent now must not overtake.
     [[nodiscard]] std::vector<causal_row> past() const;
     /// Records the last outstanding causal message to this incarnation of `peer`; 0 = none.
     void outstanding(node_id peer, std::uint64_t incarnation, std::uint64_t sequence);
-    /// A message with that past was delivered here.
+    /// Called when a message with this past is delivered here.
     void learn(const std::vector<causal_row>& past);
     /// A message with this past was delivered to `peer`, so its dependencies there were too.
     void reached(node_id peer, std::uint64_t incarnation, const std::vector<causal_row>& past);
@@ -46,8 +46,8 @@ class causal_order {
         bool announced = false;
         std::map<node_id, sent> entries;
     };
-    void take_over(const causal_row&);
-    [[nodiscard]] bool matters(const causal_entry&) const;
+    void merge(const causal_row&);
+    [[nodiscard]] bool is_relevant(const causal_entry&) const;
 
     node_id self_;
     std::map<node_id, row> rows_;

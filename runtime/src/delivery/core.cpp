@@ -13,8 +13,8 @@ delivery_core::delivery_core(const delivery_end& self, std::uint64_t incarnation
       causal_(self.node, incarnation) {}
 
 delivery_core::peer& delivery_core::peer_of(node_id id) {
-    const auto [slot, fresh] = peers_.try_emplace(id, options_);
-    if (const auto latest = incarnations_.find(id); fresh && latest != incarnations_.end()) {
+    const auto [slot, is_new] = peers_.try_emplace(id, options_);
+    if (const auto latest = incarnations_.find(id); is_new && latest != incarnations_.end()) {
         (void)slot->second.sender.destination_started(latest->second, {});
     }
     return slot->second;
@@ -24,21 +24,21 @@ delivery_core::peer& delivery_core::peer_of(node_id id) {
 void delivery_core::refresh(node_id id, peer& state) {
     const reliable_sender& sender = state.sender;
     const std::uint64_t newest = sender.newest_causal();
-    causal_.outstanding(id, sender.life(), newest);
+    causal_.outstanding(id, sender.incarnation(), newest);
     const auto due = sender.next_due();
     if (due == state.due) return;
-    if (state.due) dues_.erase({*state.due, id});
-    if (due) dues_.insert({*due, id});
+    if (state.due) deadlines_.erase({*state.due, id});
+    if (due) deadlines_.insert({*due, id});
     state.due = due;
 }
 
-void delivery_core::adopt(node_id id, peer& state, reliable_sender::changes&& changes) {
+void delivery_core::apply_changes(node_id id, peer& state, reliable_sender::changes&& changes) {
     for (const std::uint64_t sequence : changes.again) effects_.again.push_back({id, sequence});
     for (const std::uint64_t sequence : changes.reached) {
         effects_.reached.push_back({id, sequence});
         const auto past = state.pasts.find(sequence);
         if (past == state.pasts.end()) continue;
-        causal_.reached(id, state.sender.life(), past->second);
+        causal_.reached(id, state.sender.incarnation(), past->second);
         state.pasts.erase(past);
     }
     for (const reliable_sender::lost& each : changes.given_up) {
@@ -65,7 +65,7 @@ std::shared_ptr<const delivery_stamp> delivery_core::stamp_of(const sent_id& id)
     auto stamp = std::make_shared<delivery_stamp>();
     stamp->incarnation = incarnation_;
     stamp->thread = self_.thread;
-    stamp->destination_incarnation = state.sender.life_of(id.sequence);
+    stamp->destination_incarnation = state.sender.incarnation_of(id.sequence);
     stamp->sequence = id.sequence;
     stamp->after = state.sender.before(id.sequence);
     stamp->floor = state.sender.floor();
@@ -78,14 +78,14 @@ void delivery_core::acknowledged(node_id source, const acknowledgement& answer, 
     // Sequence numbers of another incarnation refer to different messages.
     if (answer.sender_incarnation != incarnation_) return;
     peer& state = peer_of(source);
-    adopt(source, state, state.sender.acknowledged(answer, now));
+    apply_changes(source, state, state.sender.acknowledged(answer, now));
     node_started(source, answer.incarnation, now);
 }
 
 void delivery_core::reconnected(node_id node, std::uint64_t incarnation, time_point now) {
     const auto it = peers_.find(node);
     if (it != peers_.end()) {
-        adopt(node, it->second, it->second.sender.reconnected(incarnation, now));
+        apply_changes(node, it->second, it->second.sender.reconnected(incarnation, now));
     }
     node_started(node, incarnation, now);
 }
@@ -94,10 +94,10 @@ void delivery_core::live_on(std::uint64_t incarnation, time_point now) {
     incarnation_ = incarnation;
     receiver_.live_on(incarnation);
     causal_.live_on(incarnation);
-    for (auto& [id, state] : peers_) adopt(id, state, state.sender.send_all(now));
+    for (auto& [id, state] : peers_) apply_changes(id, state, state.sender.send_all(now));
 }
 
-std::uint64_t delivery_core::life_of(node_id node) const {
+std::uint64_t delivery_core::incarnation_of(node_id node) const {
     const auto it = incarnations_.find(node);
     return it == incarnations_.end() ? 0 : it->second;
 }
@@ -111,7 +111,7 @@ void delivery_core::node_started(node_id node, std::uint64_t incarnation, time_p
     causal_.node_started(node, incarnation);
     const auto it = peers_.find(node);
     if (it == peers_.end()) return;
-    adopt(node, it->second, it->second.sender.destination_started(incarnation, now));
+    apply_changes(node, it->second, it->second.sender.destination_started(incarnation, now));
 }
 
 arrival delivery_core::arrive(const delivery_end& source,
@@ -136,17 +136,17 @@ std::optional<stamped_id> delivery_core::next_ready() {
 
 void delivery_core::tick(time_point now) {
     receiver_.tick(now);
-    while (!dues_.empty() && dues_.begin()->first <= now) {
-        const node_id id = dues_.begin()->second;
+    while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+        const node_id id = deadlines_.begin()->second;
         peer& state = peers_.at(id);
-        adopt(id, state, state.sender.tick(now));
+        apply_changes(id, state, state.sender.tick(now));
     }
 }
 
 std::optional<time_point> delivery_core::next_due() const {
     const auto held = receiver_.next_due();
-    if (dues_.empty()) return held;
-    const time_point retry = dues_.begin()->first;
+    if (deadlines_.empty()) return held;
+    const time_point retry = deadlines_.begin()->first;
     return held ? std::min(*held, retry) : retry;
 }
 

@@ -32,7 +32,7 @@ class delivery_core {
     };
     struct effects {
         std::vector<sent_id> again;    // to be sent again, with a new stamp
-        std::vector<sent_id> reached;  // acknowledged: forget them
+        std::vector<sent_id> reached;  // acknowledged; to be discarded
         std::vector<given_up> lost;
         std::vector<reliable_receiver::abandoned> abandoned;
     };
@@ -60,7 +60,7 @@ class delivery_core {
 
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
     /// The latest known incarnation of a node, or 0.
-    [[nodiscard]] std::uint64_t life_of(node_id) const;
+    [[nodiscard]] std::uint64_t incarnation_of(node_id) const;
     [[nodiscard]] std::size_t held() const { return receiver_.held(); }
     [[nodiscard]] std::size_t gaps() const { return receiver_.gaps(); }
     [[nodiscard]] std::size_t outstanding() const;
@@ -70,19 +70,19 @@ class delivery_core {
     struct peer {
         explicit peer(const delivery_options& options) : sender(options) {}
         reliable_sender sender;
-        std::map<std::uint64_t, std::vector<causal_row>> pasts;  // of the outstanding causal ones
+        std::map<std::uint64_t, std::vector<causal_row>> pasts;  // of outstanding causal messages
         std::optional<time_point> due;
     };
     [[nodiscard]] peer& peer_of(node_id);
     void node_started(node_id, std::uint64_t incarnation, time_point now);
-    void adopt(node_id, peer&, reliable_sender::changes&&);
+    void apply_changes(node_id, peer&, reliable_sender::changes&&);
     void refresh(node_id, peer&);
 
     delivery_end self_;
     std::uint64_t incarnation_;
     delivery_options options_;
     std::map<node_id, peer> peers_;
-    std::set<std::pair<time_point, node_id>> dues_;  // of the peers
+    std::set<std::pair<time_point, node_id>> deadlines_;  // of the peers
     std::map<node_id, std::uint64_t> incarnations_;
     reliable_receiver receiver_;
     causal_order causal_;

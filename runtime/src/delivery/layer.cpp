@@ -61,7 +61,7 @@ std::string why_lost(const delivery_core::given_up& failure) {
 
 delivery_layer::delivery_layer(live_node& home)
     : home_(home), core_({home.id, home.options.thread}, home.incarnation, home.options.delivery) {
-    for (const auto& [peer, incarnation] : home.peers.table.lives())
+    for (const auto& [peer, incarnation] : home.peers.table.incarnations())
         core_.reconnected(peer, incarnation, {});
 }
 
@@ -74,35 +74,35 @@ void delivery_layer::send(envelope_ptr&& message, bool causal) {
     message->cause = home_.current_event;
     const std::size_t size = message->payload.size();
     if (size > home_.options.delivery.message_bytes_max) return reject(*message, too_long);
-    std::size_t& bytes = kept_bytes_[target.node];
+    std::size_t& bytes = outstanding_bytes_[target.node];
     const bool fits = bytes == 0 || bytes + size <= home_.options.delivery.outstanding_bytes_max;
     const auto sequence = fits ? core_.send(target.node, lane, causal, home_.now()) : std::nullopt;
     if (!sequence) return reject(*message, "too many unacknowledged");
     bytes += size;
     const sent_id id{target.node, *sequence};
-    kept_[id] = std::move(message);
+    outstanding_[id] = std::move(message);
     transmit(id);
-    plan_timer();
+    update_timer();
 }
 
 bool delivery_layer::is_half_full(node_id target) const {
     const delivery_options& limits = home_.options.delivery;
-    const auto bytes = kept_bytes_.find(target);
+    const auto bytes = outstanding_bytes_.find(target);
     return core_.outstanding(target) > limits.outstanding_max / 2 ||
-           (bytes != kept_bytes_.end() && bytes->second > limits.outstanding_bytes_max / 2);
+           (bytes != outstanding_bytes_.end() && bytes->second > limits.outstanding_bytes_max / 2);
 }
 
-envelope_ptr delivery_layer::forget(const sent_id& id) {
-    auto node = kept_.extract(id);
+envelope_ptr delivery_layer::take_outstanding(const sent_id& id) {
+    auto node = outstanding_.extract(id);
     if (node.empty()) return nullptr;
-    kept_bytes_[id.to] -= node.mapped()->payload.size();
+    outstanding_bytes_[id.to] -= node.mapped()->payload.size();
     return std::move(node.mapped());
 }
 
 /// Sends a copy through the hooks, with a new ordinal.
 void delivery_layer::transmit(const sent_id& id) {
-    const auto it = kept_.find(id);
-    if (it == kept_.end()) return;
+    const auto it = outstanding_.find(id);
+    if (it == outstanding_.end()) return;
     envelope& original = *it->second;
     envelope_ptr copy = home_.clone(original);
     copy->delivery = core_.stamp_of(id);
@@ -120,7 +120,7 @@ void delivery_layer::transmit(const sent_id& id) {
 }
 
 void delivery_layer::give_up(const delivery_core::given_up& failure) {
-    const envelope_ptr message = forget(failure.id);
+    const envelope_ptr message = take_outstanding(failure.id);
     if (!message) return;
     const std::string reason = why_lost(failure);
     home_.drop(*message, reason);
@@ -145,19 +145,19 @@ void delivery_layer::report(const envelope& message, std::uint32_t tries, std::s
     home_.current_event = before;
 }
 
-void delivery_layer::do_effects() {
-    const delivery_core::effects due = core_.take_effects();
-    for (const sent_id& each : due.reached) forget(each);
-    for (const delivery_core::given_up& each : due.lost) give_up(each);
-    for (const reliable_receiver::abandoned& each : due.abandoned) {
+void delivery_layer::execute_effects() {
+    const delivery_core::effects effects = core_.take_effects();
+    for (const sent_id& each : effects.reached) take_outstanding(each);
+    for (const delivery_core::given_up& each : effects.lost) give_up(each);
+    for (const reliable_receiver::abandoned& each : effects.abandoned) {
         if (const envelope_ptr message = take_held(each.id))
             home_.drop(*message, why_abandoned(each.why));
     }
-    for (const sent_id& each : due.again) {
+    for (const sent_id& each : effects.again) {
         if (home_.stopping) return;
         transmit(each);
     }
-    plan_timer();
+    update_timer();
 }
 
 // ---- receiving ---------------------------------------------------------------------------------
@@ -165,10 +165,10 @@ void delivery_layer::do_effects() {
 acknowledgement& delivery_layer::answer_to(const envelope& message, answers& replies) const {
     const delivery_end source{message.source.node, message.delivery->thread};
     answer& reply = replies[{source, message.channel.hash}];
-    reply.what.incarnation = core_.incarnation();
-    reply.what.sender_incarnation = message.delivery->incarnation;
-    reply.on = message.channel;
-    return reply.what;
+    reply.content.incarnation = core_.incarnation();
+    reply.content.sender_incarnation = message.delivery->incarnation;
+    reply.channel = message.channel;
+    return reply.content;
 }
 
 /// Acknowledges on delivery, even if the actor does not exist: a retry would not help.
@@ -177,7 +177,7 @@ void delivery_layer::hand_over(envelope_ptr&& message, answers& replies) {
     home_.deliver_released(std::move(message));
 }
 
-void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answers& replies) {
+void delivery_layer::handle_arrival(arrival result, envelope_ptr&& message, answers& replies) {
     const std::uint64_t sequence = message->delivery->sequence;
     switch (result) {
         case arrival::deliver:
@@ -206,7 +206,7 @@ void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answer
             // If the sender is in fact current, this makes it adopt a greater incarnation.
             if (home_.options.outlived_by) {
                 answer_to(*message, replies).sender_incarnation =
-                    core_.life_of(message->source.node);
+                    core_.incarnation_of(message->source.node);
             }
             break;
         case arrival::destination_restarted:
@@ -223,10 +223,10 @@ void delivery_layer::take_arrival(arrival result, envelope_ptr&& message, answer
 
 /// Validates the incarnations in a stamp. They are remembered permanently, so a bogus one would
 /// block all messages of that node.
-bool delivery_layer::believes(const envelope& message) const {
+bool delivery_layer::is_plausible(const envelope& message) const {
     const auto plausible = [&](node_id node, std::uint64_t incarnation) {
-        return node == home_.id ||
-               is_plausible_incarnation(incarnation, core_.incarnation(), core_.life_of(node));
+        return node == home_.id || is_plausible_incarnation(incarnation, core_.incarnation(),
+                                                            core_.incarnation_of(node));
     };
     const delivery_stamp& stamp = *message.delivery;
     if (!plausible(message.source.node, stamp.incarnation)) return false;
@@ -236,15 +236,15 @@ bool delivery_layer::believes(const envelope& message) const {
 }
 
 void delivery_layer::receive(envelope_ptr&& message) {
-    if (!believes(*message)) return home_.drop(*message, why_dropped(arrival::malformed));
+    if (!is_plausible(*message)) return home_.drop(*message, why_dropped(arrival::malformed));
     const delivery_end source{message->source.node, message->delivery->thread};
     const auto stamp = message->delivery;
     const event_id cause = message->cause;
-    answers due;
+    answers replies;
     core_.may_hold(held_bytes_ + message->payload.size() <=
                    home_.options.delivery.outstanding_bytes_max);
-    take_arrival(core_.arrive(source, stamp, home_.now()), std::move(message), due);
-    follow_up(std::move(due), cause);
+    handle_arrival(core_.arrive(source, stamp, home_.now()), std::move(message), replies);
+    finish_event(std::move(replies), cause);
 }
 
 envelope_ptr delivery_layer::take_held(const stamped_id& id) {
@@ -255,17 +255,17 @@ envelope_ptr delivery_layer::take_held(const stamped_id& id) {
 }
 
 /// Delivers unblocked messages, sends acknowledgements and executes the core's effects.
-void delivery_layer::follow_up(answers&& due, event_id cause) {
+void delivery_layer::finish_event(answers&& replies, event_id cause) {
     while (!home_.stopping) {
         const auto ready = core_.next_ready();
         if (!ready) break;
-        if (envelope_ptr message = take_held(*ready)) hand_over(std::move(message), due);
+        if (envelope_ptr message = take_held(*ready)) hand_over(std::move(message), replies);
     }
     if (home_.stopping) return;  // crashed before it could answer
     const event_id before = std::exchange(home_.current_event, cause);
     try {
-        for (const auto& [key, reply] : due) send_answer(key.first, reply);
-        if (!home_.stopping) do_effects();
+        for (const auto& [key, reply] : replies) send_answer(key.first, reply);
+        if (!home_.stopping) execute_effects();
     } catch (const bound_reached& bound) {
         // No actor is running, so the node records the bound.
         home_.record(event_kind::bound, nullptr, {}, cause, bound.which);
@@ -275,10 +275,10 @@ void delivery_layer::follow_up(answers&& due, event_id cause) {
 
 void delivery_layer::send_answer(const delivery_end& target, const answer& reply) {
     if (home_.stopping) return;
-    envelope_ptr message = home_.encoded(reply.what);
+    envelope_ptr message = home_.encoded(reply.content);
     message->source = home_.address();
     message->destination = {target.node, std::uint64_t{target.thread} << actor_id::thread_shift};
-    message->channel = reply.on;
+    message->channel = reply.channel;
     home_.route(std::move(message));
 }
 
@@ -293,7 +293,7 @@ void delivery_layer::take(const envelope& message) {
     if (message.is_timer) {
         timer_.id = {};
         core_.tick(home_.now());
-        return follow_up({}, home_.current_event);
+        return finish_event({}, home_.current_event);
     }
     const auto ack = decoded<acknowledgement>(message);
     if (!ack) return home_.drop(message, "does not decode");
@@ -302,22 +302,23 @@ void delivery_layer::take(const envelope& message) {
         return home_.drop(message, why_dropped(arrival::destination_restarted));
     }
     const node_id source = message.source.node;
-    if (!is_plausible_incarnation(ack->incarnation, core_.incarnation(), core_.life_of(source)))
+    if (!is_plausible_incarnation(ack->incarnation, core_.incarnation(),
+                                  core_.incarnation_of(source)))
         return home_.drop(message, "of a life that never was");
     const event_id cause =
         home_.record(event_kind::deliver, &message, message.destination, message.cause);
     core_.acknowledged(source, *ack, home_.now());
-    follow_up({}, cause);
+    finish_event({}, cause);
 }
 
 void delivery_layer::reconnected(node_id peer, std::uint64_t incarnation) {
     core_.reconnected(peer, incarnation, home_.now());
-    follow_up({}, home_.current_event);
+    finish_event({}, home_.current_event);
 }
 
 void delivery_layer::live_on(std::uint64_t incarnation) {
     core_.live_on(incarnation, home_.now());
-    follow_up({}, home_.current_event);
+    finish_event({}, home_.current_event);
 }
 
 void delivery_layer::outlived_by(std::uint64_t incarnation) const {
@@ -325,7 +326,7 @@ void delivery_layer::outlived_by(std::uint64_t incarnation) const {
         home_.options.outlived_by(incarnation);
 }
 
-void delivery_layer::plan_timer() {
+void delivery_layer::update_timer() {
     home_.set_deadline(timer_, core_.next_due(), [this] {
         envelope_ptr message = home_.ports.envelopes->make();
         message->type = &message_type_of<delivery_due>;

@@ -41,15 +41,15 @@ void sequence_window::insert(std::uint64_t sequence) {
         ranges_.erase(next);
     }
     ranges_[first] = end;
-    absorb();
+    absorb_ranges();
 }
 
 void sequence_window::raise(std::uint64_t floor) {
     floor_ = std::max(floor_, floor);
-    absorb();
+    absorb_ranges();
 }
 
-void sequence_window::absorb() {
+void sequence_window::absorb_ranges() {
     while (!ranges_.empty() && ranges_.begin()->first <= floor_) {
         floor_ = std::max(floor_, ranges_.begin()->second);
         ranges_.erase(ranges_.begin());
@@ -116,11 +116,10 @@ arrival reliable_receiver::arrive(const delivery_end& sender, const stamp_pointe
         abandon_below({sender, source.incarnation, stamp->floor}, reason::given_up);
         wake({sender, 0, 0}, {sender, source.incarnation, stamp->floor - 1});
     }
-    return arrive_here({sender, stamp->incarnation, stamp->sequence}, stamp, now);
+    return admit({sender, stamp->incarnation, stamp->sequence}, stamp, now);
 }
 
-arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer& stamp,
-                                       time_point now) {
+arrival reliable_receiver::admit(const stamped_id& id, const stamp_pointer& stamp, time_point now) {
     source_state& source = sources_[id.source];
     if (source.window.contains(id.sequence)) {
         const bool once = options_.deduplicate || stamp->causal.has_value();
@@ -129,32 +128,32 @@ arrival reliable_receiver::arrive_here(const stamped_id& id, const stamp_pointer
     }
     if (const auto held = held_.find(id); held != held_.end()) {
         held->second.stamp = stamp;  // it may have fewer predecessors now
-        look_again(id);
+        reevaluate(id);
         return arrival::held_already;
     }
     if (stamp->causal && id.sequence <= source.overtaken) return arrival::refused;
     if (source.window.gaps() >= gaps_max) return arrival::full;
-    const auto wait = first_unmet(id, *stamp);
-    if (!wait) {
+    const auto unmet = first_unmet(id, *stamp);
+    if (!unmet) {
         deliver(id);
         return arrival::deliver;
     }
     if (held_.size() >= options_.held_max || !has_room_) return arrival::full;
     const time_point deadline = later(now, options_.hold_max);
-    held_[id] = {stamp, *wait, deadline};
+    held_[id] = {stamp, *unmet, deadline};
     deadlines_.insert({deadline, id});
-    waiting_.insert({wait->id, id});
+    waiting_.insert({unmet->id, id});
     return arrival::hold;
 }
 
 /// Re-evaluates the dependencies of a held message.
-void reliable_receiver::look_again(const stamped_id& id) {
+void reliable_receiver::reevaluate(const stamped_id& id) {
     held_message& entry = held_.at(id);
     if (entry.ready) return;
     waiting_.erase({entry.waits_for.id, id});
-    if (const auto wait = first_unmet(id, *entry.stamp)) {
-        entry.waits_for = *wait;
-        waiting_.insert({wait->id, id});
+    if (const auto unmet = first_unmet(id, *entry.stamp)) {
+        entry.waits_for = *unmet;
+        waiting_.insert({unmet->id, id});
         return;
     }
     entry.ready = true;
@@ -169,7 +168,7 @@ void reliable_receiver::wake(const stamped_id& first, const stamped_id& last) {
          ++it) {
         waiters.push_back(it->second);
     }
-    for (const stamped_id& each : waiters) look_again(each);
+    for (const stamped_id& each : waiters) reevaluate(each);
 }
 
 std::optional<reliable_receiver::released> reliable_receiver::next_ready() {
@@ -223,13 +222,13 @@ std::optional<time_point> reliable_receiver::next_due() const {
 void reliable_receiver::tick(time_point now) {
     while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
         const stamped_id due = deadlines_.begin()->second;
-        end_waiting(due, now);
+        on_hold_timeout(due, now);
     }
 }
 
 /// Handles a hold timeout. A message blocked in its lane is abandoned; a live sender retries it. A
 /// causal dependency's node may be down permanently, so it is skipped and refused later.
-void reliable_receiver::end_waiting(const stamped_id& id, time_point now) {
+void reliable_receiver::on_hold_timeout(const stamped_id& id, time_point now) {
     held_message& entry = held_.at(id);
     if (!entry.waits_for.is_causal) return abandon(id, reason::waited_too_long);
     const stamped_id missing = entry.waits_for.id;

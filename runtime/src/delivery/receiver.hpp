@@ -28,7 +28,7 @@ class sequence_window {
     [[nodiscard]] std::size_t gaps() const { return ranges_.size(); }
 
    private:
-    void absorb();
+    void absorb_ranges();
     std::uint64_t floor_ = 1;
     std::map<std::uint64_t, std::uint64_t> ranges_;  // [first, end), above the floor
 };
@@ -117,16 +117,16 @@ class reliable_receiver {
         bool ready = false;
     };
 
-    [[nodiscard]] arrival arrive_here(const stamped_id&, const stamp_pointer&, time_point now);
+    [[nodiscard]] arrival admit(const stamped_id&, const stamp_pointer&, time_point now);
     [[nodiscard]] bool is_met(const dependency&) const;
     [[nodiscard]] std::optional<dependency> first_unmet(const stamped_id&,
                                                         const delivery_stamp&) const;
     void deliver(const stamped_id&);
-    void look_again(const stamped_id&);
+    void reevaluate(const stamped_id&);
     void wake(const stamped_id& first, const stamped_id& last);
     void abandon_below(const stamped_id& end, reason);
     void abandon(stamped_id, reason);
-    void end_waiting(const stamped_id&, time_point now);
+    void on_hold_timeout(const stamped_id&, time_point now);
     [[nodiscard]] bool holds_causal(const stamped_id& limit) const;
 
     node_id self_;

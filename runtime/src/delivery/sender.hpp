@@ -38,7 +38,7 @@ class reliable_sender {
         std::uint32_t tries = 0;
         loss why = loss::unanswered;
     };
-    /// What the owner has to do: send again, forget, give up.
+    /// The sequences that the owner must retransmit, discard, or report as lost.
     struct changes {
         std::vector<std::uint64_t> again;
         std::vector<std::uint64_t> reached;
@@ -49,7 +49,7 @@ class reliable_sender {
         : options_(options), incarnation_(options.incarnation_assumed) {}
 
     [[nodiscard]] bool full() const { return items_.size() >= options_.outstanding_max; }
-    /// The sequence of a message that is sent now. Requires: not full.
+    /// Returns the sequence of a new message. Requires: not full().
     [[nodiscard]] std::uint64_t add(const delivery_lane&, bool causal, time_point now);
 
     [[nodiscard]] changes acknowledged(const acknowledgement&, time_point now);
@@ -70,10 +70,10 @@ class reliable_sender {
         return items_.at(sequence).before;
     }
     /// The destination incarnation of a message, or 0. Once known, it is fixed for causal messages.
-    [[nodiscard]] std::uint64_t life_of(std::uint64_t sequence) const {
-        return items_.at(sequence).life;
+    [[nodiscard]] std::uint64_t incarnation_of(std::uint64_t sequence) const {
+        return items_.at(sequence).incarnation;
     }
-    [[nodiscard]] std::uint64_t life() const { return incarnation_; }
+    [[nodiscard]] std::uint64_t incarnation() const { return incarnation_; }
     /// The last causal sequence that may still be delivered, or 0. Includes an abandoned one until
     /// the destination has seen a higher floor.
     [[nodiscard]] std::uint64_t newest_causal() const {
@@ -86,10 +86,10 @@ class reliable_sender {
     struct item {
         delivery_lane lane;
         bool causal = false;
-        bool held = false;         // the destination has it, waiting for others
-        std::uint64_t life = 0;    // destination incarnation; 0 = not known yet
-        std::uint64_t before = 0;  // neighbours in the lane
-        std::uint64_t behind = 0;
+        bool held = false;              // the destination has it, waiting for others
+        std::uint64_t incarnation = 0;  // destination incarnation; 0 = not known yet
+        std::uint64_t before = 0;       // neighbours in the lane
+        std::uint64_t next = 0;
         std::uint32_t tries = 1;
         std::uint32_t unanswered = 1;
         duration wait{};
@@ -97,12 +97,12 @@ class reliable_sender {
     };
     using items = std::map<std::uint64_t, item>;
 
-    void plan(items::value_type&, time_point due);
-    void send_again(items::value_type&, time_point now);
+    void reschedule(items::value_type&, time_point due);
+    void retransmit(items::value_type&, time_point now);
     void give_up(items::iterator, loss, time_point now);
     void remove(items::iterator);
     void enter_incarnation(std::uint64_t incarnation, time_point now);
-    void hurry(time_point now, bool reset);
+    void make_all_due(time_point now, bool reset);
 
     delivery_options options_;
     items items_;                                      // by sequence

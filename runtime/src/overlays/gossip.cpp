@@ -11,7 +11,7 @@ bool same_incarnation(const membership_record& one, const membership_record& oth
     return one.incarnation == other.incarnation && one.joining == other.joining;
 }
 
-bool says_left(const membership_news& message, node_id id) {
+bool reports_left(const membership_news& message, node_id id) {
     return std::ranges::any_of(message.records,
                                [&](const auto& each) { return each.node.id == id && each.left; });
 }
@@ -20,7 +20,7 @@ bool says_left(const membership_news& message, node_id id) {
 /// claim. Incarnations are at most microseconds since 1970, far below the limit. All nodes must use
 /// the same limits, or a node would ignore a claim about itself that others accept.
 constexpr std::uint64_t incarnation_max = std::uint64_t{1} << 53;
-constexpr std::uint64_t joinings_most = std::uint64_t{1} << 32;
+constexpr std::uint64_t joining_max = std::uint64_t{1} << 32;
 
 /// Whether two roles may connect. Two clients may not, and nodes without a role connect only to
 /// each other.
@@ -61,7 +61,7 @@ gossip_overlay::gossip_overlay(peer_spec self, std::uint64_t incarnation,
     record.node = self_;
     record.incarnation = incarnation;
     overlay_actions none;
-    keep(std::move(record), {}, none);
+    store(std::move(record), {}, none);
 }
 
 // ---- routing -----------------------------------------------------------------------------------
@@ -76,7 +76,7 @@ std::optional<node_id> gossip_overlay::next_hop(node_id destination) const {
     if (role_ == overlay_role::guest) return server_for(destination);
     const membership_record* const current = member(destination);
     if (current == nullptr) return std::nullopt;
-    if (asks_for(*current) && role_ != overlay_role::client) return destination;
+    if (wants_connection(*current) && role_ != overlay_role::client) return destination;
     return server_for(destination);
 }
 
@@ -96,7 +96,7 @@ std::optional<node_id> gossip_overlay::server_for(node_id destination) const {
     return std::get<node_id>(best);
 }
 
-bool gossip_overlay::asks_for(const membership_record& other) const {
+bool gossip_overlay::wants_connection(const membership_record& other) const {
     if (other.left || other.node.id == self_.id) return false;
     const auto role = role_of(other.node);
     return role && may_connect(role_, *role) &&
@@ -106,7 +106,7 @@ bool gossip_overlay::asks_for(const membership_record& other) const {
 std::vector<node_id> gossip_overlay::neighbours() const {
     std::vector<node_id> result;
     for (const auto& [id, each] : records_) {
-        if (!gone() && asks_for(each.record)) result.push_back(id);
+        if (!has_left() && wants_connection(each.record)) result.push_back(id);
     }
     return result;
 }
@@ -132,8 +132,8 @@ overlay_actions gossip_overlay::handle(const overlay_event& event) {
     event_peer_ = {};
     check_all_ = overdue_ = false;
     std::visit([&](const auto& each) { on(each, out); }, event);
-    ask_those_in_doubt(out);
-    notify_guests_in_doubt(out);
+    sync_peers(out);
+    sync_guests(out);
     if (agreeing_ != peers_.size() || guests_agreeing_ != guests_.size())
         out.tick = options_.exchange_every;
     return out;
@@ -147,80 +147,80 @@ void gossip_overlay::on(const overlay_started&, overlay_actions& out) {
 void gossip_overlay::on(const join_asked& request, overlay_actions& out) {
     const node_id id = request.contact.id;
     if (is_self(request.contact, self_)) return;
-    if (gone()) {
+    if (has_left()) {
         membership_record record = own();
         record.left = false;
         ++record.joining;
-        keep(std::move(record), {}, out);
-        for (const auto& [connected, each] : peers_) attach(connected, true, out);
-        for (const auto& [connected, each] : guests_) attach(connected, true, out);
+        store(std::move(record), {}, out);
+        for (const auto& [other, each] : peers_) update_client(other, true, out);
+        for (const auto& [other, each] : guests_) update_client(other, true, out);
     }
     if (id != node_id{}) {
         contacts_.insert(id);
-        if (!asked_.insert(id).second) return;
+        if (!requested_.insert(id).second) return;
     }
     out.connect.push_back(request.contact);
 }
 
 void gossip_overlay::on(const leave_asked& request, overlay_actions& out) {
-    if (request.who == self_.id) return become_departed(out);
+    if (request.who == self_.id) return depart(out);
     const membership_record* const current = member(request.who);
-    if (gone() || current == nullptr) return;
-    if (request.life != 0 && current->incarnation >= request.life)
-        return;  // it announces that itself
+    if (has_left() || current == nullptr) return;
+    // That incarnation announces its departure itself.
+    if (request.life != 0 && current->incarnation >= request.life) return;
     membership_record record = *current;
     record.left = true;
-    keep(std::move(record), {}, out);
+    store(std::move(record), {}, out);
 }
 
 void gossip_overlay::on(const peer_found& event, overlay_actions& out) {
     const node_id id = event.peer.id;
     const auto role = role_of(event.peer);
     if (id == node_id{} || id == self_.id) return;
-    if (!role || !may_connect(role_, *role)) return drop(id, out);
-    forget(id);
+    if (!role || !may_connect(role_, *role)) return disconnect(id, out);
+    remove_peer(id);
     if (*role == overlay_role::guest) {
         guests_[id] = {};  // the guest starts the exchange
-        meet(id);
-        return attach(id, true, out);
+        mark_met(id);
+        return update_client(id, true, out);
     }
-    peer& fresh = peers_[id];
-    fresh.role = *role;
-    meet(id);
+    peer& other = peers_[id];
+    other.role = *role;
+    mark_met(id);
     // A restarted peer syncs with its hub, so the hub must not assume that it is up to date.
     const bool in_sync =
-        vouched_for(id) && (!leads() || records_.at(id).record.incarnation == event.incarnation);
-    if (in_sync) knows(fresh, now());
-    if (rank_of(*role, id) < hub_) follow(rank_of(*role, id));
-    attach(id, true, out);
+        vouched_for(id) && (!is_hub() || records_.at(id).record.incarnation == event.incarnation);
+    if (in_sync) set_synced(other, log_end());
+    if (rank_of(*role, id) < hub_) set_hub(rank_of(*role, id));
+    update_client(id, true, out);
     event_peer_ = id;
 }
 
 void gossip_overlay::on(const peer_lost& event, overlay_actions& out) {
-    if (!forget(event.peer)) return;
-    attach(event.peer, false, out);
+    if (!remove_peer(event.peer)) return;
+    update_client(event.peer, false, out);
     release(event.peer, out);
 }
 
 void gossip_overlay::on(const overlay_tick&, overlay_actions&) {
     const auto hub = peers_.find(hub_.second);
-    without_hub_ = hub != peers_.end() && hub->second.asked != 0;
+    hub_is_silent_ = hub != peers_.end() && hub->second.pending_digest != 0;
     // Any message may have been lost, including the hub's confirmation.
-    for (auto& [id, each] : peers_) each.asked = 0;
-    doubt_silent_guests();
-    if (hub != peers_.end() && !vouched_for_all()) knows(hub->second, 0);
+    for (auto& [id, each] : peers_) each.pending_digest = 0;
+    retry_silent_guests();
+    if (hub != peers_.end() && !vouched_for_all()) set_synced(hub->second, 0);
     check_all_ = overdue_ = true;
 }
 
 void gossip_overlay::on(const peer_said& event, overlay_actions& out) {
     event_peer_ = event.from;
-    if (event.from == hub_.second) without_hub_ = false;
+    if (event.from == hub_.second) hub_is_silent_ = false;
     // Verify checksums: a corrupted member would be dialled and gossiped indefinitely.
     if (const auto news = verified<membership_news>(*event.type, *event.content)) {
-        if (gone()) return on_message_after_leave(event.from, *news, out);
-        hear(event.from, *news, out);
+        if (has_left()) return on_message_after_leave(event.from, *news, out);
+        on_message(event.from, *news, out);
     } else if (const auto equal = verified<membership_equal>(*event.type, *event.content)) {
-        hear(event.from, *equal);
+        on_message(event.from, *equal);
     } else {
         out.understood = false;
     }
@@ -229,24 +229,24 @@ void gossip_overlay::on(const peer_said& event, overlay_actions& out) {
 // ---- membership state --------------------------------------------------------------------------
 
 /// Requires: `record` is newer than the stored one.
-void gossip_overlay::keep(membership_record record, node_id source, overlay_actions& out) {
+void gossip_overlay::store(membership_record record, node_id source, overlay_actions& out) {
     const node_id id = record.node.id;
-    const auto [pos, fresh] = records_.try_emplace(id);
+    const auto [pos, is_new] = records_.try_emplace(id);
     entry& slot = pos->second;
     // Redial a node that came back at another address.
-    if (!fresh && !(slot.record.node == record.node)) asked_.erase(id);
-    const bool was_member = !fresh && !slot.record.left;
+    if (!is_new && !(slot.record.node == record.node)) requested_.erase(id);
+    const bool was_member = !is_new && !slot.record.left;
     payload bytes;
     encode(bytes, record);
     digest_ -= slot.digest;
-    note_change(id, slot.record, record);
-    slot = {std::move(record), digest_of(bytes.bytes()), now() + 1, source, slot.met};
+    on_record_change(id, slot.record, record);
+    slot = {std::move(record), digest_of(bytes.bytes()), log_end() + 1, source, slot.met};
     digest_ += slot.digest;
-    if (connected(id)) meet(id);
+    if (connected(id)) mark_met(id);
     if (id == self_.id) own_ = &slot;
     changes_.push_back(id);
     if (changes_.size() > 1000 + 4 * records_.size()) {
-        forgotten_ = now();
+        log_start_ = log_end();
         changes_.clear();
     }
     agreeing_ = 0;
@@ -258,26 +258,27 @@ void gossip_overlay::keep(membership_record record, node_id source, overlay_acti
         set_listed(members_, id, belongs);
         (belongs ? out.joined : out.left).push_back(id);
     }
-    if (asks_for(slot.record) && asked_.insert(id).second) out.connect.push_back(slot.record.node);
+    if (wants_connection(slot.record) && requested_.insert(id).second)
+        out.connect.push_back(slot.record.node);
     release(id, out);
 }
 
-bool gossip_overlay::believes(node_id source, const membership_record& claim) const {
+bool gossip_overlay::is_plausible(node_id source, const membership_record& claim) const {
     const std::uint64_t factor = claim.node.id == source || claim.node.id == self_.id ? 2 : 1;
-    if (claim.joining > factor * joinings_most || claim.incarnation > factor * incarnation_max)
+    if (claim.joining > factor * joining_max || claim.incarnation > factor * incarnation_max)
         return false;
     if (self_.address.empty() || claim.node.id == source || records_.contains(claim.node.id))
         return true;
     return records_.size() - met_ < 1'000 + 4 * met_;
 }
 
-void gossip_overlay::meet(node_id id) {
+void gossip_overlay::mark_met(node_id id) {
     const auto it = records_.find(id);
     if (it != records_.end() && !std::exchange(it->second.met, true)) ++met_;
 }
 
-void gossip_overlay::become_departed(overlay_actions& out) {
-    if (gone()) return;
+void gossip_overlay::depart(overlay_actions& out) {
+    if (has_left()) return;
     membership_record record = own();
     record.left = true;
     record.clients.clear();
@@ -289,106 +290,109 @@ void gossip_overlay::become_departed(overlay_actions& out) {
     records_.clear();
     met_ = 0;
     digest_ = 0;
-    keep(std::move(record), {}, out);
-    for (const node_id each : boost::container::flat_set<node_id>(asked_)) release(each, out);
+    store(std::move(record), {}, out);
+    for (const node_id each : boost::container::flat_set<node_id>(requested_)) release(each, out);
 }
 
-void gossip_overlay::hear(node_id source, const membership_news& message, overlay_actions& out) {
-    const position before = now();
+void gossip_overlay::on_message(node_id source, const membership_news& message,
+                                overlay_actions& out) {
+    const position before = log_end();
     for (const membership_record& each : message.records) {
         const auto it = records_.find(each.node.id);
-        if (!believes(source, each)) continue;
+        if (!is_plausible(source, each)) continue;
         if (each.node.id == self_.id) {
             on_own_record(each, out);
-            if (gone()) return;
+            if (has_left()) return;
         } else if (each.node.id != node_id{} &&
                    (it == records_.end() || newer(each, it->second.record))) {
-            keep(each, source, out);
+            store(each, source, out);
         }
     }
     contacts_.erase(source);
     release(source, out);
     if (!connected(source)) return;
     // The peer knows that it has left and waits for the disconnect.
-    if (says_left(message, source) && member(source) == nullptr) return drop(source, out);
-    if (guests_.contains(source)) return on_guest_message(source, message, now() != before, out);
+    if (reports_left(message, source) && member(source) == nullptr) return disconnect(source, out);
+    if (guests_.contains(source))
+        return on_guest_message(source, message, log_end() != before, out);
     peer& other = peers_.at(source);
-    const bool answered = message.answers != 0 && message.answers == other.asked;
+    const bool answered = message.answers != 0 && message.answers == other.pending_digest;
     if (message.digest == digest_) {
-        knows(other, now());
-        other.asked = 0;
-        return agree(source, out);
+        set_synced(other, log_end());
+        other.pending_digest = 0;
+        return send_equal(source, out);
     }
     // If both sides sent news at once, only one answers.
-    if (!answered && other.asked != 0 && self_.id < source) return;
+    if (!answered && other.pending_digest != 0 && self_.id < source) return;
     // The delta was not enough, so send the full state.
-    if (answered && message.answers == digest_ && now() == before) knows(other, 0);
-    tell(source, other, message.digest, out);
+    if (answered && message.answers == digest_ && log_end() == before) set_synced(other, 0);
+    send_news(source, other, message.digest, out);
 }
 
 void gossip_overlay::on_message_after_leave(node_id source, const membership_news& message,
                                             overlay_actions& out) {
     for (const membership_record& each : message.records) {
-        if (each.node.id != self_.id || !believes(source, each) || !newer(each, own())) continue;
+        if (each.node.id != self_.id || !is_plausible(source, each) || !newer(each, own()))
+            continue;
         membership_record record = own();
         record.incarnation = each.incarnation;
         record.joining = each.joining;
-        keep(std::move(record), {}, out);
+        store(std::move(record), {}, out);
     }
-    if (says_left(message, source)) return drop(source, out);
-    if (says_left(message, self_.id)) return;
+    if (reports_left(message, source)) return disconnect(source, out);
+    if (reports_left(message, self_.id)) return;
     if (guests_.contains(source)) return notify_guest(source, message.digest, out);
     const auto sender = peers_.find(source);
-    if (sender != peers_.end()) tell(source, sender->second, message.digest, out);
+    if (sender != peers_.end()) send_news(source, sender->second, message.digest, out);
 }
 
 /// Peers only echo this node's record, so a newer one is a removal or is corrupted.
 void gossip_overlay::on_own_record(const membership_record& claim, overlay_actions& out) {
     if (!newer(claim, own())) return;
-    if (claim.left && same_incarnation(claim, own())) return become_departed(out);
+    if (claim.left && same_incarnation(claim, own())) return depart(out);
     membership_record record = own();
     record.incarnation = claim.incarnation;
     record.joining = claim.joining + 1;
-    keep(std::move(record), {}, out);
+    store(std::move(record), {}, out);
 }
 
-void gossip_overlay::hear(node_id source, const membership_equal& message) {
+void gossip_overlay::on_message(node_id source, const membership_equal& message) {
     if (guests_.contains(source)) return on_guest_message(source, message);
     const auto sender = peers_.find(source);
     if (sender == peers_.end()) return;
     peer& other = sender->second;
-    if (message.digest == other.asked) {
-        knows(other, std::max(other.knows, other.asked_at));
-        other.asked = 0;
+    if (message.digest == other.pending_digest) {
+        set_synced(other, std::max(other.synced, other.pending_position));
+        other.pending_digest = 0;
     }
     if (message.digest != digest_) return;
-    knows(other, now());
+    set_synced(other, log_end());
     if (!message.all || vouched_for_all()) return;
     vouched_ = message;
     check_all_ = true;
     for (auto& [id, each] : peers_) {
-        if (vouched_for(id)) knows(each, now());
+        if (vouched_for(id)) set_synced(each, log_end());
     }
 }
 
 /// Updates the list of connected clients in a server's record.
-void gossip_overlay::attach(node_id client, bool connected, overlay_actions& out) {
-    if (role_ != overlay_role::server || gone()) return;
+void gossip_overlay::update_client(node_id client, bool connected, overlay_actions& out) {
+    if (role_ != overlay_role::server || has_left()) return;
     const bool serves =
         connected && (guests_.contains(client) || peers_.at(client).role == overlay_role::client);
     if (std::ranges::binary_search(own().clients, client) == serves) return;
     membership_record record = own();
     set_listed(record.clients, client, serves);
     ++record.version;
-    keep(std::move(record), {}, out);
+    store(std::move(record), {}, out);
 }
 
 // ---- dissemination -----------------------------------------------------------------------------
 
-void gossip_overlay::knows(peer& other, position all) {
-    if (other.knows == now()) --agreeing_;
-    other.knows = all;
-    if (other.knows == now()) ++agreeing_;
+void gossip_overlay::set_synced(peer& other, position end) {
+    if (other.synced == log_end()) --agreeing_;
+    other.synced = end;
+    if (other.synced == log_end()) ++agreeing_;
 }
 
 /// Whether the hub has confirmed that this member reached the current state.
@@ -397,64 +401,65 @@ bool gossip_overlay::vouched_for(node_id id) const {
            !std::ranges::binary_search(vouched_.besides, id);
 }
 
-void gossip_overlay::follow(const hub_rank& hub) {
+void gossip_overlay::set_hub(const hub_rank& hub) {
     hub_ = hub;
-    without_hub_ = false;
+    hub_is_silent_ = false;
     check_all_ = true;
 }
 
 /// A first request carries only this node's record, because the peer is usually up to date.
-std::vector<membership_record> gossip_overlay::lacking(node_id target, const peer& other,
-                                                       bool asks) const {
-    if (asks && other.knows == 0) return {own()};
+std::vector<membership_record> gossip_overlay::records_for(node_id target, const peer& other,
+                                                           bool is_request) const {
+    if (is_request && other.synced == 0) return {own()};
     std::vector<membership_record> records;
     const auto take = [&](const entry& each) {
-        if (other.knows == 0 || each.told_by != target) records.push_back(each.record);
+        if (other.synced == 0 || each.source != target) records.push_back(each.record);
     };
-    if (other.knows < forgotten_) {
+    if (other.synced < log_start_) {
         for (const auto& [id, each] : records_) {
-            if (each.changed > other.knows) take(each);
+            if (each.changed > other.synced) take(each);
         }
         return records;
     }
-    for (position index = other.knows; index < now(); ++index) {
-        const auto it = records_.find(changes_[index - forgotten_]);
+    for (position index = other.synced; index < log_end(); ++index) {
+        const auto it = records_.find(changes_[index - log_start_]);
         if (it != records_.end() && it->second.changed == index + 1) take(it->second);
     }
     return records;
 }
 
-void gossip_overlay::tell(node_id target, peer& other, std::uint64_t answers,
-                          overlay_actions& out) {
-    const membership_news news{lacking(target, other, answers == 0), digest_, answers};
+void gossip_overlay::send_news(node_id target, peer& other, std::uint64_t answers,
+                               overlay_actions& out) {
+    const membership_news news{records_for(target, other, answers == 0), digest_, answers};
     out.messages.push_back(overlay_message::of(target, checked(news)));
-    other.asked = digest_;
-    other.asked_at = now();
+    other.pending_digest = digest_;
+    other.pending_position = log_end();
 }
 
-void gossip_overlay::agree(node_id target, overlay_actions& out) {
+void gossip_overlay::send_equal(node_id target, overlay_actions& out) {
     const bool all = vouched_for_all();
     const membership_equal equal{digest_, all, all ? vouched_.besides : std::vector<node_id>{}};
     out.messages.push_back(overlay_message::of(target, checked(equal)));
 }
 
-void gossip_overlay::ask(peer_map::iterator target, overlay_actions& out) {
+void gossip_overlay::sync_if_needed(peer_map::iterator target, overlay_actions& out) {
     if (target == peers_.end()) return;
     auto& [id, other] = *target;
-    if (other.asked == 0 && other.knows != now() && (asks_all() || id == hub_.second))
-        tell(id, other, 0, out);
+    if (other.pending_digest == 0 && other.synced != log_end() &&
+        (syncs_with_all() || id == hub_.second))
+        send_news(id, other, 0, out);
 }
 
-void gossip_overlay::ask_those_in_doubt(overlay_actions& out) {
-    if (check_all_ && asks_all()) {
-        for (auto each = peers_.begin(); each != peers_.end(); ++each) ask(each, out);
+void gossip_overlay::sync_peers(overlay_actions& out) {
+    if (check_all_ && syncs_with_all()) {
+        for (auto each = peers_.begin(); each != peers_.end(); ++each) sync_if_needed(each, out);
     } else if (check_all_) {
-        ask(peers_.find(hub_.second), out);
-    } else if (asks_all() || event_peer_ == hub_.second) {
-        ask(peers_.find(event_peer_), out);
+        sync_if_needed(peers_.find(hub_.second), out);
+    } else if (syncs_with_all() || event_peer_ == hub_.second) {
+        sync_if_needed(peers_.find(event_peer_), out);
     }
-    const bool speaks_for_all = leads() && !gone() && !peers_.empty() && !vouched_for_all();
-    if (speaks_for_all && (agreeing_ == peers_.size() || overdue_)) vouch(out);
+    const bool must_vouch = is_hub() && !has_left() && !peers_.empty() && !vouched_for_all();
+    if (must_vouch && (agreeing_ == peers_.size() || overdue_)) vouch(out);
 }
 
 /// Announces that all members have this state, except disconnected or unresponsive ones.
@@ -464,44 +469,44 @@ void gossip_overlay::vouch(overlay_actions& out) {
     for (const node_id each : full_members_) {
         if (each == self_.id) continue;
         const auto it = peers_.find(each);
-        const bool agrees = it != peers_.end() && it->second.knows == now();
+        const bool agrees = it != peers_.end() && it->second.synced == log_end();
         (agrees ? recipients : vouched_.besides).push_back(each);
     }
     if (full_members_.size() < 3) return;
-    for (const node_id each : recipients) agree(each, out);
+    for (const node_id each : recipients) send_equal(each, out);
 }
 
 // ---- connections -------------------------------------------------------------------------------
 
-/// False when it was not connected.
-bool gossip_overlay::forget(node_id id) {
-    if (forget_guest(id)) return true;
+/// Returns false if it was not connected.
+bool gossip_overlay::remove_peer(node_id id) {
+    if (remove_guest(id)) return true;
     const auto it = peers_.find(id);
     if (it == peers_.end()) return false;
-    if (it->second.knows == now()) --agreeing_;
+    if (it->second.synced == log_end()) --agreeing_;
     peers_.erase(it);
     if (id != hub_.second) return true;
     hub_rank first = rank_of(role_, self_.id);
     for (const auto& [each, other] : peers_) first = std::min(first, rank_of(other.role, each));
-    follow(first);
+    set_hub(first);
     return true;
 }
 
-void gossip_overlay::drop(node_id id, overlay_actions& out) {
-    if (forget(id)) attach(id, false, out);
-    asked_.erase(id);
+void gossip_overlay::disconnect(node_id id, overlay_actions& out) {
+    if (remove_peer(id)) update_client(id, false, out);
+    requested_.erase(id);
     contacts_.erase(id);
     out.disconnect.push_back(id);
 }
 
 /// Stops dialling a former member. A connected one must first learn of its removal.
 void gossip_overlay::release(node_id id, overlay_actions& out) {
-    if (!asked_.contains(id) || connected(id)) return;
+    if (!requested_.contains(id) || connected(id)) return;
     const auto it = records_.find(id);
     const bool left = it != records_.end() && it->second.record.left;
-    if (!gone() && (!left || contacts_.contains(id))) return;
+    if (!has_left() && (!left || contacts_.contains(id))) return;
     out.disconnect.push_back(id);
-    asked_.erase(id);
+    requested_.erase(id);
 }
 
 }  // namespace partita::detail

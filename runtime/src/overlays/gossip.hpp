@@ -66,18 +66,18 @@ class gossip_overlay final : public overlay {
         membership_record record;
         std::uint64_t digest = 0;
         position changed = 0;
-        node_id told_by;
+        node_id source;
         bool met = false;  // connected at some time
     };
     struct peer {
         overlay_role role = overlay_role::none;
-        position knows = 0;       // in sync up to this position
-        std::uint64_t asked = 0;  // digest in the news that it has not answered; 0: none
-        position asked_at = 0;
+        position synced = 0;               // in sync up to this position
+        std::uint64_t pending_digest = 0;  // digest in the news that it has not answered; 0: none
+        position pending_position = 0;
     };
     using peer_map = boost::container::flat_map<node_id, peer>;
     struct guest {
-        std::uint64_t asked = 0;  // as in peer
+        std::uint64_t pending_digest = 0;  // as in peer
         bool agrees = false;
     };
     /// The lowest rank is the hub. Servers precede clients, whose only peers are servers.
@@ -98,58 +98,58 @@ class gossip_overlay final : public overlay {
 
     // Membership state.
     [[nodiscard]] const membership_record& own() const { return own_->record; }
-    [[nodiscard]] bool gone() const { return own().left; }
+    [[nodiscard]] bool has_left() const { return own().left; }
     [[nodiscard]] const membership_record* member(node_id) const;
-    void keep(membership_record, node_id source, overlay_actions&);
-    [[nodiscard]] bool believes(node_id source, const membership_record&) const;
-    void meet(node_id);
-    void become_departed(overlay_actions&);
-    void hear(node_id source, const membership_news&, overlay_actions&);
+    void store(membership_record, node_id source, overlay_actions&);
+    [[nodiscard]] bool is_plausible(node_id source, const membership_record&) const;
+    void mark_met(node_id);
+    void depart(overlay_actions&);
+    void on_message(node_id source, const membership_news&, overlay_actions&);
     void on_message_after_leave(node_id source, const membership_news&, overlay_actions&);
     void on_own_record(const membership_record&, overlay_actions&);
-    void hear(node_id source, const membership_equal&);
-    void attach(node_id client, bool connected, overlay_actions&);
+    void on_message(node_id source, const membership_equal&);
+    void update_client(node_id client, bool connected, overlay_actions&);
 
     // Dissemination.
-    [[nodiscard]] position now() const { return forgotten_ + changes_.size(); }
+    [[nodiscard]] position log_end() const { return log_start_ + changes_.size(); }
     [[nodiscard]] bool vouched_for_all() const { return vouched_.digest == digest_; }
     [[nodiscard]] bool vouched_for(node_id) const;
     /// Whether this node syncs with peers other than its hub.
-    [[nodiscard]] bool asks_all() const {
-        return gone() || leads() || without_hub_ || vouched_for_all() ||
+    [[nodiscard]] bool syncs_with_all() const {
+        return has_left() || is_hub() || hub_is_silent_ || vouched_for_all() ||
                role_ == overlay_role::guest;
     }
-    void knows(peer&, position);
-    [[nodiscard]] bool leads() const { return hub_.second == self_.id; }
-    void follow(const hub_rank&);
-    [[nodiscard]] std::vector<membership_record> lacking(node_id target, const peer&,
-                                                         bool asks) const;
-    void tell(node_id target, peer&, std::uint64_t answers, overlay_actions&);
-    void agree(node_id target, overlay_actions&);
-    void ask(peer_map::iterator, overlay_actions&);
-    void ask_those_in_doubt(overlay_actions&);
+    void set_synced(peer&, position);
+    [[nodiscard]] bool is_hub() const { return hub_.second == self_.id; }
+    void set_hub(const hub_rank&);
+    [[nodiscard]] std::vector<membership_record> records_for(node_id target, const peer&,
+                                                             bool is_request) const;
+    void send_news(node_id target, peer&, std::uint64_t answers, overlay_actions&);
+    void send_equal(node_id target, overlay_actions&);
+    void sync_if_needed(peer_map::iterator, overlay_actions&);
+    void sync_peers(overlay_actions&);
     void vouch(overlay_actions&);
 
     // Guests of this server: gossip_guests.cpp.
-    bool forget_guest(node_id);
-    void note_change(node_id, const membership_record& before, const membership_record& now);
-    [[nodiscard]] std::uint64_t common_with(node_id) const;
+    bool remove_guest(node_id);
+    void on_record_change(node_id, const membership_record& before, const membership_record& after);
+    [[nodiscard]] std::uint64_t digest_shared_with(node_id) const;
     void set_agreeing(guest&, bool);
-    void doubt(node_id);
-    void doubt_silent_guests();
+    void mark_stale(node_id);
+    void retry_silent_guests();
     void notify_guest(node_id, std::uint64_t answers, overlay_actions&);
     void on_guest_message(node_id, const membership_news&, bool learned, overlay_actions&);
     void on_guest_message(node_id, const membership_equal&);
-    void notify_guests_in_doubt(overlay_actions&);
+    void sync_guests(overlay_actions&);
 
     // Connections.
     [[nodiscard]] bool connected(node_id id) const {
         return peers_.contains(id) || guests_.contains(id);
     }
-    [[nodiscard]] bool asks_for(const membership_record&) const;
+    [[nodiscard]] bool wants_connection(const membership_record&) const;
     [[nodiscard]] std::optional<node_id> server_for(node_id client_or_server) const;
-    void drop(node_id peer, overlay_actions&);
-    bool forget(node_id);
+    void disconnect(node_id peer, overlay_actions&);
+    bool remove_peer(node_id);
     void release(node_id, overlay_actions&);
 
     peer_spec self_;
@@ -162,24 +162,24 @@ class gossip_overlay final : public overlay {
     std::vector<node_id> full_members_;  // members except guests
     std::uint64_t digest_ = 0;           // sum of the record digests
     std::vector<node_id> changes_;       // change log
-    position forgotten_ = 0;             // entries truncated from the log
+    position log_start_ = 0;             // entries truncated from the log
 
-    peer_map peers_;                             // connected
-    std::size_t agreeing_ = 0;                   // peers that are in sync
-    hub_rank hub_;                               // lowest rank among the peers and this node
-    membership_equal vouched_;                   // the hub's last announcement
-    bool without_hub_ = false;                   // the hub is unresponsive; sync with all peers
-    bool check_all_ = false;                     // per event: several peers may need a request
-    bool overdue_ = false;                       // per event: stop waiting for unresponsive peers
-    node_id event_peer_;                         // the peer of the current event
-    boost::container::flat_set<node_id> asked_;  // kept connected at our request
-    std::set<node_id> contacts_;                 // joined, but no reply yet
+    peer_map peers_;              // connected
+    std::size_t agreeing_ = 0;    // peers that are in sync
+    hub_rank hub_;                // lowest rank among the peers and this node
+    membership_equal vouched_;    // the hub's last announcement
+    bool hub_is_silent_ = false;  // the hub is unresponsive; sync with all peers
+    bool check_all_ = false;      // per event: several peers may need a request
+    bool overdue_ = false;        // per event: stop waiting for unresponsive peers
+    node_id event_peer_;          // the peer of the current event
+    boost::container::flat_set<node_id> requested_;  // kept connected at our request
+    std::set<node_id> contacts_;                     // joined, but no reply yet
 
     boost::container::flat_map<node_id, guest> guests_;  // connected; not among the peers
     std::size_t guests_agreeing_ = 0;
-    std::vector<node_id> guests_in_doubt_;  // to sync at the end of this event
-    std::vector<node_id> servers_;          // known servers, including those that left
-    std::uint64_t servers_digest_ = 0;      // of their records as sent to guests
+    std::vector<node_id> stale_guests_;  // to sync at the end of this event
+    std::vector<node_id> servers_;       // known servers, including those that left
+    std::uint64_t servers_digest_ = 0;   // of their records as sent to guests
 };
 
 }  // namespace partita::detail

@@ -22,11 +22,11 @@ handling membership_actor::on_envelope(context&, const envelope& message) {
     if (message.link_from == node_id{}) return on_request(message);
     // Duplicating a walk at every hop would multiply it without bound. Streams never duplicate.
     if (message.is_letter && message.is_copy) return handling::handled;
-    if (*message.type == message_type_of<overlay_change>) return hear(message);
-    if (message.correlation == change_.version) begin();
+    if (*message.type == message_type_of<overlay_change>) return on_announcement(message);
+    if (message.correlation == change_.version) start_newest();
     generation* const instance = generation_of(message.correlation);
     if (instance == nullptr) {
-        tell(message.source.node);  // one side must switch overlays
+        announce(message.source.node);  // one side must switch overlays
         return handling::handled;
     }
     const peer_said event{message.source.node, message.type, &message.payload};
@@ -40,16 +40,16 @@ handling membership_actor::on_request(const envelope& message) {
     } else if (const auto removal = decoded<membership_leave>(message)) {
         leave(removal->who);
     } else if (const auto up = decoded<membership_peer_up>(message)) {
-        found(*up);
+        on_peer_up(*up);
     } else if (const auto loss = decoded<membership_peer_down>(message)) {
-        lost({loss->peer});
+        on_peer_lost({loss->peer});
     } else if (const auto parted = decoded<membership_peer_parted>(message)) {
-        lost({parted->peer, true});
+        on_peer_lost({parted->peer, true});
     } else if (const auto contact = decoded<membership_contact>(message)) {
-        name_waiting({contact->address, contact->who});
+        identify_contact({contact->address, contact->who});
         apply_to_all(contact_known{contact->address, contact->who});
     } else if (const auto wish = decoded<overlay_wish>(message)) {
-        change(*wish);
+        initiate(*wish);
     } else {
         return handling::not_accepted;
     }
@@ -74,7 +74,7 @@ handling membership_actor::on_timer(const envelope& message) {
 
 void membership_actor::join(const membership_join& request, const caller& requester) {
     has_left_ = false;
-    begin();
+    start_newest();
     if (requester.correlation != 0)
         waiters_.push_back({requester, request.contact, later(home_.now(), request.timeout)});
     apply(running_.back(), join_asked{request.contact});
@@ -83,14 +83,14 @@ void membership_actor::join(const membership_join& request, const caller& reques
 void membership_actor::leave(node_id peer) {
     has_left_ = has_left_ || peer == home_.id;
     if (peer == home_.id && change_.version != 0) {
-        for (const node_id id : home_.peers.table.ids()) tell(id);
+        for (const node_id id : home_.peers.table.ids()) announce(id);
     }
     apply_to_all(leave_asked{peer});
 }
 
-void membership_actor::found(const membership_peer_up& up) {
-    name_waiting({up.peer.address, up.peer.id});
-    if (change_.version != 0) tell(up.peer.id);
+void membership_actor::on_peer_up(const membership_peer_up& up) {
+    identify_contact({up.peer.address, up.peer.id});
+    if (change_.version != 0) announce(up.peer.id);
     generation& first = running_.front();
     const peer_found event{up.peer, up.incarnation};
     if (first.version == 0) apply(first, event);
@@ -99,17 +99,17 @@ void membership_actor::found(const membership_peer_up& up) {
         if (first.version != 0) apply(running_.back(), event);
         return;
     }
-    meet(up.peer.id);
-    plan_review();
+    report_peer(up.peer.id);
+    schedule_review();
 }
 
-void membership_actor::lost(const peer_lost& loss) {
+void membership_actor::on_peer_lost(const peer_lost& loss) {
     switched_.erase(loss.peer);
     apply_to_all(loss);
 }
 
 /// Fills in the node id for pending joins by address.
-void membership_actor::name_waiting(const contact_known& contact) {
+void membership_actor::identify_contact(const contact_known& contact) {
     for (waiter& each : waiters_) {
         const bool matches =
             each.contact.id == node_id{} && each.contact.address == contact.address;
@@ -123,23 +123,23 @@ void membership_actor::apply_to_all(const overlay_event& event) {
 
 /// Returns false if the event was a message that the overlay could not read.
 bool membership_actor::apply(generation& instance, const overlay_event& event) {
-    instance.runs->at(home_.now());
-    overlay_actions actions = instance.runs->handle(event);
-    const std::vector<node_id> met =
+    instance.protocol->at(home_.now());
+    overlay_actions actions = instance.protocol->handle(event);
+    const std::vector<node_id> reportable =
         change_.version == 0 ? std::vector<node_id>() : reconcile(instance, actions);
-    act(instance, actions);
+    execute(instance, actions);
     answer_waiters(actions.disconnect);
     const bool connected =
         std::holds_alternative<peer_found>(event) || std::holds_alternative<peer_lost>(event);
     if (connected || !actions.joined.empty() || !actions.left.empty()) home_.neighbours_changed();
-    for (const node_id each : met) {
-        tell(each);
-        meet(each);
+    for (const node_id each : reportable) {
+        announce(each);
+        report_peer(each);
     }
     return actions.understood;
 }
 
-void membership_actor::say(overlay_message&& message, std::uint64_t version) {
+void membership_actor::send(overlay_message&& message, std::uint64_t version) {
     envelope_ptr outgoing = home_.ports.envelopes->make();
     outgoing->type = message.type;
     outgoing->payload = std::move(message.content);
@@ -151,8 +151,8 @@ void membership_actor::say(overlay_message&& message, std::uint64_t version) {
                {.channel = membership_channel});
 }
 
-void membership_actor::act(generation& instance, overlay_actions& actions) {
-    for (overlay_message& each : actions.messages) say(std::move(each), instance.version);
+void membership_actor::execute(generation& instance, overlay_actions& actions) {
+    for (overlay_message& each : actions.messages) send(std::move(each), instance.version);
     home_.peers.change_connections(actions);
     for (const auto& [delay, id] : actions.timers) {
         start_timer(delay, home_.encoded(membership_timer{id}, instance.version));
@@ -178,7 +178,8 @@ void membership_actor::answer_waiters(const std::vector<node_id>& refused) {
         const bool joined =
             id == home_.id || (is_connected(id) && contains(home_.overlay->members(), id));
         const bool is_refused = !joined && contains(refused, id);
-        if (joined || is_refused) home_.reply(address_, each.who, membership_joined{is_refused});
+        if (joined || is_refused)
+            home_.reply(address_, each.requester, membership_joined{is_refused});
         return joined || is_refused || each.deadline <= now;
     });
 }

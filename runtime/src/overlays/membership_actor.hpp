@@ -28,83 +28,84 @@ PARTITA_MESSAGE(overlay_review)
 class membership_actor final : public behaviour {
    public:
     explicit membership_actor(live_node& home)
-        : home_(home), running_{{.runs = home.overlay.get()}} {}
+        : home_(home), running_{{.protocol = home.overlay.get()}} {}
     void on_start(context&) override;
     handling on_envelope(context&, const envelope&) override;
     void expect(bool later) const override { home_.overlay->expect(later); }
 
    private:
     struct waiter {
-        caller who;
+        caller requester;
         peer_spec contact;  // the id is filled in when the address answers
         time_point deadline;
     };
     /// A running overlay.
     struct generation {
         std::uint64_t version = 0;  // of its overlay_change; 0: the initial overlay
-        partita::overlay* runs = nullptr;
+        partita::overlay* protocol = nullptr;
         timer_id tick{};
         std::set<node_id> wanted{};   // requested connections; incomplete for version 0
         std::set<node_id> refused{};  // closed by this overlay, but needed by another
     };
 
     /// A peer that has announced the newest overlay.
-    struct mover {
+    struct switched_peer {
         peer_spec spec;
-        bool links = false;     // its overlay asks to be connected with this node
-        bool is_met = false;    // the local overlay has received peer_found
-        bool is_asked = false;  // already joined as a possible island
+        bool links = false;        // its overlay asks to be connected with this node
+        bool is_reported = false;  // the local overlay has received peer_found
+        bool is_joined = false;    // already joined as a possible island
     };
 
     [[nodiscard]] handling on_request(const envelope&);
     [[nodiscard]] handling on_timer(const envelope&);
     void join(const membership_join&, const caller&);
     void leave(node_id peer);
-    void found(const membership_peer_up&);
-    void lost(const peer_lost&);
-    void name_waiting(const contact_known&);
+    void on_peer_up(const membership_peer_up&);
+    void on_peer_lost(const peer_lost&);
+    void identify_contact(const contact_known&);
     void start(generation&);
     bool apply(generation&, const overlay_event&);
     void apply_to_all(const overlay_event&);
-    void act(generation&, overlay_actions&);
-    void say(overlay_message&&, std::uint64_t version);
+    void execute(generation&, overlay_actions&);
+    void send(overlay_message&&, std::uint64_t version);
     /// Uses membership_channel, so that fault plans can exclude the timer.
     timer_id start_timer(duration, envelope_ptr);
     void answer_waiters(const std::vector<node_id>& refused);
     [[nodiscard]] bool is_connected(node_id peer) const { return home_.peers.table.contains(peer); }
 
     // Overlay switching: membership_change.cpp.
-    [[nodiscard]] handling hear(const envelope&);
+    [[nodiscard]] handling on_announcement(const envelope&);
     bool adopt(const overlay_change&);
-    void change(const overlay_wish&);
-    void tell(node_id, bool asks = false);
-    void add_contacts(bool few);
+    void initiate(const overlay_wish&);
+    /// Sends the latest change. `asks`: request the peer's in return.
+    void announce(node_id, bool asks = false);
+    void add_contacts(bool is_limited);
     [[nodiscard]] bool may_be_an_island(node_id other) const;
-    [[nodiscard]] bool was_asked_in_vain(node_id other) const;
+    [[nodiscard]] bool must_rejoin(node_id other) const;
     bool join_one_of_another_island();
-    void meet(node_id);
+    void report_peer(node_id);
     void review();
-    void plan_review();
-    void begin();
-    void end_others();
-    [[nodiscard]] bool has_begun() const { return running_.back().version == change_.version; }
+    void schedule_review();
+    void start_newest();
+    void retire_old_overlays();
+    [[nodiscard]] bool runs_newest() const { return running_.back().version == change_.version; }
     [[nodiscard]] generation* generation_of(std::uint64_t version);
-    [[nodiscard]] bool others_want(const generation&, node_id) const;
+    [[nodiscard]] bool is_wanted_by_others(const generation&, node_id) const;
     [[nodiscard]] std::vector<node_id> reconcile(generation&, overlay_actions&);
-    [[nodiscard]] peer_spec in_its_role(peer_spec) const;
+    [[nodiscard]] peer_spec with_role(peer_spec) const;
 
     live_node& home_;
     actor_id address_;
     std::vector<waiter> waiters_;
-    std::vector<generation> running_;    // the newest last
-    overlay_succession* all_ = nullptr;  // the node's overlay during a switch
+    std::vector<generation> running_;           // the newest last
+    overlay_succession* succession_ = nullptr;  // the node's overlay during a switch
 
-    overlay_change change_;              // the latest known change
-    overlay_options next_;               // parsed from change_
-    std::map<node_id, mover> switched_;  // peers that announced it and were not lost since
-    time_point changed_;                 // when it was adopted
+    overlay_change change_;                      // the latest known change
+    overlay_options next_;                       // parsed from change_
+    std::map<node_id, switched_peer> switched_;  // peers that announced it and were not lost since
+    time_point adopted_at_;                      // when it was adopted
     timer_id review_;
-    bool has_left_ = false;  // this node left, and did not join again
+    bool has_left_ = false;  // this node has left and not rejoined
 };
 
 }  // namespace partita::detail

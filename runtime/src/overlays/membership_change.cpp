@@ -20,7 +20,7 @@ constexpr duration review_every = std::chrono::seconds(1);
 constexpr duration begin_within = std::chrono::seconds(3);
 /// Minimum overlap, so that messages in flight arrive and the new overlay can form.
 constexpr duration overlap = std::chrono::seconds(10);
-constexpr std::size_t contacts_few = 10;
+constexpr std::size_t contacts_max = 10;
 
 std::string text_of(const overlay_options& options) {
     return row_of(options).has_roles ? std::string(row_of(options).name) : to_text(options);
@@ -50,7 +50,7 @@ membership_actor::generation* membership_actor::generation_of(std::uint64_t vers
 
 // ---- announcing a switch -----------------------------------------------------------------------
 
-void membership_actor::change(const overlay_wish& wish) {
+void membership_actor::initiate(const overlay_wish& wish) {
     overlay_change update;
     update.version = version_after(change_.version, wish, home_.id);
     update.overlay = wish.overlay;
@@ -72,24 +72,24 @@ bool membership_actor::adopt(const overlay_change& update) {
     next_ = *options;
     change_ = update;
     home_.peers.switches->last_target = update.overlay;
-    changed_ = home_.now();
+    adopted_at_ = home_.now();
     switched_.clear();
     home_.peers.switches->in_progress = true;
-    for (const node_id id : home_.peers.table.ids()) tell(id);
-    plan_review();
+    for (const node_id id : home_.peers.table.ids()) announce(id);
+    schedule_review();
     return true;
 }
 
-handling membership_actor::hear(const envelope& message) {
+handling membership_actor::on_announcement(const envelope& message) {
     const auto received = verified<overlay_change>(*message.type, message.payload);
     if (!received || message.link_from != message.source.node) return handling::undecodable;
     const overlay_change& update = *received;
     if (update.from.id != message.source.node || !may_follow(update.version, change_.version))
         return handling::undecodable;
     if (update.version > change_.version && !adopt(update)) return handling::undecodable;
-    const bool lacks_news =
+    const bool needs_reply =
         update.version < change_.version || update.asks || (has_left_ && !update.leaves);
-    if (lacks_news) tell(message.source.node);
+    if (needs_reply) announce(message.source.node);
     if (update.version != change_.version || change_.version == 0) return handling::handled;
     if (update.leaves) {
         // Overlays that the peer does not run would otherwise wait for it.
@@ -97,63 +97,63 @@ handling membership_actor::hear(const envelope& message) {
         apply_to_all(leave_asked{update.from.id, update.life});
         return handling::handled;
     }
-    mover& peer = switched_[update.from.id];
+    switched_peer& peer = switched_[update.from.id];
     peer.spec = update.from;
     peer.links = update.links;
-    meet(update.from.id);
-    if (was_asked_in_vain(update.from.id)) apply(running_.back(), join_asked{update.from});
+    report_peer(update.from.id);
+    if (must_rejoin(update.from.id)) apply(running_.back(), join_asked{update.from});
     return handling::handled;
 }
 
 /// Two groups may have switched while partitioned, and now be connected only by an old overlay.
 bool membership_actor::may_be_an_island(node_id other) const {
-    if (!has_begun() || has_left_) return false;
-    const overlay& newest = *running_.back().runs;
+    if (!runs_newest() || has_left_) return false;
+    const overlay& newest = *running_.back().protocol;
     const membership_strategy* const strategy = newest.strategy();
     if (strategy != nullptr) return detail::may_be_an_island(*strategy, other);
     return newest.knows_all() && !contains(newest.members(), other);
 }
 
 /// Whether this node tried to join `other` through an overlay that `other` has retired.
-bool membership_actor::was_asked_in_vain(node_id other) const {
-    return may_be_an_island(other) && running_.back().runs->members().size() == 1 &&
+bool membership_actor::must_rejoin(node_id other) const {
+    return may_be_an_island(other) && running_.back().protocol->members().size() == 1 &&
            !is_connected(other);
 }
 
 /// Returns false if there is no candidate.
 bool membership_actor::join_one_of_another_island() {
     for (auto& [id, each] : switched_) {
-        if (each.is_asked || !may_be_an_island(id)) continue;
-        each.is_asked = true;
+        if (each.is_joined || !may_be_an_island(id)) continue;
+        each.is_joined = true;
         apply(running_.back(), join_asked{each.spec});
         return true;
     }
     return false;
 }
 
-void membership_actor::tell(node_id peer, bool asks) {
+void membership_actor::announce(node_id peer, bool asks) {
     overlay_change update = change_;
     update.leaves = has_left_;
     update.life = home_.incarnation;
     update.from = home_.overlay->self();
-    update.links = has_begun() && running_.back().wanted.contains(peer);
+    update.links = runs_newest() && running_.back().wanted.contains(peer);
     update.asks = asks && !has_left_;
     overlay_message datagram = overlay_message::of(peer, checked(std::move(update)));
     datagram.is_letter = true;  // there may be no route yet
-    say(std::move(datagram), 0);
+    send(std::move(datagram), 0);
 }
 
 /// Reports a connected peer to the newest overlay, if either side has requested the link.
-void membership_actor::meet(node_id peer) {
+void membership_actor::report_peer(node_id peer) {
     const auto it = switched_.find(peer);
-    const auto incarnation = home_.peers.table.life_of(peer);
-    if (it == switched_.end() || it->second.is_met || !incarnation || !has_begun()) return;
+    const auto incarnation = home_.peers.table.incarnation_of(peer);
+    if (it == switched_.end() || it->second.is_reported || !incarnation || !runs_newest()) return;
     if (!it->second.links && !running_.back().wanted.contains(peer)) return;
-    it->second.is_met = true;
-    apply(running_.back(), peer_found{in_its_role(it->second.spec), *incarnation});
+    it->second.is_reported = true;
+    apply(running_.back(), peer_found{with_role(it->second.spec), *incarnation});
 }
 
-peer_spec membership_actor::in_its_role(peer_spec node) const {
+peer_spec membership_actor::with_role(peer_spec node) const {
     node.role.clear();
     if (!row_of(next_).has_roles) return node;
     const bool serves = std::ranges::any_of(change_.given, [&](const peer_spec& each) {
@@ -165,7 +165,7 @@ peer_spec membership_actor::in_its_role(peer_spec node) const {
 
 // ---- switching ---------------------------------------------------------------------------------
 
-void membership_actor::plan_review() {
+void membership_actor::schedule_review() {
     if (review_ != timer_id{}) return;
     review_ = start_timer(review_every, home_.encoded(overlay_review{}));
 }
@@ -179,29 +179,29 @@ void membership_actor::review() {
     for (const node_id id : connected) {
         if (switched_.contains(id)) continue;
         all_switched = false;
-        tell(id, true);
+        announce(id, true);
     }
-    if (all_switched || now - changed_ >= begin_within) begin();
-    const bool is_time = has_begun() && now - changed_ >= overlap;
-    const bool has_formed = is_time && running_.back().runs->members().size() > 1;
+    if (all_switched || now - adopted_at_ >= begin_within) start_newest();
+    const bool has_overlapped = runs_newest() && now - adopted_at_ >= overlap;
+    const bool has_formed = has_overlapped && running_.back().protocol->members().size() > 1;
     // The initial contacts may be down by now.
-    if (is_time && !has_formed && !switched_.empty())
+    if (has_overlapped && !has_formed && !switched_.empty())
         apply(running_.back(), join_asked{switched_.begin()->second.spec});
-    const bool still_joins =
-        all_ != nullptr && now - changed_ >= begin_within && join_one_of_another_island();
-    if (all_ != nullptr && all_switched && has_formed && !still_joins) end_others();
+    const bool is_joining =
+        succession_ != nullptr && now - adopted_at_ >= begin_within && join_one_of_another_island();
+    if (succession_ != nullptr && all_switched && has_formed && !is_joining) retire_old_overlays();
     // An isolated node needs no timer: the next peer is notified when it connects.
-    if (!connected.empty() && (!all_switched || all_ != nullptr)) plan_review();
+    if (!connected.empty() && (!all_switched || succession_ != nullptr)) schedule_review();
 }
 
 /// Prefers peers that have switched. They may all leave before the overlay forms, so a short list
 /// also gets contacts of the previous overlay.
-void membership_actor::add_contacts(bool few) {
+void membership_actor::add_contacts(bool is_limited) {
     std::vector<peer_spec>& contacts = next_.contacts;
     for (const auto& [id, peer] : switched_) contacts.push_back(peer.spec);
-    if (!few) return;
-    if (contacts.size() > contacts_few) contacts.resize(contacts_few);
-    std::vector<peer_spec> others = running_.back().runs->contacts();
+    if (!is_limited) return;
+    if (contacts.size() > contacts_max) contacts.resize(contacts_max);
+    std::vector<peer_spec> others = running_.back().protocol->contacts();
     if (others.empty()) return;
     const auto first = static_cast<std::ptrdiff_t>(mix_bits(home_.id.bits()) % others.size());
     std::rotate(others.begin(), others.begin() + first, others.end());  // spread the load
@@ -209,33 +209,33 @@ void membership_actor::add_contacts(bool few) {
         const auto matches = [&](const peer_spec& one) {
             return one.id == each.id && (each.id != node_id{} || one.address == each.address);
         };
-        if (contacts.size() >= 2 * contacts_few) return;
+        if (contacts.size() >= 2 * contacts_max) return;
         if (std::ranges::none_of(contacts, matches)) contacts.push_back(std::move(each));
     }
 }
 
-void membership_actor::begin() {
-    if (has_begun() || has_left_) return;
+void membership_actor::start_newest() {
+    if (runs_newest() || has_left_) return;
     const overlay_row& row = row_of(next_);
     next_.contacts = change_.given;
     if (!row.has_roles && !row.takes_all) add_contacts(row.settings != nullptr);
-    const peer_spec spec = in_its_role(home_.overlay->self());
+    const peer_spec spec = with_role(home_.overlay->self());
     next_.role = spec.role == "server" ? overlay_role::server : overlay_role::client;
     std::unique_ptr<overlay> next = make_overlay(next_, spec, home_.options.incarnation);
-    if (all_ == nullptr) {
+    if (succession_ == nullptr) {
         auto succession =
             std::make_unique<overlay_succession>(std::move(home_.overlay), home_.peers.table);
-        all_ = succession.get();
+        succession_ = succession.get();
         home_.overlay = std::move(succession);
     }
-    running_.push_back({.version = change_.version, .runs = next.get()});
-    all_->add(std::move(next));
+    running_.push_back({.version = change_.version, .protocol = next.get()});
+    succession_->add(std::move(next));
     start(running_.back());
-    for (const node_id id : home_.peers.table.ids()) meet(id);
+    for (const node_id id : home_.peers.table.ids()) report_peer(id);
 }
 
 /// Retires the old overlays once all connected peers run the newest.
-void membership_actor::end_others() {
+void membership_actor::retire_old_overlays() {
     std::vector<node_id> members = home_.overlay->members();
     std::vector<peer_spec> absent;
     std::set<node_id> held;
@@ -243,16 +243,16 @@ void membership_actor::end_others() {
     for (generation& each : running_) {
         if (&each == &running_.back()) break;
         if (each.tick != timer_id{}) home_.ports.clock->cancel_timer(each.tick);
-        for (peer_spec& down : each.runs->absent()) absent.push_back(std::move(down));
-        const std::vector<node_id> wanted = each.runs->neighbours();
-        const overlay_actions last = each.runs->handle(leave_asked{home_.id});
+        for (peer_spec& down : each.protocol->absent()) absent.push_back(std::move(down));
+        const std::vector<node_id> wanted = each.protocol->neighbours();
+        const overlay_actions last = each.protocol->handle(leave_asked{home_.id});
         held.insert(wanted.begin(), wanted.end());
         held.insert(each.wanted.begin(), each.wanted.end());
         held.insert(last.disconnect.begin(), last.disconnect.end());
     }
     running_.erase(running_.begin(), std::prev(running_.end()));
-    home_.overlay = all_->take_last();
-    all_ = nullptr;
+    home_.overlay = succession_->take_last();
+    succession_ = nullptr;
     home_.peers.switches->in_progress = false;
     generation& newest = running_.back();
     overlay_actions rest;
@@ -264,7 +264,7 @@ void membership_actor::end_others() {
     }
     newest.refused.clear();
     update_members(members, home_.overlay->members(), rest);
-    act(newest, rest);
+    execute(newest, rest);
     home_.neighbours_changed();
     for (const node_id each : rest.disconnect) {
         if (home_.is_watched_by_actors(each)) home_.watch(each);
@@ -275,39 +275,41 @@ void membership_actor::end_others() {
     }
 }
 
-bool membership_actor::others_want(const generation& one, node_id peer) const {
+bool membership_actor::is_wanted_by_others(const generation& one, node_id peer) const {
     return std::ranges::any_of(running_, [&](const generation& each) {
         if (&each == &one) return false;
         return each.version != 0 ? each.wanted.contains(peer)
-                                 : contains(each.runs->neighbours(), peer);
+                                 : contains(each.protocol->neighbours(), peer);
     });
 }
 
 /// Removes actions that would close a connection needed by another overlay. Returns the already
 /// connected peers that the newest overlay now requests.
 std::vector<node_id> membership_actor::reconcile(generation& instance, overlay_actions& actions) {
-    std::vector<node_id> met;
+    std::vector<node_id> reportable;
     for (const peer_spec& each : actions.connect) {
         if (each.id == node_id{}) continue;
         instance.refused.erase(each.id);
-        const bool fresh = instance.wanted.insert(each.id).second;
+        const bool is_new = instance.wanted.insert(each.id).second;
         const bool connected = is_connected(each.id);
-        if (fresh && connected && instance.version == change_.version) met.push_back(each.id);
+        if (is_new && connected && instance.version == change_.version)
+            reportable.push_back(each.id);
     }
     std::erase_if(actions.disconnect, [&](node_id each) {
         instance.wanted.erase(each);
         // A local disconnect produces no peer_lost, so reset the flag for the next connection.
-        if (const auto it = switched_.find(each); it != switched_.end()) it->second.is_met = false;
-        if (!others_want(instance, each)) return false;
+        if (const auto it = switched_.find(each); it != switched_.end())
+            it->second.is_reported = false;
+        if (!is_wanted_by_others(instance, each)) return false;
         instance.refused.insert(each);
         return true;
     });
     std::erase_if(actions.release, [&](node_id each) {
         instance.wanted.erase(each);
-        return others_want(instance, each);
+        return is_wanted_by_others(instance, each);
     });
-    if (all_ != nullptr) all_->refresh(actions);
-    return met;
+    if (succession_ != nullptr) succession_->refresh(actions);
+    return reportable;
 }
 
 }  // namespace detail

@@ -87,7 +87,7 @@ class static_overlay final : public overlay {
         const node_id id = event.peer.id;
         if (id == node_id{} || id == self_.id) return;
         connected_.insert(id);
-        name_contact({event.peer.address, id});
+        identify_contact({event.peer.address, id});
         if (const auto contact = contacts_.find(id); contact != contacts_.end()) {
             links_[id].ours = contact->second;
             contacts_.erase(contact);
@@ -100,12 +100,12 @@ class static_overlay final : public overlay {
     }
 
     void on(const contact_known& contact, overlay_actions& out) {
-        if (contact.id != self_.id && name_contact(contact) && connected_.contains(contact.id))
+        if (contact.id != self_.id && identify_contact(contact) && connected_.contains(contact.id))
             on(peer_found{{contact.id, {}, contact.address, {}}, 0}, out);
     }
 
     /// Returns false if no join by this address is pending.
-    bool name_contact(const contact_known& contact) {
+    bool identify_contact(const contact_known& contact) {
         const auto it = addresses_.find(contact.address);
         if (it == addresses_.end()) return false;
         contacts_[contact.id] = it->second;
@@ -124,7 +124,7 @@ class static_overlay final : public overlay {
             const auto it = links_.find(event.from);
             if (it != links_.end() &&
                 it->second.ours <= join_number{end->incarnation, end->joining})
-                forget_link(event.from, out);
+                remove_link(event.from, out);
         } else {
             out.understood = false;
         }
@@ -143,10 +143,10 @@ class static_overlay final : public overlay {
         if (it == links_.end() && !contacts_.contains(peer)) return;
         ended_[peer] = std::max(ended_[peer], remote);
         if (connected_.contains(peer)) send_end(peer, remote, out);
-        forget_link(peer, out);
+        remove_link(peer, out);
     }
 
-    void forget_link(node_id peer, overlay_actions& out) {
+    void remove_link(node_id peer, overlay_actions& out) {
         links_.erase(peer);
         contacts_.erase(peer);
         connected_.erase(peer);

@@ -23,15 +23,15 @@ PARTITA_MESSAGE(way_answer, life)
 /// On-demand route discovery over the broadcast tree, as in AODV (Perkins, Royer, WMCSA 1999). Each
 /// node that relays or receives a message learns the reverse route. Messages are queued during
 /// discovery and dropped if it fails.
-class way_finder {
+class route_finder {
    public:
-    explicit way_finder(live_node& home) : home_(home) {}
+    explicit route_finder(live_node& home) : home_(home) {}
 
     /// The last known next hop towards a node.
-    [[nodiscard]] std::optional<node_id> way_to(node_id) const;
+    [[nodiscard]] std::optional<node_id> next_hop(node_id) const;
     void learn(node_id target, node_id neighbour);
     /// Discards a route that looped.
-    void forget(node_id target) { ways_.erase(target); }
+    void forget(node_id target) { routes_.erase(target); }
 
     /// Queues a message. Returns true if the caller must send a route request.
     [[nodiscard]] bool wait(envelope_ptr&&);
@@ -48,11 +48,11 @@ class way_finder {
     struct search {
         std::vector<envelope_ptr> waiting;
         time_point due;
-        int asked = 1;
-        node_id not_by;
+        int requests = 1;
+        node_id excluded_hop;  // the sender of a misrouted message
     };
     live_node& home_;
-    std::map<node_id, node_id> ways_;
+    std::map<node_id, node_id> routes_;
     std::map<node_id, search> searches_;
 };
 
