@@ -44,7 +44,7 @@ supervisor::supervisor(supervision config) : config_(std::move(config)) {
 void supervisor::on_start(context& self) {
     self.trap_exits(true);
     if (config_.tolerates_exceptions) detail::context_access::tolerate_exceptions(self);
-    for (kept_child& each : children_) start_or_report(self, each);
+    for (child_record& each : children_) start_or_report(self, each);
 }
 
 // ---- children that end -------------------------------------------------------------------------
@@ -56,48 +56,49 @@ void supervisor::on_message(context& self, const exited& notice) {
         find(notice.actor)->actor = {};
         return stop_next(self);
     }
-    const place child = notice.asked ? children_.end() : find(notice.actor);
+    const child_iterator child = notice.asked ? children_.end() : find(notice.actor);
     if (child != children_.end()) {
         child->actor = {};
         // The exit of a child that was about to be stopped is not a failure.
         if (std::ranges::find(stopping_, child->spec.id) != stopping_.end()) return;
-        return when_free(self, [this, id = child->spec.id, reason = notice.reason](
-                                   context& current) { failed(current, id, reason); });
+        return when_idle(self, [this, id = child->spec.id, reason = notice.reason](
+                                   context& current) { on_child_exit(current, id, reason); });
     }
     if (notice.asked) return end(self, notice.reason);
     if (notice.reason != end_reason::normal) end(self, detail::over_a_link(notice.reason));
 }
 
 void supervisor::on_message(context& self, const detail::start_failed& notice) {
-    when_free(self,
-              [this, notice](context& current) { failed(current, notice.id, notice.reason); });
+    when_idle(self, [this, notice](context& current) {
+        on_child_exit(current, notice.id, notice.reason);
+    });
 }
 
-void supervisor::failed(context& self, std::string_view id, std::string_view reason) {
-    const place child = find(id);
+void supervisor::on_child_exit(context& self, std::string_view id, std::string_view reason) {
+    const child_iterator child = find(id);
     if (child == children_.end() || child->actor.valid()) return;
     const bool is_normal = reason == end_reason::normal || reason == end_reason::shutdown;
     if (child->spec.restart == restart_rule::temporary) {
         children_.erase(child);
     } else if (child->spec.restart == restart_rule::permanent || !is_normal) {
-        if (too_often(self.now())) return end(self, std::string(gave_up));
-        restart_with(self, child);
+        if (exceeds_intensity(self.now())) return end(self, std::string(gave_up));
+        restart_group(self, child);
     }
 }
 
-bool supervisor::too_often(time_point now) {
+bool supervisor::exceeds_intensity(time_point now) {
     restarts_.push_back(now);
     while (later(restarts_.front(), config_.period) < now) restarts_.pop_front();
     return restarts_.size() > config_.restarts_max;
 }
 
-void supervisor::restart_with(context& self, place child) {
+void supervisor::restart_group(context& self, child_iterator child) {
     child->start_again = true;
-    const place first =
+    const child_iterator first =
         config_.strategy == restart_strategy::rest_for_one ? child : children_.begin();
     std::vector<std::string> others;
     if (config_.strategy != restart_strategy::one_for_one) {
-        for (place each = first; each != children_.end(); ++each) {
+        for (child_iterator each = first; each != children_.end(); ++each) {
             if (!each->actor.valid()) continue;
             each->start_again = true;
             others.push_back(each->spec.id);
@@ -108,26 +109,26 @@ void supervisor::restart_with(context& self, place child) {
 }
 
 void supervisor::start_again(context& self) {
-    std::erase_if(children_, [](const kept_child& each) {
+    std::erase_if(children_, [](const child_record& each) {
         return each.start_again && each.spec.restart == restart_rule::temporary;
     });
-    for (kept_child& each : children_) {
+    for (child_record& each : children_) {
         if (std::exchange(each.start_again, false)) start_or_report(self, each);
     }
 }
 
 // ---- starting and stopping ---------------------------------------------------------------------
 
-supervisor::place supervisor::find(std::string_view id) {
+supervisor::child_iterator supervisor::find(std::string_view id) {
     return std::ranges::find_if(children_,
-                                [&](const kept_child& each) { return each.spec.id == id; });
+                                [&](const child_record& each) { return each.spec.id == id; });
 }
 
-supervisor::place supervisor::find(actor_id actor) {
-    return std::ranges::find(children_, actor, &kept_child::actor);
+supervisor::child_iterator supervisor::find(actor_id actor) {
+    return std::ranges::find(children_, actor, &child_record::actor);
 }
 
-std::optional<std::string> supervisor::start(context& self, kept_child& child) {
+std::optional<std::string> supervisor::start(context& self, child_record& child) {
     ++child.starts;
     const starting guard(self);
     try {
@@ -142,7 +143,7 @@ std::optional<std::string> supervisor::start(context& self, kept_child& child) {
 
 /// A failed start counts as an exit. It is reported by message, so that a child that never starts
 /// cannot cause an endless loop.
-void supervisor::start_or_report(context& self, kept_child& child) {
+void supervisor::start_or_report(context& self, child_record& child) {
     if (const auto reason = start(self, child)) {
         self.send(self.self(), detail::start_failed{child.spec.id, *reason});
     }
@@ -150,13 +151,13 @@ void supervisor::start_or_report(context& self, kept_child& child) {
 
 void supervisor::stop(context& self, std::vector<std::string> ids, task then) {
     stopping_.assign(ids.begin(), ids.end());
-    then_ = std::move(then);
+    after_stop_ = std::move(then);
     stop_next(self);
 }
 
 void supervisor::stop_next(context& self) {
     while (!stopping_.empty()) {
-        const place child = find(stopping_.front());
+        const child_iterator child = find(stopping_.front());
         stopping_.pop_front();
         if (child == children_.end() || !child->actor.valid()) continue;
         stopping_child_ = child->actor;
@@ -168,8 +169,8 @@ void supervisor::stop_next(context& self) {
         }
         return;
     }
-    if (end_for_) return detail::context_access::end(self, *end_for_);
-    if (const task then = std::exchange(then_, {})) then(self);
+    if (exit_reason_) return detail::context_access::end(self, *exit_reason_);
+    if (const task then = std::exchange(after_stop_, {})) then(self);
     run_waiting(self);
 }
 
@@ -178,11 +179,11 @@ void supervisor::on_message(context& self, const detail::shutdown_late& timeout)
 }
 
 void supervisor::end(context& self, std::string reason) {
-    if (end_for_) return;
-    end_for_ = std::move(reason);
+    if (exit_reason_) return;
+    exit_reason_ = std::move(reason);
     waiting_.clear();
     stopping_.clear();
-    for (const kept_child& each : children_) {
+    for (const child_record& each : children_) {
         if (each.actor.valid() && each.actor != stopping_child_) {
             stopping_.push_front(each.spec.id);
         }
@@ -190,35 +191,35 @@ void supervisor::end(context& self, std::string reason) {
     if (!stopping_child_.valid()) stop_next(self);
 }
 
-void supervisor::when_free(context& self, task action) {
-    if (end_for_) return;
+void supervisor::when_idle(context& self, task action) {
+    if (exit_reason_) return;
     waiting_.push_back(std::move(action));
     run_waiting(self);
 }
 
 void supervisor::run_waiting(context& self) {
     // Nested calls defer to the outer loop, which bounds recursion.
-    if (std::exchange(at_work_, true)) return;
-    while (!waiting_.empty() && !stopping_child_.valid() && !end_for_) {
+    if (std::exchange(draining_, true)) return;
+    while (!waiting_.empty() && !stopping_child_.valid() && !exit_reason_) {
         const task next = std::move(waiting_.front());
         waiting_.pop_front();
         next(self);
     }
-    at_work_ = false;
+    draining_ = false;
 }
 
 // ---- requests ----------------------------------------------------------------------------------
 
 void supervisor::on_message(context& self, const which_children&) {
     child_list answer;
-    for (const kept_child& each : children_) {
+    for (const child_record& each : children_) {
         answer.all.push_back({each.spec.id, each.actor, each.starts});
     }
     self.reply(self.caller(), answer);
 }
 
-void supervisor::start_for(context& self, const caller& recipient, std::string_view id) {
-    const place child = find(id);
+void supervisor::start_and_reply(context& self, const caller& recipient, std::string_view id) {
+    const child_iterator child = find(id);
     if (const auto reason = start(self, *child)) {
         self.reply(recipient, child_refused{child->spec.id, *reason});
         if (child->starts == 1) children_.erase(child);
@@ -228,7 +229,7 @@ void supervisor::start_for(context& self, const caller& recipient, std::string_v
 }
 
 void supervisor::on_message(context& self, const start_child& request) {
-    when_free(self, [this, request, recipient = self.caller()](context& current) {
+    when_idle(self, [this, request, recipient = self.caller()](context& current) {
         const auto refuse = [&](std::string reason) {
             current.reply(recipient, child_refused{request.id, std::move(reason)});
         };
@@ -239,30 +240,30 @@ void supervisor::on_message(context& self, const start_child& request) {
         if (!spec) return refuse("no such kind");
         spec->id = request.id;
         children_.push_back({std::move(*spec), {}});
-        start_for(current, recipient, request.id);
+        start_and_reply(current, recipient, request.id);
     });
 }
 
 void supervisor::on_message(context& self, const restart_child& request) {
-    when_free(self, [this, request, recipient = self.caller()](context& current) {
-        const place child = find(request.id);
+    when_idle(self, [this, request, recipient = self.caller()](context& current) {
+        const child_iterator child = find(request.id);
         if (child == children_.end()) {
             return current.reply(recipient, child_refused{request.id, "no such child"});
         }
         if (child->actor.valid())
             return current.reply(recipient, child_refused{request.id, "it runs"});
-        start_for(current, recipient, request.id);
+        start_and_reply(current, recipient, request.id);
     });
 }
 
 void supervisor::on_message(context& self, const terminate_child& request) {
-    when_free(self, [this, request, recipient = self.caller()](context& outer) {
-        const place child = find(request.id);
+    when_idle(self, [this, request, recipient = self.caller()](context& outer) {
+        const child_iterator child = find(request.id);
         if (child == children_.end()) {
             return outer.reply(recipient, child_refused{request.id, "no such child"});
         }
         stop(outer, {request.id}, [this, request, recipient](context& current) {
-            const place slot = find(request.id);
+            const child_iterator slot = find(request.id);
             if (slot->spec.restart == restart_rule::temporary) children_.erase(slot);
             current.reply(recipient, child_stopped{request.id});
         });
@@ -270,8 +271,8 @@ void supervisor::on_message(context& self, const terminate_child& request) {
 }
 
 void supervisor::on_message(context& self, const delete_child& request) {
-    when_free(self, [this, request, recipient = self.caller()](context& current) {
-        const place child = find(request.id);
+    when_idle(self, [this, request, recipient = self.caller()](context& current) {
+        const child_iterator child = find(request.id);
         if (child == children_.end()) {
             return current.reply(recipient, child_refused{request.id, "no such child"});
         }

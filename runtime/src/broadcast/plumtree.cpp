@@ -28,7 +28,7 @@ summary summary_of(const Retained& retained) {
 
 void plumtree::found(node_id neighbour) {
     const bool is_new = detail::set_listed(neighbours_, neighbour, true);
-    if (is_new && !kept_.empty()) say(neighbour, summary_of(kept_));
+    if (is_new && !retained_.empty()) emit(neighbour, summary_of(retained_));
 }
 
 void plumtree::lost(node_id neighbour) {
@@ -36,7 +36,7 @@ void plumtree::lost(node_id neighbour) {
     for (auto& [id, tree] : trees_) std::erase(tree.lazy, neighbour);
     for (auto& [id, each] : missing_) {
         std::erase_if(each.announced,
-                      [&](const announcement& item) { return item.by == neighbour; });
+                      [&](const announcement& item) { return item.sender == neighbour; });
     }
 }
 
@@ -55,7 +55,7 @@ void plumtree::make_lazy(node_id neighbour, const tree_id& id) {
     if (!detail::contains(lazy, neighbour)) lazy.push_back(neighbour);
 }
 
-void plumtree::use(const tree_id& id, time_point now) {
+void plumtree::touch(const tree_id& id, time_point now) {
     if (const auto it = trees_.find(id); it != trees_.end()) it->second.used = now;
 }
 
@@ -66,9 +66,9 @@ void plumtree::forget_unused_trees(time_point now) {
     });
 }
 
-void plumtree::part_from(node_id neighbour, const tree_id& tree) {
+void plumtree::prune_link(node_id neighbour, const tree_id& tree) {
     make_lazy(neighbour, tree);
-    say(neighbour, prune{tree});
+    emit(neighbour, prune{tree});
 }
 
 // ---- topics ------------------------------------------------------------------------------------
@@ -84,36 +84,36 @@ void plumtree::subscribe(std::uint64_t topic) {
     subscribed_.insert(topic);
     for (auto it = trees_.lower_bound({topic, {}}); it != trees_.end() && it->first.topic == topic;
          ++it) {
-        come_back(it->first);
+        rejoin(it->first);
     }
 }
 
-void plumtree::come_back(const tree_id& tree) {
+void plumtree::rejoin(const tree_id& tree) {
     const auto it = trees_.find(tree);
-    if (it == trees_.end() || it->second.left == node_id{}) return;
-    const node_id parent = std::exchange(it->second.left, node_id{});
+    if (it == trees_.end() || it->second.former_parent == node_id{}) return;
+    const node_id parent = std::exchange(it->second.former_parent, node_id{});
     const bool has_parent = std::ranges::binary_search(neighbours_, parent);
     for (const node_id each : neighbours_) {
         if (has_parent && each != parent) continue;
         make_eager(each, tree);
-        say(each, graft{tree, {}});
+        emit(each, graft{tree, {}});
     }
 }
 
 // ---- messages ----------------------------------------------------------------------------------
 
 void plumtree::start(const broadcast_id& id, broadcast_content_ptr content, time_point now) {
-    keep(id, {id.root, 0, std::move(content), now}, now);
-    use(tree_of(id), now);
+    store(id, {id.root, 0, std::move(content), now}, now);
+    touch(tree_of(id), now);
 }
 
 bool plumtree::take(node_id sender, const push& body, time_point now) {
     found(sender);  // it may be a one-sided neighbour
-    if (const auto it = known_.find(body.id); it != known_.end()) {
+    if (const auto it = messages_.find(body.id); it != messages_.end()) {
         // A network duplicate does not indicate a redundant link.
         if (it->second.from == sender) return false;
-        part_from(sender, tree_of(body.id));
-        use(tree_of(body.id), now);
+        prune_link(sender, tree_of(body.id));
+        touch(tree_of(body.id), now);
         return false;
     }
     // Too old, as after a pause: it may have been delivered and forgotten.
@@ -123,62 +123,63 @@ bool plumtree::take(node_id sender, const push& body, time_point now) {
     const tree_id tree = tree_of(body.id);
     make_eager(sender, tree);
     const message entry{sender, body.round, body.content, now - body.age};
-    shorten(body.id, entry);
+    shorten_path(body.id, entry);
     if (const auto it = missing_.find(body.id); it != missing_.end()) forget_missing(it);
-    keep(body.id, entry, now);
-    if (const auto it = trees_.find(tree); it != trees_.end()) it->second.left = {};
+    store(body.id, entry, now);
+    if (const auto it = trees_.find(tree); it != trees_.end()) it->second.former_parent = {};
     if (!is_needed(tree, sender)) {
-        part_from(sender, tree);
-        if (const auto it = trees_.find(tree); it != trees_.end()) it->second.left = sender;
+        prune_link(sender, tree);
+        if (const auto it = trees_.find(tree); it != trees_.end())
+            it->second.former_parent = sender;
     }
-    use(tree, now);
+    touch(tree, now);
     return true;
 }
 
-void plumtree::keep(const broadcast_id& id, const message& entry, time_point now) {
+void plumtree::store(const broadcast_id& id, const message& entry, time_point now) {
     forget_old(now);
-    if (kept_.empty()) compare_at_ = later(now, options_.compare_every);
-    known_.emplace(id, entry);
+    if (retained_.empty()) compare_at_ = later(now, options_.compare_every);
+    messages_.emplace(id, entry);
     if (entry.content->lasts) {
-        kept_.emplace(entry.born, id);
+        retained_.emplace(entry.created, id);
     } else {
         forgotten_.emplace(later(now, 2 * options_.kept_for), id);
     }
-    spread(id, entry, now);
+    forward(id, entry, now);
 }
 
-void plumtree::spread(const broadcast_id& id, const message& entry, time_point now) {
+void plumtree::forward(const broadcast_id& id, const message& entry, time_point now) {
     for (const node_id each : neighbours_) {
         if (each == entry.from) continue;
         if (is_eager(each, tree_of(id))) {
-            say(each, push{id, entry.round + 1, entry.content, age_at(now, entry.born)});
+            emit(each, push{id, entry.round + 1, entry.content, age_at(now, entry.created)});
         } else {
-            say(each, i_have{id, entry.round + 1});
+            emit(each, i_have{id, entry.round + 1});
         }
     }
 }
 
 /// Section 3.8 of the paper.
-void plumtree::shorten(const broadcast_id& id, const message& entry) {
+void plumtree::shorten_path(const broadcast_id& id, const message& entry) {
     const auto it = missing_.find(id);
     const std::uint32_t saving = options_.shorter_by;
     if (saving == 0 || entry.round < saving || it == missing_.end()) return;
     for (const announcement& each : it->second.announced) {
-        if (each.by == entry.from || each.round > entry.round - saving) continue;
+        if (each.sender == entry.from || each.round > entry.round - saving) continue;
         const tree_id tree = tree_of(id);
-        make_eager(each.by, tree);
-        say(each.by, graft{tree, {}});
-        return part_from(entry.from, tree);
+        make_eager(each.sender, tree);
+        emit(each.sender, graft{tree, {}});
+        return prune_link(entry.from, tree);
     }
 }
 
 void plumtree::forget_old(time_point now) {
-    while (!kept_.empty() && (kept_.size() >= options_.kept_most ||
-                              later(kept_.begin()->first, options_.kept_for) <= now)) {
-        const auto [sent_at, id] = *kept_.begin();
-        known_.at(id).content.reset();
+    while (!retained_.empty() && (retained_.size() >= options_.kept_most ||
+                                  later(retained_.begin()->first, options_.kept_for) <= now)) {
+        const auto [sent_at, id] = *retained_.begin();
+        messages_.at(id).content.reset();
         forgotten_.emplace(later(sent_at, 5 * options_.kept_for), id);
-        kept_.erase(kept_.begin());
+        retained_.erase(retained_.begin());
     }
     // Ids outlive their content, because peers may still announce it, especially one that was
     // paused for minutes.
@@ -186,14 +187,14 @@ void plumtree::forget_old(time_point now) {
         const broadcast_id& id = forgotten_.begin()->second;
         std::uint64_t& highest = expired_[{id.root, id.number >> 32}];
         highest = std::max(highest, id.number);
-        known_.erase(id);
+        messages_.erase(id);
         forgotten_.erase(forgotten_.begin());
     }
 }
 
 std::optional<node_id> plumtree::way_to(node_id root) const {
-    const auto next = known_.upper_bound({root, UINT64_MAX, UINT64_MAX});
-    if (next == known_.begin()) return std::nullopt;
+    const auto next = messages_.upper_bound({root, UINT64_MAX, UINT64_MAX});
+    if (next == messages_.begin()) return std::nullopt;
     const auto& [id, last] = *std::prev(next);
     const bool is_neighbour = id.root == root && std::ranges::binary_search(neighbours_, last.from);
     return is_neighbour ? std::optional(last.from) : std::nullopt;
@@ -203,8 +204,8 @@ std::optional<node_id> plumtree::way_to(node_id root) const {
 
 void plumtree::hear(node_id sender, const i_have& body, time_point now) {
     const auto tree = trees_.find(tree_of(body.id));
-    const bool has_left = tree != trees_.end() && tree->second.left != node_id{};
-    if (has_left || known_.contains(body.id)) return;
+    const bool has_left = tree != trees_.end() && tree->second.former_parent != node_id{};
+    if (has_left || messages_.contains(body.id)) return;
     const auto count = announced_by_.find(sender);
     const bool over_limit = count != announced_by_.end() && count->second >= options_.kept_most;
     if (over_limit && !missing_.contains(body.id)) return;
@@ -217,46 +218,46 @@ void plumtree::hear(node_id sender, const i_have& body, time_point now) {
         entry.until = later(now, options_.kept_for);
         entry.pause = options_.graft_again;
     }
-    if (!detail::contains(entry.announced, sender, &announcement::by))
+    if (!detail::contains(entry.announced, sender, &announcement::sender))
         entry.announced.push_back({sender, body.round});
 }
 
 void plumtree::hear(node_id sender, const graft& body, time_point now) {
     make_eager(sender, body.tree);
-    come_back(body.tree);
+    rejoin(body.tree);
     if (!body.wanted) return;
-    const auto it = known_.find(*body.wanted);
-    if (it == known_.end() || !it->second.content) return;
+    const auto it = messages_.find(*body.wanted);
+    if (it == messages_.end() || !it->second.content) return;
     const message& entry = it->second;
-    say(sender, push{it->first, entry.round + 1, entry.content, age_at(now, entry.born)});
+    emit(sender, push{it->first, entry.round + 1, entry.content, age_at(now, entry.created)});
 }
 
 void plumtree::hear(node_id sender, const prune& body, time_point now) {
     make_lazy(sender, body.tree);
-    use(body.tree, now);
+    touch(body.tree, now);
 }
 
 void plumtree::hear(node_id sender, const summary& body, time_point now) {
     for (const broadcast_id& each : body.kept) hear(sender, i_have{each, UINT32_MAX}, now);
     std::vector<broadcast_id> remote = body.kept;
     std::ranges::sort(remote);
-    for (const auto& [time, id] : kept_) {
+    for (const auto& [time, id] : retained_) {
         if (std::ranges::binary_search(remote, id)) continue;
-        say(sender, i_have{id, known_.at(id).round + 1});
+        emit(sender, i_have{id, messages_.at(id).round + 1});
     }
 }
 
 // ---- time --------------------------------------------------------------------------------------
 
 /// Asks the announcers in turn, with back-off, because a request or reply may be lost.
-void plumtree::ask_for(const broadcast_id& id, missing& entry, time_point now) {
-    const node_id peer = entry.announced.front().by;
+void plumtree::request(const broadcast_id& id, missing& entry, time_point now) {
+    const node_id peer = entry.announced.front().sender;
     std::rotate(entry.announced.begin(), entry.announced.begin() + 1, entry.announced.end());
     entry.due = later(now, entry.pause);
-    if (++entry.asked % entry.announced.size() == 0)
+    if (++entry.requests % entry.announced.size() == 0)
         entry.pause = std::min(2 * entry.pause, options_.compare_every / 2);
     make_eager(peer, tree_of(id));
-    say(peer, graft{tree_of(id), id});
+    emit(peer, graft{tree_of(id), id});
 }
 
 plumtree::missing_map::iterator plumtree::forget_missing(missing_map::iterator slot) {
@@ -273,25 +274,26 @@ void plumtree::tick(time_point now) {
         } else if (each.announced.empty() || each.until <= now) {
             it = forget_missing(it);  // a later summary will announce it again
         } else {
-            ask_for(it->first, each, now);
+            request(it->first, each, now);
             ++it;
         }
     }
     forget_old(now);
-    if (kept_.empty() || compare_at_ > now) return;
+    if (retained_.empty() || compare_at_ > now) return;
     compare_at_ = later(now, options_.compare_every);
     forget_unused_trees(now);
     if (neighbours_.empty()) return;
     // Round-robin, so that each neighbour gets a summary while a message is retained.
-    if (compared_ == node_id{}) compared_ = neighbours_[random_.below(neighbours_.size())];
-    const auto next = std::ranges::upper_bound(neighbours_, compared_);
-    compared_ = next == neighbours_.end() ? neighbours_.front() : *next;
-    say(compared_, summary_of(kept_));
+    if (last_compared_ == node_id{})
+        last_compared_ = neighbours_[random_.below(neighbours_.size())];
+    const auto next = std::ranges::upper_bound(neighbours_, last_compared_);
+    last_compared_ = next == neighbours_.end() ? neighbours_.front() : *next;
+    emit(last_compared_, summary_of(retained_));
 }
 
 std::optional<time_point> plumtree::next_due() const {
     std::optional<time_point> first;
-    if (!kept_.empty()) first = compare_at_;
+    if (!retained_.empty()) first = compare_at_;
     for (const auto& [id, each] : missing_) first = std::min(first.value_or(each.due), each.due);
     return first;
 }

@@ -25,7 +25,7 @@ bool cyclon::knows(const peer_address& peer) const {
     return peer.id == self().id || detail::contains(entries_, peer, &entry::peer);
 }
 
-std::vector<cyclon_words::entry> cyclon::some(std::size_t limit) {
+std::vector<cyclon_words::entry> cyclon::random_entries(std::size_t limit) {
     const std::span<const entry> sample = detail::pick_some(random(), entries_, limit);
     return {sample.begin(), sample.end()};
 }
@@ -57,12 +57,12 @@ void cyclon::on(node_id, const cyclon_words::walk& message) {
         offer = std::exchange(entries_[random().below(entries_.size())], {message.who, 0});
     }
     say(message.who, cyclon_words::welcome{offer});
-    fill();
+    fill_neighbours();
 }
 
 void cyclon::on(node_id, const cyclon_words::welcome& message) {
     std::vector<entry> none;
-    take_in({message.known}, none);
+    merge({message.known}, none);
 }
 
 // ---- shuffling ---------------------------------------------------------------------------------
@@ -80,29 +80,29 @@ cyclon_words::entry cyclon::take_partner() {
 /// The partner is removed first, so an unresponsive one is forgotten.
 void cyclon::wake(std::uint32_t) {
     wake_after(options_.every, 0);
-    fill();
-    if (++rounds_ % rounds_per_renewal == 0) renew();
+    fill_neighbours();
+    if (++rounds_ % rounds_per_renewal == 0) replace_oldest_neighbour();
     if (entries_.empty()) return;
     for (entry& each : entries_) ++each.age;
     const entry partner = take_partner();
-    sent_ = some(options_.shuffle - 1);
+    sent_ = random_entries(options_.shuffle - 1);
     cyclon_words::shuffle request{sent_};
     request.nodes.push_back({self(), 0});
     say(partner.peer, request);
 }
 
 void cyclon::on(node_id sender, const cyclon_words::shuffle& message) {
-    std::vector<entry> sent = some(options_.shuffle);
+    std::vector<entry> sent = random_entries(options_.shuffle);
     const auto asker = std::ranges::find(message.nodes, peer_address{sender, {}}, &entry::peer);
     if (asker != message.nodes.end()) say(asker->peer, cyclon_words::shuffle_reply{sent});
-    take_in(message.nodes, sent);
+    merge(message.nodes, sent);
 }
 
 void cyclon::on(node_id, const cyclon_words::shuffle_reply& message) {
-    take_in(message.nodes, sent_);
+    merge(message.nodes, sent_);
 }
 
-void cyclon::take_in(const std::vector<entry>& nodes, std::vector<entry>& sent) {
+void cyclon::merge(const std::vector<entry>& nodes, std::vector<entry>& sent) {
     for (const entry& each : nodes) {
         if (knows(each.peer)) continue;
         while (entries_.size() >= options_.view && !sent.empty()) {
@@ -112,23 +112,23 @@ void cyclon::take_in(const std::vector<entry>& nodes, std::vector<entry>& sent) 
         }
         if (entries_.size() < options_.view) entries_.push_back(each);
     }
-    fill();
+    fill_neighbours();
 }
 
 // ---- neighbours --------------------------------------------------------------------------------
 
-void cyclon::fill() {
+void cyclon::fill_neighbours() {
     if (view().size() >= options_.connected) return;
-    for (const entry& each : some(entries_.size())) {
+    for (const entry& each : random_entries(entries_.size())) {
         if (view().size() < options_.connected) connect(each.peer);
     }
 }
 
 /// Fixed neighbours could form islands even if the views are connected.
-void cyclon::renew() {
+void cyclon::replace_oldest_neighbour() {
     if (view().size() < options_.connected || view().empty()) return;
     const peer_address oldest = view().front();
-    for (const entry& each : some(entries_.size())) {
+    for (const entry& each : random_entries(entries_.size())) {
         if (connects_to(each.peer)) continue;
         connect(each.peer);
         return release(oldest);
@@ -143,7 +143,7 @@ void cyclon::lost(const peer_address& peer) {
     std::erase_if(entries_, [&](const entry& each) { return each.peer == peer; });
     if (!connects_to(peer)) return;
     release(peer);
-    fill();
+    fill_neighbours();
 }
 
 constinit const overlay_row cyclon_overlay = strategy_row<cyclon>("cyclon");

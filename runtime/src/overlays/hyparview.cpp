@@ -41,7 +41,7 @@ std::vector<peer_address> hyparview::known() const {
 void hyparview::add(const peer_address& peer) {
     if (peer.id == self().id) return;
     if (!connects_to(peer)) {
-        if (!has_room_for(peer) && !view().empty()) part_with(least_wanted(peer));
+        if (!has_room_for(peer) && !view().empty()) part_with(choose_victim(peer));
         connect(peer);
         links_.push_back({peer.id, ++number_, 0});
         std::erase_if(spares_, [&](const spare& each) { return each.peer == peer; });
@@ -69,7 +69,7 @@ void hyparview::drop(const peer_address& peer) {
     release(peer);
 }
 
-std::size_t hyparview::places_left() const {
+std::size_t hyparview::free_reserved_slots() const {
     const auto count =
         static_cast<std::size_t>(std::ranges::count(view(), options_.reserve, &peer_address::tag));
     return options_.reserved - std::min<std::size_t>(options_.reserved, count);
@@ -78,12 +78,12 @@ std::size_t hyparview::places_left() const {
 bool hyparview::has_room_for(const peer_address& peer) const {
     std::size_t count = view().size() + expected_.size();
     if (detail::contains(expected_, peer.id)) --count;
-    if (options_.reserved != 0 && peer.tag != options_.reserve) count += places_left();
+    if (options_.reserved != 0 && peer.tag != options_.reserve) count += free_reserved_slots();
     return count < options_.active;
 }
 
 /// Picks at random, sparing the bridge and holders of reserved slots if possible.
-const peer_address& hyparview::least_wanted(const peer_address& newcomer) {
+const peer_address& hyparview::choose_victim(const peer_address& newcomer) {
     const bool may_take_reserved = options_.reserved == 0 || newcomer.tag == options_.reserve;
     const auto is_evictable = [&](const peer_address& each) {
         return may_take_reserved || each.tag != options_.reserve;
@@ -97,7 +97,7 @@ const peer_address& hyparview::least_wanted(const peer_address& newcomer) {
     return bridge != view().end() ? *bridge : view()[random().below(view().size())];
 }
 
-const peer_address* hyparview::any_but(node_id one, node_id other) {
+const peer_address* hyparview::random_neighbour_except(node_id one, node_id other) {
     return detail::pick_if(random(), view(), [&](const peer_address& each) {
         return each.id != one && each.id != other;
     });
@@ -112,7 +112,7 @@ void hyparview::on(node_id, const hyparview_words::join& message) {
 }
 
 void hyparview::on(node_id sender, const hyparview_words::forward_join& message) {
-    const peer_address* const next = any_but(sender, message.who.id);
+    const peer_address* const next = random_neighbour_except(sender, message.who.id);
     const std::uint32_t steps = std::min(message.steps, options_.active_walk);
     if (steps == 0 || next == nullptr) return add(message.who);
     if (steps == options_.passive_walk) remember(message.who);
@@ -137,7 +137,7 @@ void hyparview::on(node_id sender, const hyparview_words::neighbour& message) {
     for (link& each : links_) {
         if (each.peer == sender) each.theirs = std::max(each.theirs, message.number);
     }
-    if (was_awaited) fill();
+    if (was_awaited) fill_active_view();
 }
 
 void hyparview::on(node_id sender, const hyparview_words::parting& message) {
@@ -147,7 +147,7 @@ void hyparview::on(node_id sender, const hyparview_words::parting& message) {
     drop(former);
     remember(former, message.number);
     // Otherwise wait for the next shuffle, to avoid chains of evictions while many nodes join.
-    if (view().empty()) fill();
+    if (view().empty()) fill_active_view();
 }
 
 void hyparview::lost(const peer_address& peer) {
@@ -157,26 +157,26 @@ void hyparview::lost(const peer_address& peer) {
     if (was_awaited) awaited_ = {};
     const bool was_neighbour = connects_to(peer);
     if (was_neighbour) drop(peer);
-    if (was_neighbour || was_awaited) fill();
+    if (was_neighbour || was_awaited) fill_active_view();
 }
 
-void hyparview::fill() {
+void hyparview::fill_active_view() {
     if (awaited_ != node_id{}) return;
     std::vector<peer_address> candidates;
     std::vector<peer_address> ready;
     for (const spare& each : spares_) {
         const node_id id = each.peer.id;
-        if (!has_room_for(each.peer) || detail::contains(asked_, id)) continue;
+        if (!has_room_for(each.peer) || detail::contains(requested_, id)) continue;
         candidates.push_back(each.peer);
         if (detail::contains(warm_, id)) ready.push_back(each.peer);
     }
     if (!ready.empty()) candidates = std::move(ready);
     if (candidates.empty()) return;
     const peer_address& peer = candidates[random().below(candidates.size())];
-    asked_.push_back(peer.id);
+    requested_.push_back(peer.id);
     awaited_ = peer.id;
     say(peer, hyparview_words::request{self(), view().empty()});
-    wake_after(options_.answer_within, question_timers + question_++);
+    wake_after(options_.answer_within, first_request_timer + requests_sent_++);
 }
 
 void hyparview::on(node_id sender, const hyparview_words::request& message) {
@@ -189,7 +189,7 @@ void hyparview::on(node_id sender, const hyparview_words::request& message) {
 void hyparview::on(node_id sender, const hyparview_words::refusal&) {
     if (awaited_ != sender) return;
     awaited_ = {};
-    fill();
+    fill_active_view();
 }
 
 // ---- the passive view --------------------------------------------------------------------------
@@ -205,21 +205,21 @@ void hyparview::remember(const peer_address& peer, std::uint64_t ended) {
     }
 }
 
-std::vector<peer_address> hyparview::some_spares(std::size_t limit) {
+std::vector<peer_address> hyparview::sample_spares(std::size_t limit) {
     std::vector<peer_address> sample;
     for (const spare& each : detail::pick_some(random(), spares_, limit))
         sample.push_back(each.peer);
     return sample;
 }
 
-void hyparview::keep_some_warm() {
+void hyparview::refresh_warm() {
     std::erase_if(warm_, [&](node_id each) {
         const bool is_known = detail::contains(spares_, peer_address{each, {}}, &spare::peer);
         if (!is_known) release({each, {}});
         return !is_known;
     });
     if (warm_.size() >= options_.warm) return;
-    for (const peer_address& each : some_spares(spares_.size())) {
+    for (const peer_address& each : sample_spares(spares_.size())) {
         if (warm_.size() >= options_.warm) return;
         if (detail::contains(warm_, each.id)) continue;
         warm_.push_back(each.id);
@@ -229,10 +229,10 @@ void hyparview::keep_some_warm() {
 
 void hyparview::wake(std::uint32_t id) {
     if (id == shuffle_timer) return shuffle();
-    if (id == xbot_timer) return look_for_nearer();
-    if (id != question_timers + question_ - 1 || awaited_ == node_id{}) return;
+    if (id == xbot_timer) return start_exchange();
+    if (id != first_request_timer + requests_sent_ - 1 || awaited_ == node_id{}) return;
     awaited_ = {};
-    fill();
+    fill_active_view();
 }
 
 /// A group whose full views contain only each other admits no other node. Detect that from passive
@@ -253,7 +253,7 @@ void hyparview::look_for_islands() {
     say(farthest->peer, hyparview_words::request{self(), true});
 }
 
-void hyparview::heard_of_way_to(std::span<const peer_address> nodes) {
+void hyparview::mark_reachable(std::span<const peer_address> nodes) {
     for (spare& each : spares_) {
         if (detail::contains(nodes, each.peer)) each.unheard = 0;
     }
@@ -261,13 +261,13 @@ void hyparview::heard_of_way_to(std::span<const peer_address> nodes) {
 
 void hyparview::shuffle() {
     wake_after(options_.shuffle_every, shuffle_timer);
-    asked_.clear();
-    fill();
+    requested_.clear();
+    fill_active_view();
     look_for_islands();
-    if (options_.warm != 0) keep_some_warm();
-    const peer_address* const first = any_but({});
+    if (options_.warm != 0) refresh_warm();
+    const peer_address* const first = random_neighbour_except({});
     if (first == nullptr) return;
-    hyparview_words::shuffle request{self(), some_spares(options_.shuffle_passive), 0,
+    hyparview_words::shuffle request{self(), sample_spares(options_.shuffle_passive), 0,
                                      options_.shuffle_walk};
     std::vector<peer_address> active = view();
     random().shuffle(active);
@@ -291,28 +291,28 @@ void hyparview::on(node_id sender, hyparview_words::shuffle& message) {
     if (spares_.size() < options_.passive) {
         const std::size_t neighbours =
             std::min<std::size_t>(message.neighbours, message.nodes.size());
-        heard_of_way_to({&message.origin, 1});
-        heard_of_way_to(std::span(message.nodes).last(neighbours));
+        mark_reachable({&message.origin, 1});
+        mark_reachable(std::span(message.nodes).last(neighbours));
     }
-    const peer_address* const next = any_but(sender, message.origin.id);
+    const peer_address* const next = random_neighbour_except(sender, message.origin.id);
     message.steps = std::min(message.steps, options_.shuffle_walk);
     if (message.steps > 1 && next != nullptr) {
         --message.steps;
         return say(*next, message);
     }
-    const hyparview_words::shuffle_reply reply{some_spares(message.nodes.size() + 1)};
+    const hyparview_words::shuffle_reply reply{sample_spares(message.nodes.size() + 1)};
     say(message.origin, reply);
     std::vector<node_id> sent;
     for (const peer_address& each : reply.nodes) sent.push_back(each.id);
-    take_in({message.origin}, sent);
-    take_in(message.nodes, sent);
+    merge_sample({message.origin}, sent);
+    merge_sample(message.nodes, sent);
 }
 
 void hyparview::on(node_id, const hyparview_words::shuffle_reply& message) {
-    take_in(message.nodes, sent_);
+    merge_sample(message.nodes, sent_);
 }
 
-void hyparview::take_in(const std::vector<peer_address>& nodes, std::vector<node_id>& sent) {
+void hyparview::merge_sample(const std::vector<peer_address>& nodes, std::vector<node_id>& sent) {
     for (const peer_address& each : nodes) {
         if (each.id == self().id || connects_to(each) ||
             detail::contains(spares_, each, &spare::peer))

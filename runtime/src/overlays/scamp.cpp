@@ -28,20 +28,20 @@ void scamp::start() {
 
 // ---- views -------------------------------------------------------------------------------------
 
-void scamp::keep(const peer_address& peer, std::uint32_t level) {
+void scamp::add_to_view(const peer_address& peer, std::uint32_t level) {
     if (peer.id == self().id) return;
     at(level).out.push_back({peer, now()});
     connect(peer);
     say(peer, scamp_words::kept{level});
 }
 
-void scamp::drop(const peer_address& peer, std::uint32_t level) {
+void scamp::remove_from_view(const peer_address& peer, std::uint32_t level) {
     const peer_address former = peer;
     std::erase_if(at(level).out, [&](const held& each) { return each.peer == former; });
     if (!detail::contains(at(1 - level).out, former, &held::peer)) release(former);
 }
 
-const peer_address* scamp::any_but(const peer_address& except, const views& lists) {
+const peer_address* scamp::random_entry_except(const peer_address& except, const views& lists) {
     const held* const choice =
         detail::pick_if(random(), lists.out, [&](const held& each) { return each.peer != except; });
     return choice != nullptr ? &choice->peer : nullptr;
@@ -55,10 +55,10 @@ void scamp::subscribe(const peer_address& contact, std::uint32_t level) {
 
 void scamp::on(node_id sender, const scamp_words::subscribe& message) {
     views& lists = at(message.level);
-    const peer_address* next = any_but(message.who, lists);
+    const peer_address* next = random_entry_except(message.who, lists);
     // Only some nodes have an inter-cluster view.
     const bool lacks_view = message.level == 1 && lists.out.empty() && sender == message.who.id;
-    if (lacks_view) next = any_but(message.who, at(0));
+    if (lacks_view) next = random_entry_except(message.who, at(0));
     if (next != nullptr && (message.steps != 0 || lacks_view)) {
         return say(*next, scamp_words::subscribe{message.who, message.level,
                                                  std::clamp(message.steps, 1U, contact_steps) - 1,
@@ -67,7 +67,7 @@ void scamp::on(node_id sender, const scamp_words::subscribe& message) {
     if (message.who.id == self().id) return;
     if (message.copies == 0) say(message.who, scamp_words::accepted{self(), message.level});
     if (next == nullptr) {
-        if (!connects_to(message.who)) keep(message.who, message.level);
+        if (!connects_to(message.who)) add_to_view(message.who, message.level);
         return;
     }
     const scamp_words::forwarded copy{message.who, message.level, options_.walk};
@@ -78,13 +78,13 @@ void scamp::on(node_id sender, const scamp_words::subscribe& message) {
         }
         copies = options_.copies;
     }
-    for (; copies != 0; --copies) say(*any_but(message.who, lists), copy);
+    for (; copies != 0; --copies) say(*random_entry_except(message.who, lists), copy);
 }
 
 void scamp::on(node_id, const scamp_words::accepted& message) {
-    heard_ = now();
+    last_heard_ = now();
     if (!detail::contains(at(message.level).out, message.who, &held::peer))
-        keep(message.who, message.level);
+        add_to_view(message.who, message.level);
 }
 
 bool scamp::keeps(const views& lists) { return random().below(lists.out.size() + 1) == 0; }
@@ -98,15 +98,16 @@ void scamp::on(node_id, const scamp_words::forwarded& message) {
         return say(message.who, scamp_words::kept{message.level});
     }
     const bool is_new = message.who.id != self().id && it == lists.out.end();
-    if (is_new && (message.steps == 0 || keeps(lists))) return keep(message.who, message.level);
-    const peer_address* const next = any_but(message.who, lists);
+    if (is_new && (message.steps == 0 || keeps(lists)))
+        return add_to_view(message.who, message.level);
+    const peer_address* const next = random_entry_except(message.who, lists);
     if (next != nullptr && message.steps != 0)
         say(*next, scamp_words::forwarded{message.who, message.level,
                                           std::min(message.steps, options_.walk) - 1});
 }
 
 void scamp::on(node_id sender, const scamp_words::kept& message) {
-    heard_ = now();
+    last_heard_ = now();
     auto& holders = at(message.level).in;
     if (!detail::contains(holders, sender)) holders.push_back(sender);
 }
@@ -146,9 +147,9 @@ void scamp::on(node_id sender, const scamp_words::replace& message) {
     std::erase(lists.in, sender);
     const peer_address leaver{sender, {}};
     if (!detail::contains(lists.out, leaver, &held::peer)) return;
-    drop(leaver, message.level);
+    remove_from_view(leaver, message.level);
     if (message.by && !detail::contains(lists.out, *message.by, &held::peer))
-        keep(*message.by, message.level);
+        add_to_view(*message.by, message.level);
 }
 
 void scamp::lost(const peer_address& peer) {
@@ -160,24 +161,25 @@ void scamp::lost(const peer_address& peer) {
 }
 
 void scamp::regained(const peer_address& peer) {
-    if (!connects_to(peer)) keep(peer, 0);
+    if (!connects_to(peer)) add_to_view(peer, 0);
 }
 
-void scamp::on(node_id, const scamp_words::heartbeat&) { heard_ = now(); }
+void scamp::on(node_id, const scamp_words::heartbeat&) { last_heard_ = now(); }
 
 void scamp::wake(std::uint32_t id) {
     if (id == lease_timer) return renew();
-    if (id == survey_timer) return settle_down();
+    if (id == survey_timer) return choose_cluster();
     wake_after(options_.beat, beat_timer);
     for (const std::uint32_t number : {0U, 1U}) {
         if (options_.lease == duration{0}) break;
         for (const held& each : std::vector(at(number).out)) {
-            if (now() - each.since > options_.lease + options_.beat) drop(each.peer, number);
+            if (now() - each.since > options_.lease + options_.beat)
+                remove_from_view(each.peer, number);
         }
     }
     for (const peer_address& each : view()) say(each, scamp_words::heartbeat{});
-    if (view().empty() || now() - heard_ < patience()) return;
-    heard_ = now();
+    if (view().empty() || now() - last_heard_ < patience()) return;
+    last_heard_ = now();
     subscribe(view()[random().below(view().size())], 0);
 }
 
@@ -193,7 +195,7 @@ void scamp::join(const peer_address& contact) {
 
 /// Answered by the first node that has an inter-cluster view.
 void scamp::on(node_id, const scamp_words::survey& message) {
-    const peer_address* const next = any_but(message.who, at(0));
+    const peer_address* const next = random_entry_except(message.who, at(0));
     if (at(1).out.empty() && next != nullptr && message.steps != 0)
         return say(*next,
                    scamp_words::survey{message.who, std::min(message.steps, options_.walk) - 1});
@@ -215,7 +217,7 @@ void scamp::measured(const peer_address& peer, duration distance) {
 }
 
 /// Joins the nearest cluster, or founds one.
-void scamp::settle_down() {
+void scamp::choose_cluster() {
     const auto contact = std::exchange(contact_, std::nullopt);
     const bool is_near = nearest_ && distance_ <= options_.near;
     if (is_near) subscribe(*nearest_, 0);

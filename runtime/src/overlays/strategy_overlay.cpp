@@ -12,7 +12,7 @@ namespace partita {
 
 // ---- membership_strategy -----------------------------------------------------------------------
 
-payload& membership_strategy::letter_to(const peer_address& peer, const message_type& type) {
+payload& membership_strategy::add_datagram(const peer_address& peer, const message_type& type) {
     overlay_message& datagram = out_->messages.emplace_back();
     datagram.to = peer.id;
     datagram.type = &type;

@@ -27,10 +27,10 @@ const peer_address* hyparview::worst() const {
     return it->second;
 }
 
-void hyparview::look_for_nearer() {
+void hyparview::start_exchange() {
     wake_after(options_.xbot_every, xbot_timer);
     expected_.clear();
-    considered_.reset();
+    pending_exchange_.reset();
     const peer_address* const old = view().size() < options_.active ? nullptr : worst();
     for (const peer_address& each : candidates_) {
         const auto distance = distance_to(each);
@@ -41,7 +41,7 @@ void hyparview::look_for_nearer() {
         break;
     }
     std::erase_if(distances_, [&](const auto& each) { return !connects_to({each.first, {}}); });
-    candidates_ = some_spares(options_.candidates);
+    candidates_ = sample_spares(options_.candidates);
     for (const peer_address& each : candidates_) measure(each);
     for (const peer_address& each : std::vector(view())) measure(each);
 }
@@ -49,8 +49,8 @@ void hyparview::look_for_nearer() {
 void hyparview::measured(const peer_address& peer, duration distance) {
     std::erase_if(distances_, [&](const auto& each) { return each.first == peer.id; });
     distances_.emplace_back(peer.id, distance);
-    if (!considered_ || !(considered_->old == peer)) return;
-    hyparview_words::exchange proposal = *std::exchange(considered_, std::nullopt);
+    if (!pending_exchange_ || !(pending_exchange_->old == peer)) return;
+    hyparview_words::exchange proposal = *std::exchange(pending_exchange_, std::nullopt);
     const auto current = distance_to(proposal.fresh);
     using step = hyparview_words::exchange::step;
     const bool is_nearer = current && distance < *current && connects_to(proposal.fresh);
@@ -77,7 +77,7 @@ void hyparview::on(node_id, const hyparview_words::exchange& message) {
         }
         case step::to_other:
             if (connects_to(message.old) || message.fresh.id == bridge_) break;
-            considered_ = message;
+            pending_exchange_ = message;
             return measure(message.old);
         case step::to_old:
             next.agreed = connects_to(message.one) && !connects_to(message.other) &&

@@ -97,11 +97,11 @@ class cyclon
    private:
     [[nodiscard]] bool knows(const peer_address&) const;
     /// Returns up to `limit` distinct entries.
-    [[nodiscard]] std::vector<entry> some(std::size_t limit);
+    [[nodiscard]] std::vector<entry> random_entries(std::size_t limit);
     /// Merges new entries into free slots first, then into the slots of `sent`.
-    void take_in(const std::vector<entry>&, std::vector<entry>& sent);
-    void fill();
-    void renew();
+    void merge(const std::vector<entry>&, std::vector<entry>& sent);
+    void fill_neighbours();
+    void replace_oldest_neighbour();
 
     cyclon_options options_;
     std::vector<entry> entries_;

@@ -54,16 +54,16 @@ class foreign_actor {
     /// Must wrap every call into the library. Runs deferred callbacks afterwards.
     template <typename Call>
     void enter(context& current, Call&& call) {
-        const visit guard(*this, current);
+        const entry_guard guard(*this, current);
         std::forward<Call>(call)();
-        for (; !put_off_.empty(); put_off_.pop_front()) put_off_.front()();
+        for (; !deferred_.empty(); deferred_.pop_front()) deferred_.front()();
         returned();
     }
     /// The context of the current enter(), for callbacks.
     [[nodiscard]] context& self() const { return *self_; }
     /// Defers `callback` until the library has returned, as libraries expect of completion
     /// callbacks. Requires: within enter().
-    void put_off(std::function<void()> callback) { put_off_.push_back(std::move(callback)); }
+    void put_off(std::function<void()> callback) { deferred_.push_back(std::move(callback)); }
     /// Runs `callback` after a delay, in a new enter(). Requires: within enter().
     void after(duration, std::function<void()> callback);
     /// Writes like context::write(). `callback` receives the result in a new enter(). Requires:
@@ -82,18 +82,18 @@ class foreign_actor {
         block* previous = nullptr;
         std::size_t size = 0;
     };
-    class visit {
+    class entry_guard {
        public:
-        visit(foreign_actor& owner, context& current)
+        entry_guard(foreign_actor& owner, context& current)
             : owner_(owner),
               context_(std::exchange(owner.self_, &current)),
               actor_(std::exchange(current_, &owner)) {}
-        ~visit() {
+        ~entry_guard() {
             current_ = actor_;
             owner_.self_ = context_;
         }
-        visit(const visit&) = delete;
-        visit& operator=(const visit&) = delete;
+        entry_guard(const entry_guard&) = delete;
+        entry_guard& operator=(const entry_guard&) = delete;
 
        private:
         foreign_actor& owner_;
@@ -104,7 +104,7 @@ class foreign_actor {
     static thread_local foreign_actor* current_;
     context* self_ = nullptr;
     block blocks_{&blocks_, &blocks_};  // sentinel of a circular list
-    std::deque<std::function<void()>> put_off_;
+    std::deque<std::function<void()>> deferred_;
     std::vector<std::function<void()>> timers_;  // by foreign_timer::place; null: free
     std::map<std::uint64_t, write_callback> writes_;
 };

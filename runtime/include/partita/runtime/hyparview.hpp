@@ -158,7 +158,7 @@ class hyparview : public strategy_of<hyparview, hyparview_words::join,
     [[nodiscard]] std::optional<duration> distance_to(const peer_address&) const;
 
    private:
-    enum timer : std::uint32_t { shuffle_timer, xbot_timer, question_timers };  // and their numbers
+    enum timer : std::uint32_t { shuffle_timer, xbot_timer, first_request_timer };
     struct link {
         node_id peer;
         std::uint64_t ours = 0;
@@ -170,39 +170,38 @@ class hyparview : public strategy_of<hyparview, hyparview_words::join,
         std::uint32_t unheard = 0;  ///< local shuffles since it was last known to be reachable
     };
 
-    void take_in(const std::vector<peer_address>&, std::vector<node_id>& sent);
+    void merge_sample(const std::vector<peer_address>&, std::vector<node_id>& sent);
     /// Asks a node of the passive view to be a neighbour, while there is room.
-    void fill();
+    void fill_active_view();
     [[nodiscard]] bool has_room_for(const peer_address&) const;
-    /// The number of free reserved slots.
-    [[nodiscard]] std::size_t places_left() const;
+    [[nodiscard]] std::size_t free_reserved_slots() const;
     /// The neighbour to evict for `newcomer`.
-    [[nodiscard]] const peer_address& least_wanted(const peer_address& newcomer);
+    [[nodiscard]] const peer_address& choose_victim(const peer_address& newcomer);
     /// A random neighbour other than these two, or null.
-    [[nodiscard]] const peer_address* any_but(node_id one, node_id other = {});
-    [[nodiscard]] std::vector<peer_address> some_spares(std::size_t limit);
-    void keep_some_warm();
-    void heard_of_way_to(std::span<const peer_address>);
+    [[nodiscard]] const peer_address* random_neighbour_except(node_id one, node_id other = {});
+    [[nodiscard]] std::vector<peer_address> sample_spares(std::size_t limit);
+    void refresh_warm();
+    void mark_reachable(std::span<const peer_address>);
     void shuffle();
-    void look_for_nearer();
+    void start_exchange();
 
     hyparview_options options_;
-    std::vector<link> links_;     // of the active view, which is view()
-    std::vector<spare> spares_;   // the passive view
-    std::vector<node_id> warm_;   // connected passive entries
-    std::vector<node_id> sent_;   // in the last shuffle; evicted first for the reply
-    std::vector<node_id> asked_;  // by fill() since the last shuffle
-    node_id awaited_;             // has not answered fill() yet
-    node_id islander_;            // admitted even if the view is full
-    node_id bridge_;              // not evicted: may be the only path to other nodes
-    std::uint32_t question_ = 0;  // total requests sent
-    std::uint64_t number_ = 0;    // last link number
+    std::vector<link> links_;         // of the active view, which is view()
+    std::vector<spare> spares_;       // the passive view
+    std::vector<node_id> warm_;       // connected passive entries
+    std::vector<node_id> sent_;       // in the last shuffle; evicted first for the reply
+    std::vector<node_id> requested_;  // by fill_active_view() since the last shuffle
+    node_id awaited_;                 // has not answered fill_active_view() yet
+    node_id islander_;                // admitted even if the view is full
+    node_id bridge_;                  // not evicted: may be the only path to other nodes
+    std::uint32_t requests_sent_ = 0;
+    std::uint64_t number_ = 0;  // last link number
 
     // X-BOT state.
     std::vector<std::pair<node_id, duration>> distances_;  // of neighbours and candidates
     std::vector<peer_address> candidates_;
     std::vector<node_id> expected_;  // have a slot reserved until the next round
-    std::optional<hyparview_words::exchange> considered_;  // until its distance is known
+    std::optional<hyparview_words::exchange> pending_exchange_;  // until its distance is known
 };
 
 }  // namespace partita

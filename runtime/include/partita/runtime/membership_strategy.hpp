@@ -104,7 +104,7 @@ class membership_strategy {
     /// Sends a message, which may be lost. Needs no connection.
     template <described T>
     void say(const peer_address& peer, const T& message) {
-        encode(letter_to(peer, message_type_of<T>), message);
+        encode(add_datagram(peer, message_type_of<T>), message);
     }
     /// Requires: id < 2^31.
     void wake_after(duration, std::uint32_t id);
@@ -122,7 +122,7 @@ class membership_strategy {
 
    private:
     friend class strategy_overlay;
-    [[nodiscard]] payload& letter_to(const peer_address&, const message_type&);
+    [[nodiscard]] payload& add_datagram(const peer_address&, const message_type&);
     void hear_probe(node_id sender, const distance_probe&);
 
     peer_address self_;

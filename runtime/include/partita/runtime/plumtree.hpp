@@ -148,10 +148,10 @@ class plumtree {
         node_id from;
         std::uint32_t round = 0;
         broadcast_content_ptr content;  // null once discarded
-        time_point born;
+        time_point created;
     };
     struct announcement {
-        node_id by;
+        node_id sender;
         std::uint32_t round = 0;
     };
     struct missing {
@@ -159,14 +159,14 @@ class plumtree {
         time_point until;                     // end of retention on all nodes
         duration pause;                       // before the next request
         std::vector<announcement> announced;  // in request order
-        std::size_t asked = 0;
+        std::size_t requests = 0;
         node_id first;  // first announcer
     };
     using missing_map = std::map<broadcast_id, missing>;
     struct tree_state {
         std::vector<node_id> lazy;
-        time_point used;  // time of last use
-        node_id left;     // the former parent, if this node has pruned itself
+        time_point used;        // time of last use
+        node_id former_parent;  // set if this node has pruned itself
     };
     using dated_id = std::pair<time_point, broadcast_id>;
 
@@ -175,19 +175,19 @@ class plumtree {
     }
     void make_eager(node_id neighbour, const tree_id&);
     void make_lazy(node_id neighbour, const tree_id&);
-    void part_from(node_id neighbour, const tree_id&);
-    void use(const tree_id&, time_point now);
+    void prune_link(node_id neighbour, const tree_id&);
+    void touch(const tree_id&, time_point now);
     void forget_unused_trees(time_point now);
-    void come_back(const tree_id&);
+    void rejoin(const tree_id&);
     [[nodiscard]] bool is_needed(const tree_id&, node_id except) const;
-    void keep(const broadcast_id&, const message&, time_point now);
-    void spread(const broadcast_id&, const message&, time_point now);
-    void shorten(const broadcast_id&, const message&);
-    void ask_for(const broadcast_id&, missing&, time_point now);
+    void store(const broadcast_id&, const message&, time_point now);
+    void forward(const broadcast_id&, const message&, time_point now);
+    void shorten_path(const broadcast_id&, const message&);
+    void request(const broadcast_id&, missing&, time_point now);
     void forget_old(time_point now);
     missing_map::iterator forget_missing(missing_map::iterator);
-    template <typename Word>
-    void say(node_id peer, Word body) {
+    template <typename Message>
+    void emit(node_id peer, Message body) {
         answers_.push_back({peer, std::move(body)});
     }
 
@@ -196,16 +196,16 @@ class plumtree {
     std::vector<node_id> neighbours_;
     std::map<tree_id, tree_state> trees_;
     std::set<std::uint64_t> subscribed_;
-    std::map<broadcast_id, message> known_;
+    std::map<broadcast_id, message> messages_;
     missing_map missing_;
     std::map<node_id, std::size_t> announced_by_;  // missing messages per first announcer
-    std::set<dated_id> kept_;                      // retained messages, by broadcast time
+    std::set<dated_id> retained_;                  // by broadcast time
     std::set<dated_id> forgotten_;                 // ids without content, by expiry time
     /// The highest number that is no longer known, by root and upper half of the number (which
     /// differs between incarnations). A message that was under way for longer is not new.
     std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> expired_;
     time_point compare_at_;
-    node_id compared_;  // the neighbour with which it was done last
+    node_id last_compared_;  // the neighbour that received the last summary
     std::vector<answer> answers_;
 };
 

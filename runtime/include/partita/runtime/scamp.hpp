@@ -133,17 +133,17 @@ class scamp
     [[nodiscard]] views& at(std::uint32_t number) { return levels_[number == 0 ? 0 : 1]; }
 
    private:
-    void keep(const peer_address&, std::uint32_t level);
-    void drop(const peer_address&, std::uint32_t level);
+    void add_to_view(const peer_address&, std::uint32_t level);
+    void remove_from_view(const peer_address&, std::uint32_t level);
     /// A random view entry other than this peer, or null.
-    [[nodiscard]] const peer_address* any_but(const peer_address&, const views&);
+    [[nodiscard]] const peer_address* random_entry_except(const peer_address&, const views&);
     void subscribe(const peer_address& contact, std::uint32_t level);
     void renew();
-    void settle_down();
+    void choose_cluster();
 
     scamp_options options_;
     std::array<views, 2> levels_;
-    time_point heard_{};
+    time_point last_heard_{};
     // While it looks for a cluster:
     std::optional<peer_address> contact_;
     std::optional<peer_address> nearest_;

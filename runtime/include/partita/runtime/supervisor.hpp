@@ -178,44 +178,44 @@ class supervisor {
     void on_message(context&, const delete_child&);
 
    private:
-    struct kept_child {
+    struct child_record {
         child_spec spec;
         actor_id actor;  // invalid if not running
         std::uint64_t starts = 0;
         bool start_again = false;  // after pending stops complete
     };
-    using place = std::vector<kept_child>::iterator;
+    using child_iterator = std::vector<child_record>::iterator;
 
     using task = std::function<void(context&)>;
 
-    [[nodiscard]] place find(std::string_view id);
-    [[nodiscard]] place find(actor_id);
+    [[nodiscard]] child_iterator find(std::string_view id);
+    [[nodiscard]] child_iterator find(actor_id);
     /// Returns the reason on failure.
-    std::optional<std::string> start(context&, kept_child&);
-    void start_or_report(context&, kept_child&);
-    void start_for(context&, const caller&, std::string_view id);
-    void failed(context&, std::string_view id, std::string_view reason);
-    [[nodiscard]] bool too_often(time_point now);
-    void restart_with(context&, place);
+    std::optional<std::string> start(context&, child_record&);
+    void start_or_report(context&, child_record&);
+    void start_and_reply(context&, const caller&, std::string_view id);
+    void on_child_exit(context&, std::string_view id, std::string_view reason);
+    [[nodiscard]] bool exceeds_intensity(time_point now);
+    void restart_group(context&, child_iterator);
     void start_again(context&);
     void end(context&, std::string reason);
     /// Stops the children in order, then runs `then`.
     void stop(context&, std::vector<std::string> ids, task then);
     void stop_next(context&);
     /// Runs the task as soon as no child is being stopped.
-    void when_free(context&, task);
+    void when_idle(context&, task);
     void run_waiting(context&);
 
     supervision config_;
-    std::vector<kept_child> children_;  // in the order of their start
+    std::vector<child_record> children_;  // in the order of their start
     std::deque<time_point> restarts_;
     std::deque<std::string> stopping_;
     actor_id stopping_child_;  // valid while it waits
     timer_id stopping_timer_;
-    task then_;
+    task after_stop_;
     std::deque<task> waiting_;
-    bool at_work_ = false;                // draining waiting_
-    std::optional<std::string> end_for_;  // exit reason; overrides pending work
+    bool draining_ = false;                   // run_waiting is on the call stack
+    std::optional<std::string> exit_reason_;  // overrides pending work
 };
 
 /// A nested supervisor, with no shutdown timeout.
