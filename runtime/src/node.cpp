@@ -76,7 +76,7 @@ clock_port& node::real_clock() { return *live(*this).ports.clock; }
 bool node::delay_fiber(duration time) {
     detail::live_node& self = live(*this);
     fiber_cell* const fiber = self.actors.running_fiber();
-    if (fiber != nullptr) fiber->sleep(self, time);
+    if (fiber != nullptr) fiber->wait_for(self, time);
     return fiber != nullptr;
 }
 

@@ -169,7 +169,7 @@ fiber_cell::waiting_envelope fiber_cell::take_from_mailbox(const detail::awaited
 void fiber_cell::wait_for_space(detail::live_node& home, actor_id target,
                                 const send_options& options) {
     if (!home.is_reliable(options)) return;
-    while (alive && home.delivery->is_half_full(target.node)) sleep(home, backpressure_pause);
+    while (alive && home.delivery->is_half_full(target.node)) wait_for(home, backpressure_pause);
 }
 
 void fiber_cell::wait_while_congested(detail::live_node& home, actor_id target,
@@ -178,11 +178,11 @@ void fiber_cell::wait_while_congested(detail::live_node& home, actor_id target,
     if (!hop) return;
     const std::uint64_t partition_key = options.partition_key.value_or(id.local);
     while (alive && home.ports.transport->congested(*hop, options.channel, partition_key)) {
-        sleep(home, backpressure_pause);
+        wait_for(home, backpressure_pause);
     }
 }
 
-void fiber_cell::sleep(detail::live_node& home, duration time) {
+void fiber_cell::wait_for(detail::live_node& home, duration time) {
     (void)wait(home, {}, later(home.actor_clock->now(), time));
 }
 

@@ -89,7 +89,7 @@ class fiber_cell final : public actor_cell {
     void wait_for_space(detail::live_node&, actor_id target, const send_options&);
     /// Backpressure after a send. Messages of handlers are dropped instead when the queue is full.
     void wait_while_congested(detail::live_node&, actor_id target, const send_options&);
-    void sleep(detail::live_node&, duration);
+    void wait_for(detail::live_node&, duration);
     /// Returns the first matching envelope, or null at the deadline.
     [[nodiscard]] envelope_ptr wait(detail::live_node&, const detail::awaited&,
                                     std::optional<time_point>);
