@@ -10,10 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "discovery_dns.hpp"
-#include "discovery_http.hpp"
-#include "discovery_text.hpp"
-#include "discovery_wait.hpp"
+#include "lookup.hpp"
 
 namespace partita {
 namespace {
@@ -28,16 +25,7 @@ result<addresses> discover_until(const discovery_options& options,
         return fail(error_code::bad_input,
                     "discovery " + to_text(options) + ": " + status.error().message);
     const duration timeout = std::max(options.lookup_timeout, interval_min);
-    const auto look_up = [&](const auto& source) -> result<addresses> {
-        using kind = std::decay_t<decltype(source)>;
-        if constexpr (std::is_same_v<kind, static_discovery>) {
-            return source.addresses;
-        } else if constexpr (std::is_same_v<kind, dns_discovery>) {
-            return detail::discover_by_dns(source, timeout, stop);
-        } else {
-            return detail::discover_by_http(source, timeout, stop);
-        }
-    };
+    const auto look_up = [&](const auto& source) { return detail::look_up(source, timeout, stop); };
     return std::visit(look_up, options.source).map([](addresses list) {
         std::sort(list.begin(), list.end());
         list.erase(std::unique(list.begin(), list.end()), list.end());
@@ -78,36 +66,28 @@ class discovery_agent::poller {
         stop_.set();
         thread_.join();
     }
-    poller(const poller&) = delete;
-    poller& operator=(const poller&) = delete;
 
    private:
-    void run() {
-        const bool once = std::holds_alternative<static_discovery>(options_.source);
-        bool stopped = stop_.wait_for(options_.initial_delay);
-        while (!stopped) {
-            look_up();
-            if (once) return;
-            stopped = stop_.wait_for(std::max(options_.polling_interval, interval_min));
+    void run() const {
+        addresses last;
+        const duration interval = std::max(options_.polling_interval, interval_min);
+        for (duration pause = options_.initial_delay; !stop_.wait_for(pause); pause = interval) {
+            auto current = discover_until(options_, &stop_);
+            if (stop_.wait_for(duration::zero())) return;
+            if (!current) {
+                if (callbacks_.failed) callbacks_.failed(current.error().message);
+            } else if (*current != last) {
+                last = std::move(*current);
+                if (callbacks_.found) callbacks_.found(last);
+            }
+            if (std::holds_alternative<static_discovery>(options_.source)) return;
         }
     }
 
-    void look_up() {
-        auto current = discover_until(options_, &stop_);
-        if (stop_.wait_for(duration::zero())) return;
-        if (!current) {
-            if (callbacks_.failed) callbacks_.failed(current.error().message);
-        } else if (*current != last_) {
-            last_ = std::move(*current);
-            if (callbacks_.found) callbacks_.found(last_);
-        }
-    }
-
-    discovery_options options_;
-    discovery_callbacks callbacks_;
-    addresses last_;
-    detail::stop_signal stop_;
-    std::thread thread_;  // last: it uses all the others
+    const discovery_options options_;
+    const discovery_callbacks callbacks_;
+    const detail::stop_signal stop_;
+    std::thread thread_;  // last: it uses the others
 };
 
 discovery_agent::discovery_agent(discovery_options options, discovery_callbacks callbacks)

@@ -1,5 +1,3 @@
-#include "discovery_text.hpp"
-
 #include <arpa/inet.h>
 
 #include <algorithm>
@@ -12,6 +10,8 @@
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
+
+#include "lookup.hpp"
 
 namespace partita {
 namespace {
@@ -27,11 +27,8 @@ constexpr std::array<std::pair<std::string_view, duration discovery_options::*>,
     {"interval", &discovery_options::polling_interval},
     {"timeout", &discovery_options::lookup_timeout},
 }};
-constexpr std::array<std::pair<std::string_view, dns_record>, 3> records{{
-    {"a", dns_record::a},
-    {"aaaa", dns_record::aaaa},
-    {"srv", dns_record::srv},
-}};
+/// In the order of dns_record.
+constexpr std::array<std::string_view, 3> records{"a", "aaaa", "srv"};
 
 /// Quotes user input for one terminal line.
 std::string quoted(std::string_view text) {
@@ -53,11 +50,11 @@ std::string_view take_until(char mark, std::string_view& rest) {
 }
 
 /// Splits at each `mark`. Returns at least one part, possibly empty.
-std::vector<std::string_view> split(std::string_view text, char mark) {
-    std::vector<std::string_view> parts;
+std::vector<std::string> split(std::string_view text, char mark) {
+    std::vector<std::string> parts;
     for (bool more = true; more;) {
         more = text.find(mark) != std::string_view::npos;
-        parts.push_back(take_until(mark, text));
+        parts.emplace_back(take_until(mark, text));
     }
     return parts;
 }
@@ -74,19 +71,18 @@ std::optional<Address> numeric(int family, std::string_view text) {
 }
 
 bool is_label(std::string_view text) {
-    const auto fits = [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-               c == '-' || c == '_';
+    const auto is_allowed = [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '-' ||
+               c == '_';
     };
     return !text.empty() && text.size() <= label_length_max &&
-           std::all_of(text.begin(), text.end(), fits);
+           std::ranges::all_of(text, is_allowed);
 }
 
 bool is_name(std::string_view text) {
-    if (!text.empty() && text.back() == '.') text.remove_suffix(1);
+    if (text.ends_with('.')) text.remove_suffix(1);
     if (text.size() > name_length_max) return false;
-    const auto labels = split(text, '.');
-    return std::all_of(labels.begin(), labels.end(), is_label);
+    return std::ranges::all_of(split(text, '.'), is_label);
 }
 
 result<void> check_address(std::string_view text) {
@@ -175,12 +171,6 @@ result<void> set_option(discovery_options& options, std::string_view text) {
     return expected_found("delay=, interval= or timeout= after /", text);
 }
 
-discovery_source parse_list(std::string_view text) {
-    static_discovery list;
-    for (const std::string_view address : split(text, ',')) list.addresses.emplace_back(address);
-    return list;
-}
-
 result<discovery_source> parse_dns(std::string_view text) {
     dns_discovery dns;
     const bool has_server = text.find('@') != std::string_view::npos;
@@ -188,15 +178,10 @@ result<discovery_source> parse_dns(std::string_view text) {
     std::string_view question = take_until('@', rest);
     dns.server = rest;
     const std::string_view record = take_until(':', question);
-    const auto* const entry = std::find_if(records.begin(), records.end(),
-                                           [&](const auto& one) { return one.first == record; });
-    if (entry == records.end()) {
-        return expected_found("the record a, aaaa or srv", record);
-    }
-    if (has_server && rest.empty()) {
-        return expected_found("a name server's address after @", text);
-    }
-    dns.record = entry->second;
+    const auto* const entry = std::ranges::find(records, record);
+    if (entry == records.end()) return expected_found("the record a, aaaa or srv", record);
+    if (has_server && rest.empty()) return expected_found("a name server's address after @", text);
+    dns.record = static_cast<dns_record>(entry - records.begin());
     dns.name = take_until(':', question);
     if (dns.record == dns_record::srv) {
         if (question.empty()) return dns;
@@ -210,23 +195,15 @@ result<discovery_source> parse_dns(std::string_view text) {
     return dns;
 }
 
-/// Splits at the last `mark`. Without one, the second half is empty.
-std::pair<std::string_view, std::string_view> split_at_last(char mark, std::string_view text) {
-    const std::size_t position = text.rfind(mark);
-    if (position == std::string_view::npos) return {text, {}};
-    return {text.substr(0, position), text.substr(position + 1)};
-}
-
 result<discovery_source> parse_kubernetes(std::string_view text) {
-    kubernetes_discovery pods;
     std::string_view api = text;
-    const auto [selector, port_text] = split_at_last(':', take_until('@', api));
+    const std::string_view pods = take_until('@', api);
+    const std::size_t colon = pods.rfind(':');
+    const std::string_view port_text = colon == pods.npos ? "" : pods.substr(colon + 1);
     const auto port = parse_port(port_text);
     if (!port) return expected_found("a port from 1 to 65535 after the labels", port_text);
-    pods.selector = selector;
-    pods.port = *port;
-    pods.api = api;
-    return pods;
+    return kubernetes_discovery{
+        .selector = std::string(pods.substr(0, colon)), .port = *port, .api = std::string(api)};
 }
 
 result<discovery_source> parse_marathon(std::string_view text) {
@@ -246,7 +223,7 @@ result<discovery_source> parse_marathon(std::string_view text) {
 result<discovery_source> parse_source(std::string_view text) {
     std::string_view rest = text;
     const std::string_view kind = take_until(':', rest);
-    if (kind == "list") return parse_list(rest);
+    if (kind == "list") return static_discovery{split(rest, ',')};
     if (kind == "dns") return parse_dns(rest);
     if (kind == "kubernetes") return parse_kubernetes(rest);
     if (kind == "marathon") return parse_marathon(rest);
@@ -280,7 +257,7 @@ std::string text_of(const static_discovery& list) { return "list:" + joined(list
 
 std::string text_of(const dns_discovery& dns) {
     std::string text = "dns:";
-    text.append(detail::name_of(dns.record)).append(":").append(dns.name);
+    text.append(records[static_cast<std::size_t>(dns.record)]).append(":").append(dns.name);
     if (dns.record != dns_record::srv) text.append(":").append(std::to_string(dns.port));
     if (!dns.server.empty()) text.append("@").append(dns.server);
     return text;
@@ -317,10 +294,6 @@ std::optional<detail::server_address> detail::parse_server_address(std::string_v
         return std::nullopt;
     }
     return server;
-}
-
-std::string_view detail::name_of(dns_record record) {
-    return records[static_cast<std::size_t>(record)].first;
 }
 
 result<void> detail::check_source(const discovery_source& source) {

@@ -1,9 +1,13 @@
 #pragma once
 
+#include <netinet/in.h>
+
 #include <algorithm>
 #include <chrono>
+#include <optional>
 
-#include <partita/runtime/ids.hpp>
+#include <partita/discovery/discovery.hpp>
+#include <partita/text/result.hpp>
 
 namespace partita::detail {
 
@@ -44,5 +48,31 @@ class stop_signal {
    private:
     int descriptor_;
 };
+
+/// An address and port of a name server.
+struct server_address {
+    std::variant<in_addr, in6_addr> address;
+    std::uint16_t port = 53;
+};
+
+/// Parses a numeric address with an optional port; nullopt if invalid.
+[[nodiscard]] std::optional<server_address> parse_server_address(std::string_view);
+/// Returns bad_input if the source is invalid.
+[[nodiscard]] result<void> check_source(const discovery_source&);
+
+/// Addresses as `host:port`, in any order and possibly repeated.
+using lookup_result = result<std::vector<std::string>>;
+
+/// One look-up of each kind of source. Fails early if the signal, which may be null, is set.
+/// Requires: a valid source and a timeout of at least 1 ms.
+[[nodiscard]] lookup_result look_up(const dns_discovery&, duration timeout, const stop_signal*);
+[[nodiscard]] lookup_result look_up(const kubernetes_discovery&, duration timeout,
+                                    const stop_signal*);
+[[nodiscard]] lookup_result look_up(const marathon_discovery&, duration timeout,
+                                    const stop_signal*);
+[[nodiscard]] inline lookup_result look_up(const static_discovery& list, duration,
+                                           const stop_signal*) {
+    return list.addresses;
+}
 
 }  // namespace partita::detail
