@@ -61,8 +61,8 @@ handshake_options side(const std::string& node) {
 }
 
 struct ends {
-    dialling dialler{side("n1"), {"gossip", 2, 4}, "n2", {}};
-    accepting acceptor{side("n2"), {}};
+    handshake dialler{side("n1"), {"gossip", 2, 4}, "n2", {}};
+    handshake acceptor{side("n2"), {}};
 };
 
 void check_step(const handshake_step& step) {
@@ -84,8 +84,8 @@ void shake_hands_between_odd_members(view input) {
     handshake_options right = side("n2");
     for (auto* each : {&left, &right}) each->self = {next(), 1, next(), next()};
     const lane_identity lane{next(), static_cast<std::uint32_t>(input.size()), 4};
-    dialling dialler(left, lane, {}, {});
-    accepting acceptor(right, {});
+    handshake dialler(left, lane, {}, {});
+    handshake acceptor(right, {});
     const handshake_frame hello = dialler.start();
     handshake_step step = acceptor.on_frame(hello.kind, hello.body);
     for (int frames = 0; frames < 4 && step.send; ++frames) {

@@ -44,7 +44,7 @@ void read_all(std::span<const std::byte> bytes, std::size_t piece) {
     frame_reader reader(limits);
     payload content;
     while (!bytes.empty()) {
-        const auto room = reader.room(std::min(piece, bytes.size()));
+        const auto room = reader.free_space(std::min(piece, bytes.size()));
         std::memcpy(room.data(), bytes.data(), room.size());
         bytes = bytes.subspan(room.size());
         reader.filled(room.size());

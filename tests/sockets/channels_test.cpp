@@ -11,13 +11,13 @@ using namespace partita::detail;
 
 /// Runs in a separate process, because names that peers introduce are kept permanently.
 [[noreturn]] void invent_too_many() {
-    keep_channel("declared");
+    declare_channel("declared");
     int invented = 0;
-    while (lasting_channel("invented " + std::to_string(invented))) ++invented;
-    keep_channel("declared later");
-    const bool fine = invented == 4'096 && lasting_channel("declared") &&
-                      lasting_channel("declared later") && lasting_channel("invented 7") &&
-                      !lasting_channel("one more");
+    while (interned_channel("invented " + std::to_string(invented))) ++invented;
+    declare_channel("declared later");
+    const bool fine = invented == 4'096 && interned_channel("declared") &&
+                      interned_channel("declared later") && interned_channel("invented 7") &&
+                      !interned_channel("one more");
     std::_Exit(fine ? 0 : 1);
 }
 

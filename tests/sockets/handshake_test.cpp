@@ -38,12 +38,12 @@ handshake_options side(const std::string& node, std::uint8_t nonce) {
 
 const lane_identity lane{"gossip", 2, 4};
 
-dialling dialler(const handshake_options& options = side("n1", 1), std::string expected = {},
-                 admission admit = {}) {
+handshake dialler(const handshake_options& options = side("n1", 1), std::string expected = {},
+                  admission admit = {}) {
     return {options, lane, std::move(expected), std::move(admit)};
 }
 
-accepting acceptor(const handshake_options& options = side("n2", 2), admission admit = {}) {
+handshake acceptor(const handshake_options& options = side("n2", 2), admission admit = {}) {
     return {options, std::move(admit)};
 }
 
@@ -67,7 +67,7 @@ struct transcript {
 using frame_editor = std::function<void(std::size_t, handshake_frame&)>;
 
 /// Relays frames until both ends are idle, passing each through `edit` with its number.
-transcript carry(dialling& from, accepting& to, const frame_editor& edit = {}) {
+transcript carry(handshake& from, handshake& to, const frame_editor& edit = {}) {
     transcript all;
     std::deque<sent_frame> sent{{true, from.start()}};
     while (!sent.empty()) {
@@ -85,8 +85,8 @@ transcript carry(dialling& from, accepting& to, const frame_editor& edit = {}) {
 
 transcript carry(const handshake_options& left, const handshake_options& right,
                  const std::string& expected = {}) {
-    dialling from = dialler(left, expected);
-    accepting to = acceptor(right);
+    handshake from = dialler(left, expected);
+    handshake to = acceptor(right);
     return carry(from, to);
 }
 
@@ -108,8 +108,8 @@ void expect_refused(const transcript& result, refusal_code code, const std::stri
 }
 
 TEST(net_handshake, two_nodes_with_one_secret_authenticate_in_four_frames) {
-    dialling from = dialler(side("n1", 1), "n2");
-    accepting to = acceptor();
+    handshake from = dialler(side("n1", 1), "n2");
+    handshake to = acceptor();
     const transcript all = carry(from, to);
     ASSERT_TRUE(all.done());
     std::vector<frame_kind> kinds;
@@ -131,8 +131,8 @@ TEST(net_handshake, the_longest_names_fit_into_a_frame) {
     }
     const lane_identity wide{std::string(name_bytes_max, 'f'), 1023, lane_count_max};
     ASSERT_TRUE(check(left.self) && check(wide));
-    dialling from(left, wide, right.self.node, {});
-    accepting to = acceptor(right);
+    handshake from(left, wide, right.self.node, {});
+    handshake to = acceptor(right);
     EXPECT_TRUE(carry(from, to).done());
     EXPECT_EQ(to.lane(), wide);
 }
@@ -140,11 +140,11 @@ TEST(net_handshake, the_longest_names_fit_into_a_frame) {
 TEST(net_handshake, an_oversized_identity_is_refused_by_its_sender) {
     handshake_options oversized = side("n1", 1);
     oversized.self.tag = std::string(handshake_body_bytes_max, 'd');
-    dialling from = dialler(oversized);
+    handshake from = dialler(oversized);
     const handshake_frame first = from.start();
     EXPECT_EQ(first.kind, frame_kind::refusal);
     EXPECT_LE(first.body.size(), handshake_body_bytes_max);
-    accepting to = acceptor(oversized);
+    handshake to = acceptor(oversized);
     const handshake_step answer =
         to.on_frame(frame_kind::hello, dialler(side("n2", 2)).start().body);
     ASSERT_TRUE(answer.failed);
@@ -180,8 +180,8 @@ void expect_proof(const handshake_frame& frame, const std::string& signed_text) 
 }
 
 TEST(net_handshake, the_proofs_are_the_documented_ones) {
-    dialling from = dialler();
-    accepting to = acceptor();
+    handshake from = dialler();
+    handshake to = acceptor();
     from.bind("the session");
     to.bind("the session");
     const transcript all = carry(from, to);
@@ -212,11 +212,11 @@ TEST(net_handshake, a_node_without_a_secret_and_one_with_refuse_each_other) {
 }
 
 TEST(net_handshake, a_dialler_that_does_not_check_the_acceptor_is_still_refused) {
-    accepting to = acceptor();
+    handshake to = acceptor();
     auto stranger = side("n1", 1);
     stranger.secret = "some other secret, long enough";
-    dialling from = dialler(stranger);
-    accepting accomplice = acceptor([] {
+    handshake from = dialler(stranger);
+    handshake accomplice = acceptor([] {
         auto options = side("n2", 2);
         options.secret = "some other secret, long enough";
         return options;
@@ -248,22 +248,22 @@ TEST(net_handshake, another_node_than_the_one_dialled_is_refused) {
 TEST(net_handshake, a_node_does_not_connect_to_itself) {
     expect_refused(carry(side("n1", 1), side("n1", 2)), refusal_code::self_connection, "itself");
     handshake_options other = side("n1", 2);
-    ++other.self.life;
+    ++other.self.incarnation;
     expect_refused(carry(side("n1", 1), other), refusal_code::name_taken, "of the same name");
 }
 
 TEST(net_handshake, proofs_cannot_be_relayed_between_two_tls_sessions) {
-    dialling from = dialler();
-    accepting to = acceptor();
+    handshake from = dialler();
+    handshake to = acceptor();
     from.bind("the session with who stands between");
     to.bind("the session of who stands between");
     expect_refused(carry(from, to), refusal_code::wrong_secret, "same secret");
-    dialling bound = dialler();
-    accepting unbound = acceptor();
+    handshake bound = dialler();
+    handshake unbound = acceptor();
     bound.bind("one session");
     expect_refused(carry(bound, unbound), refusal_code::wrong_secret, "same secret");
-    dialling same = dialler();
-    accepting other_end = acceptor();
+    handshake same = dialler();
+    handshake other_end = acceptor();
     same.bind("one session");
     other_end.bind("one session");
     EXPECT_TRUE(carry(same, other_end).done());
@@ -274,11 +274,11 @@ TEST(net_handshake, the_admission_check_of_either_side_may_refuse) {
         return refusal{refusal_code::unknown_channel,
                        "no channel " + wanted.channel + " for " + peer.node};
     };
-    dialling from = dialler();
-    accepting to = acceptor(side("n2", 2), none);
+    handshake from = dialler();
+    handshake to = acceptor(side("n2", 2), none);
     expect_refused(carry(from, to), refusal_code::unknown_channel, "no channel gossip for n1");
-    dialling strict = dialler(side("n1", 1), "n2", none);
-    accepting other = acceptor();
+    handshake strict = dialler(side("n1", 1), "n2", none);
+    handshake other = acceptor();
     expect_refused(carry(strict, other), refusal_code::unknown_channel, "for n2");
 }
 
@@ -286,25 +286,25 @@ TEST(net_handshake, an_outdated_node_learns_the_newer_incarnation_only_after_aut
     const admission later = [](const node_identity&, const lane_identity&) {
         return refusal{refusal_code::outlived, "a later life is known", 77};
     };
-    dialling behind = dialler();
-    accepting knows = acceptor(side("n2", 2), later);
+    handshake behind = dialler();
+    handshake knows = acceptor(side("n2", 2), later);
     const transcript refused = carry(behind, knows);
     expect_refused(refused, refusal_code::outlived, "later life");
     EXPECT_EQ(refused.dialler.outlived_by, 77U);
     EXPECT_EQ(refused.acceptor.outlived_by, 0U);
-    dialling knowing = dialler(side("n1", 1), "", later);
-    accepting old = acceptor();
+    handshake knowing = dialler(side("n1", 1), "", later);
+    handshake old = acceptor();
     const transcript reversed = carry(knowing, old);
     expect_refused(reversed, refusal_code::outlived, "later life");
     EXPECT_EQ(reversed.acceptor.outlived_by, 77U);
 
     // The claim is ignored when it comes from an unauthenticated peer.
     const handshake_frame claim = refusal_frame({refusal_code::outlived, "believe me", 99});
-    dialling fresh = dialler();
+    handshake fresh = dialler();
     (void)fresh.start();
     EXPECT_EQ(fresh.on_frame(claim.kind, claim.body).outlived_by, 0U);
-    accepting open = acceptor();
-    dialling stranger = dialler();
+    handshake open = acceptor();
+    handshake stranger = dialler();
     (void)open.on_frame(frame_kind::hello, stranger.start().body);
     EXPECT_EQ(open.on_frame(claim.kind, claim.body).outlived_by, 0U);
 }
@@ -317,12 +317,12 @@ TEST(net_handshake, the_admission_check_runs_only_for_authenticated_peers) {
     };
     auto stranger = side("n1", 1);
     stranger.secret = "some other secret, long enough";
-    dialling from = dialler(stranger, "", count);
-    accepting to = acceptor(side("n2", 2), count);
+    handshake from = dialler(stranger, "", count);
+    handshake to = acceptor(side("n2", 2), count);
     EXPECT_TRUE(carry(from, to).acceptor.failed);
     EXPECT_EQ(checks, 0);
-    dialling member = dialler(side("n1", 1), "", count);
-    accepting again = acceptor(side("n2", 2), count);
+    handshake member = dialler(side("n1", 1), "", count);
+    handshake again = acceptor(side("n2", 2), count);
     EXPECT_TRUE(carry(member, again).done());
     EXPECT_EQ(checks, 2);
 }
@@ -330,7 +330,7 @@ TEST(net_handshake, the_admission_check_runs_only_for_authenticated_peers) {
 TEST(net_handshake, a_recorded_dialler_cannot_be_replayed_to_a_fresh_acceptor) {
     const transcript recorded = carry(side("n1", 1), side("n2", 2));
     ASSERT_TRUE(recorded.done());
-    accepting fresh = acceptor(side("n2", 3));
+    handshake fresh = acceptor(side("n2", 3));
     const auto& hello = recorded.sent_frames[0].frame;
     const auto& proof = recorded.sent_frames[2].frame;
     EXPECT_TRUE(fresh.on_frame(hello.kind, hello.body).send);
@@ -341,7 +341,7 @@ TEST(net_handshake, a_recorded_dialler_cannot_be_replayed_to_a_fresh_acceptor) {
 
 TEST(net_handshake, a_recorded_acceptor_cannot_be_replayed_to_a_fresh_dialler) {
     const transcript recorded = carry(side("n1", 1), side("n2", 2));
-    dialling fresh = dialler(side("n1", 3));
+    handshake fresh = dialler(side("n1", 3));
     (void)fresh.start();
     const auto& challenge = recorded.sent_frames[1].frame;
     const auto end = fresh.on_frame(challenge.kind, challenge.body);
@@ -350,8 +350,8 @@ TEST(net_handshake, a_recorded_acceptor_cannot_be_replayed_to_a_fresh_dialler) {
 }
 
 TEST(net_handshake, an_acceptors_own_proof_sent_back_to_it_is_refused) {
-    accepting to = acceptor();
-    dialling honest = dialler();
+    handshake to = acceptor();
+    handshake honest = dialler();
     const auto hello = honest.start();
     const auto challenge = sent_by(to.on_frame(hello.kind, hello.body));
     ASSERT_GT(challenge.body.size(), 32u);
@@ -363,16 +363,16 @@ TEST(net_handshake, an_acceptors_own_proof_sent_back_to_it_is_refused) {
 
 TEST(net_handshake, a_dialler_refuses_a_reflection_of_its_own_frames) {
     // An attacker reflects n1's frames to the accepting side of n1, under another name.
-    accepting oracle = acceptor(side("n1", 9));
-    dialling victim = dialler();
+    handshake oracle = acceptor(side("n1", 9));
+    handshake victim = dialler();
     const auto hello = victim.start();
     const auto plain = oracle.on_frame(hello.kind, hello.body);
     EXPECT_EQ(plain.failed->code, refusal_code::self_connection);
 
-    accepting second = acceptor(side("n1", 9));
+    handshake second = acceptor(side("n1", 9));
     handshake_options disguise = side("n7", 1);
     disguise.secret = "whatever it says here is not known";
-    dialling forged = dialler(disguise);
+    handshake forged = dialler(disguise);
     const auto posing = forged.start();
     const auto challenge = sent_by(second.on_frame(posing.kind, posing.body));
     ASSERT_EQ(challenge.kind, frame_kind::challenge);
@@ -386,8 +386,8 @@ TEST(net_handshake, one_flipped_bit_anywhere_ends_it) {
     ASSERT_EQ(good.sent_frames.size(), 4u);
     for (std::size_t at = 0; at < good.sent_frames.size(); ++at) {
         for (std::size_t bit = 0; bit < good.sent_frames[at].frame.body.size() * 8; ++bit) {
-            dialling from = dialler();
-            accepting to = acceptor();
+            handshake from = dialler();
+            handshake to = acceptor();
             const transcript bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
                 if (number == at) frame.body[bit / 8] ^= static_cast<std::byte>(1u << (bit % 8));
             });
@@ -403,8 +403,8 @@ TEST(net_handshake, one_flipped_bit_anywhere_ends_it) {
 TEST(net_handshake, a_truncated_or_extended_frame_ends_it) {
     for (std::size_t at = 0; at < 4; ++at) {
         for (const bool longer : {false, true}) {
-            dialling from = dialler();
-            accepting to = acceptor();
+            handshake from = dialler();
+            handshake to = acceptor();
             const transcript bad = carry(from, to, [&](std::size_t number, handshake_frame& frame) {
                 if (number == at)
                     frame.body.resize(longer ? frame.body.size() + 1 : frame.body.size() - 1);
@@ -419,8 +419,8 @@ TEST(net_handshake, a_frame_of_another_kind_ends_it) {
     const std::vector<std::byte> body(32);
     for (int number = 1; number <= 10; ++number) {
         const auto kind = static_cast<frame_kind>(number);
-        accepting to = acceptor();
-        dialling from = dialler();
+        handshake to = acceptor();
+        handshake from = dialler();
         (void)from.start();
         const auto accepted = to.on_frame(kind, body);
         const auto dialled = from.on_frame(kind, body);
@@ -433,7 +433,7 @@ TEST(net_handshake, a_frame_of_another_kind_ends_it) {
 
 TEST(net_handshake, a_frame_that_is_too_long_ends_it) {
     for (const frame_kind kind : {frame_kind::hello, frame_kind::refusal}) {
-        accepting to = acceptor();
+        handshake to = acceptor();
         const auto end = to.on_frame(kind, std::vector<std::byte>(handshake_body_bytes_max + 1));
         ASSERT_TRUE(end.failed);
         EXPECT_THAT(end.failed->text, HasSubstr("too long"));
@@ -441,8 +441,8 @@ TEST(net_handshake, a_frame_that_is_too_long_ends_it) {
 }
 
 TEST(net_handshake, nothing_is_accepted_after_the_end) {
-    dialling from = dialler();
-    accepting to = acceptor();
+    handshake from = dialler();
+    handshake to = acceptor();
     const transcript all = carry(from, to);
     ASSERT_TRUE(all.done());
     for (const sent_frame& each : all.sent_frames) {
@@ -454,7 +454,7 @@ TEST(net_handshake, nothing_is_accepted_after_the_end) {
 }
 
 TEST(net_handshake, a_failure_is_final) {
-    accepting to = acceptor();
+    handshake to = acceptor();
     EXPECT_TRUE(to.on_frame(frame_kind::message, {}).failed);
     const auto hello = dialler().start();
     EXPECT_TRUE(to.on_frame(hello.kind, hello.body).failed);
@@ -464,12 +464,12 @@ TEST(net_handshake, another_version_is_distinguished_from_garbage) {
     auto hello = dialler().start();
     hello.body[4] = std::byte{2};
     hello.body.resize(20);  // other fields of that version
-    accepting to = acceptor();
+    handshake to = acceptor();
     const auto end = to.on_frame(hello.kind, hello.body);
     EXPECT_EQ(end.failed->code, refusal_code::wrong_version);
     EXPECT_THAT(end.failed->text, HasSubstr("version 2"));
     hello.body[0] = std::byte{0};
-    accepting other = acceptor();
+    handshake other = acceptor();
     EXPECT_EQ(other.on_frame(hello.kind, hello.body).failed->code, refusal_code::malformed);
 }
 
@@ -497,8 +497,8 @@ TEST(net_handshake, invalid_lanes_are_refused) {
          {lane_identity{"a\n", 0, 1}, lane_identity{std::string(name_bytes_max + 1, 'c'), 0, 1},
           lane_identity{"", 1, 1}, lane_identity{"", 0, 0}, lane_identity{"", 0, 1025}}) {
         EXPECT_FALSE(check(bad));
-        dialling from(side("n1", 1), bad, {}, {});
-        accepting to = acceptor();
+        handshake from(side("n1", 1), bad, {}, {});
+        handshake to = acceptor();
         expect_refused(carry(from, to), refusal_code::malformed, "");
     }
     EXPECT_TRUE(check(lane_identity{"", 1023, 1024}));
@@ -506,7 +506,7 @@ TEST(net_handshake, invalid_lanes_are_refused) {
 
 TEST(net_handshake, a_refusal_reaches_the_log_as_one_line) {
     const auto frame = refusal_frame({refusal_code::too_many_connections, "full\x1b[2J\nup"});
-    dialling from = dialler();
+    handshake from = dialler();
     (void)from.start();
     const auto end = from.on_frame(frame.kind, frame.body);
     EXPECT_EQ(end.failed->code, refusal_code::too_many_connections);
@@ -533,8 +533,8 @@ RC_GTEST_PROP(net_handshake, random_frames_never_connect, ()) {
     const auto any_bytes =
         rc::gen::container<std::vector<std::uint8_t>>(rc::gen::arbitrary<std::uint8_t>());
     const bool with_hello = *rc::gen::arbitrary<bool>();
-    accepting to = acceptor();
-    dialling from = dialler();
+    handshake to = acceptor();
+    handshake from = dialler();
     const auto hello = from.start();
     if (with_hello) RC_ASSERT(to.on_frame(hello.kind, hello.body).send.has_value());
     for (int frames = 0; frames < 4; ++frames) {
@@ -555,8 +555,8 @@ RC_GTEST_PROP(net_handshake, frames_of_honest_nodes_in_any_other_order_never_con
         const transcript each = carry(side("n1", nonce), side("n2", nonce));
         for (const sent_frame& sent : each.sent_frames) recorded_frames.push_back(sent.frame);
     }
-    dialling from = dialler(side("n1", 5));
-    accepting to = acceptor(side("n2", 6));
+    handshake from = dialler(side("n1", 5));
+    handshake to = acceptor(side("n2", 6));
     (void)from.start();
     for (int frames = 0; frames < 4; ++frames) {
         const auto& frame =

@@ -30,23 +30,23 @@ constexpr std::uint64_t latest = std::uint64_t{1} << 52;  // the highest valid i
 TEST(own_incarnation, increases_at_each_start_regardless_of_the_clock) {
     const test::temporary_directory directory;
     own_incarnation first(5'000);
-    ASSERT_TRUE(first.keep_in(directory.path().string(), latest));
+    ASSERT_TRUE(first.store_in(directory.path().string(), latest));
     EXPECT_EQ(first.number(), 5'000U);
     own_incarnation behind(10);
-    ASSERT_TRUE(behind.keep_in(directory.path().string(), latest));
+    ASSERT_TRUE(behind.store_in(directory.path().string(), latest));
     EXPECT_EQ(behind.number(), 5'001U);
-    ASSERT_TRUE(behind.pass(7'000, latest));
+    ASSERT_TRUE(behind.advance_past(7'000, latest));
     own_incarnation third(10);
-    ASSERT_TRUE(third.keep_in(directory.path().string(), latest));
+    ASSERT_TRUE(third.store_in(directory.path().string(), latest));
     EXPECT_GT(third.number(), 7'001U);
 }
 
 TEST(own_incarnation, recovers_from_one_start_with_a_clock_far_ahead) {
     const test::temporary_directory directory;
     own_incarnation ahead(2 * latest);
-    ASSERT_TRUE(ahead.keep_in(directory.path().string(), 3 * latest));
+    ASSERT_TRUE(ahead.store_in(directory.path().string(), 3 * latest));
     own_incarnation right(5'000);
-    ASSERT_TRUE(right.keep_in(directory.path().string(), latest));
+    ASSERT_TRUE(right.store_in(directory.path().string(), latest));
     EXPECT_EQ(right.number(), 5'000U);
 }
 
@@ -54,7 +54,7 @@ TEST(own_incarnation, names_a_malformed_file_in_its_error) {
     const test::temporary_directory directory;
     std::ofstream(directory.path() / "life") << "soon\n";
     own_incarnation own(1);
-    const auto stored = own.keep_in(directory.path().string(), latest);
+    const auto stored = own.store_in(directory.path().string(), latest);
     ASSERT_FALSE(stored);
     EXPECT_NE(stored.error().message.find("/life: expected"), std::string::npos)
         << stored.error().message;
@@ -62,11 +62,11 @@ TEST(own_incarnation, names_a_malformed_file_in_its_error) {
 
 TEST(own_incarnation, advances_past_a_newer_incarnation_but_not_an_impossible_one) {
     own_incarnation own(100);
-    EXPECT_FALSE(own.pass(99, latest)) << "an earlier one";
-    EXPECT_FALSE(own.pass(100, latest)) << "this one";
-    EXPECT_FALSE(own.pass(UINT64_MAX, latest)) << "no clock ever said so";
+    EXPECT_FALSE(own.advance_past(99, latest)) << "an earlier one";
+    EXPECT_FALSE(own.advance_past(100, latest)) << "this one";
+    EXPECT_FALSE(own.advance_past(UINT64_MAX, latest)) << "no clock ever said so";
     EXPECT_EQ(own.number(), 100U);
-    EXPECT_TRUE(own.pass(101, latest));
+    EXPECT_TRUE(own.advance_past(101, latest));
     EXPECT_GT(own.number(), 101U);
 }
 
@@ -83,7 +83,7 @@ TEST(own_incarnation, is_accepted_by_all_nodes_after_any_claim) {
     for (std::uint64_t claim = latest - 3 * minute; claim < latest + 3 * minute;
          claim += minute / 7) {
         own_incarnation own(100);
-        if (own.pass(claim, latest)) {
+        if (own.advance_past(claim, latest)) {
             // A node that never received the claim also accepts it.
             EXPECT_FALSE(
                 incarnation_table().admit(identity_of("n1", own.number()), latest, never_connected))
@@ -93,7 +93,7 @@ TEST(own_incarnation, is_accepted_by_all_nodes_after_any_claim) {
         incarnation_table table;
         if (table.admit(identity_of("n1", claim), latest, never_connected)) continue;
         own_incarnation other(100);
-        ASSERT_TRUE(other.pass(claim, latest + 2 * minute)) << claim;
+        ASSERT_TRUE(other.advance_past(claim, latest + 2 * minute)) << claim;
         EXPECT_FALSE(
             table.admit(identity_of("n1", other.number()), latest + 2 * minute, never_connected));
     }
@@ -107,7 +107,7 @@ TEST(incarnation_table, reports_the_newer_incarnation_to_an_outdated_node) {
     const auto behind = table.admit(identity_of("n1", 49), latest, always_connected);
     ASSERT_TRUE(behind);
     EXPECT_EQ(behind->code, refusal_code::outlived);
-    EXPECT_EQ(behind->life, 50U);
+    EXPECT_EQ(behind->incarnation, 50U);
     EXPECT_FALSE(table.admit(identity_of("n1", 51), latest, always_connected));
     EXPECT_FALSE(table.admit(identity_of("n2", 1), latest, always_connected)) << "another node";
 }

@@ -112,7 +112,7 @@ class raw_frames {
         self.self = {name, 1, "127.0.0.1:1", ""};
         self.cluster = cluster;
         self.nonce.fill(7);
-        detail::dialling side(self, {}, "", {});
+        detail::handshake side(self, {}, "", {});
         const detail::handshake_frame hello = side.start();
         send(hello.kind, hello.body);
         return shake_hands(side);
@@ -160,7 +160,7 @@ class deaf_peer {
             self.self = {called, 1, address(), ""};
             self.cluster = "partita";
             self.nonce.fill(3);
-            detail::accepting side(self, {});
+            detail::handshake side(self, {});
             if (raw_frames(socket).shake_hands(side)) ++greeted_;
             sockets.push_back(std::move(socket));
         }

@@ -68,7 +68,7 @@ void move_all(send_queue& from, frame_reader& to, random_source& sizes, const Ha
             const auto* at = static_cast<const std::byte*>(piece.iov_base);
             std::size_t left = piece.iov_len;
             while (left != 0) {
-                const std::span<std::byte> buffer = to.room(left);
+                const std::span<std::byte> buffer = to.free_space(left);
                 std::memcpy(buffer.data(), at, buffer.size());
                 to.filled(buffer.size());
                 at += buffer.size();
@@ -224,7 +224,7 @@ TEST(net_stream, refuses_a_frame_that_decompresses_beyond_the_limit) {
     for (const iovec& piece : queue.gather(1'000'000)) {
         const auto* at = static_cast<const std::byte*>(piece.iov_base);
         for (std::size_t done = 0; done < piece.iov_len && !error;) {
-            const auto buffer = reader.room(piece.iov_len - done);
+            const auto buffer = reader.free_space(piece.iov_len - done);
             std::memcpy(buffer.data(), at + done, buffer.size());
             reader.filled(buffer.size());
             done += buffer.size();

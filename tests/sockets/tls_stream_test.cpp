@@ -194,8 +194,8 @@ TEST_F(net_tls, two_members_of_one_authority_connect_by_tls_1_3_and_know_each_ot
     const session pair(n1_, n2_);
     ASSERT_TRUE(pair.connect());
     EXPECT_STREQ(SSL_get_version(pair.dialler->ssl()), "TLSv1.3");
-    EXPECT_THAT(peer_names(*pair.dialler), ElementsAre("n2"));
-    EXPECT_THAT(peer_names(*pair.acceptor), ElementsAre("n1"));
+    EXPECT_THAT(pair.dialler->peer_names(), ElementsAre("n2"));
+    EXPECT_THAT(pair.acceptor->peer_names(), ElementsAre("n1"));
     EXPECT_TRUE(pair.dialler->certificate_names("n2"));
     EXPECT_FALSE(pair.dialler->certificate_names("n1"));
     EXPECT_EQ(write_text(*pair.dialler, "theme").bytes, 5u);
@@ -229,7 +229,7 @@ TEST_F(net_tls, both_ends_of_a_session_have_one_binding_and_each_session_its_own
 TEST_F(net_tls, a_dialler_without_a_certificate_is_rejected) {
     const session pair(n1_, n2_);
     std::unique_ptr<SSL_CTX, releasing<SSL_CTX_free>> bare(SSL_CTX_new(TLS_client_method()));
-    std::unique_ptr<SSL, ssl_release> ssl(SSL_new(bare.get()));
+    ssl_handle ssl(SSL_new(bare.get()), SSL_free);
     SSL_set_fd(ssl.get(), pair.sockets[0]);
     SSL_set_connect_state(ssl.get());
     tls_stream dialler(std::move(ssl));
@@ -287,7 +287,7 @@ TEST_F(net_tls, a_certificate_signed_by_a_member_is_rejected) {
 
 /// Returns the acceptor's error for a dialler that insists on the settings in `wanted`.
 static std::string refusal_of(SSL_CTX* wanted, const session& pair) {
-    std::unique_ptr<SSL, ssl_release> ssl(SSL_new(wanted));
+    ssl_handle ssl(SSL_new(wanted), SSL_free);
     SSL_set_fd(ssl.get(), pair.sockets[0]);
     SSL_set_connect_state(ssl.get());
     tls_stream dialler(std::move(ssl));
@@ -324,7 +324,7 @@ TEST_F(net_tls, a_name_is_compared_as_x509_check_host_does) {
     const session pair(n1_, wide);
     ASSERT_TRUE(pair.connect());
     const tls_stream& stream = *pair.dialler;
-    EXPECT_THAT(peer_names(stream), ElementsAre("*.blue.example", "n9"));
+    EXPECT_THAT(stream.peer_names(), ElementsAre("*.blue.example", "n9"));
     EXPECT_TRUE(stream.certificate_names("n7.blue.example"));
     EXPECT_TRUE(stream.certificate_names("n9"));
     EXPECT_TRUE(stream.certificate_names("N9"));
@@ -348,7 +348,7 @@ TEST_F(net_tls, a_suffix_empty_or_nul_terminated_name_does_not_match) {
 TEST_F(net_tls, the_common_name_counts_where_there_is_no_dns_name) {
     const session pair(n1_, files_of({"n5", ""}));
     ASSERT_TRUE(pair.connect());
-    EXPECT_THAT(peer_names(*pair.dialler), ElementsAre("n5"));
+    EXPECT_THAT(pair.dialler->peer_names(), ElementsAre("n5"));
     EXPECT_TRUE(pair.dialler->certificate_names("n5"));
     EXPECT_FALSE(pair.dialler->certificate_names("n6"));
 }

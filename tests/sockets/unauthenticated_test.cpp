@@ -20,7 +20,7 @@ using namespace partita;
 using namespace partita::testing;
 using namespace std::chrono_literals;
 using detail::log_gate;
-using detail::strangers;
+using detail::pending_connections;
 using detail::unauthenticated_set;
 
 TEST(unauthenticated_set, evicts_the_oldest_connection_of_the_largest_group) {
@@ -40,7 +40,7 @@ TEST(unauthenticated_set, evicts_the_oldest_connection_of_the_largest_group) {
 
 /// How many of the new connections it takes to evict "0", which sorts first and was the last to
 /// enter a full table of distinct addresses.
-int newcomers_outlasted(strangers& all, std::uint64_t from, int most) {
+int newcomers_outlasted(pending_connections& all, std::uint64_t from, int most) {
     for (std::uint64_t other = from; other < from + 50; ++other)
         (void)all.enter(other, std::to_string(other));
     (void)all.enter(from + 50, "0");
@@ -52,13 +52,13 @@ int newcomers_outlasted(strangers& all, std::uint64_t from, int most) {
 }
 
 TEST(strangers, from_more_addresses_than_slots_are_not_evicted_in_a_fixed_order) {
-    strangers all(50);
+    pending_connections all(50);
     int outlasted = 0;
     for (std::uint64_t time = 1; time <= 100; ++time)
         outlasted += newcomers_outlasted(all, time * 1'000'000, 10) == 10 ? 1 : 0;
     EXPECT_GT(outlasted, 50) << "four in five, in the long run";
     // Unauthenticated peers do not evict an authenticated one.
-    strangers some(50);
+    pending_connections some(50);
     (void)some.enter(1, "0");
     (void)some.greet(1);
     some.prove(1);
@@ -66,7 +66,7 @@ TEST(strangers, from_more_addresses_than_slots_are_not_evicted_in_a_fixed_order)
 }
 
 TEST(strangers, that_sent_a_hello_are_not_evicted_by_silent_ones) {
-    strangers all(2);
+    pending_connections all(2);
     EXPECT_FALSE(all.enter(1, "x"));
     EXPECT_FALSE(all.greet(1));
     for (std::uint64_t number = 2; number < 100; ++number) (void)all.enter(number, "x");
@@ -98,7 +98,7 @@ TEST(log_gate, counts_suppressed_lines) {
     for (int number = 0; number < 10'000; ++number)
         passed +=
             gate.pass("a connection ended: nonsense " + std::to_string(number), at(0s)) ? 1 : 0;
-    EXPECT_EQ(passed, log_gate::freely);
+    EXPECT_EQ(passed, log_gate::burst_lines);
     EXPECT_EQ(gate.pass("n2 is lost: why", at(0s)), "n2 is lost: why") << "another matter";
     EXPECT_EQ(gate.pass("a connection ended: again", at(1s)),
               "a connection ended: again (and 9900 more lines like this)");
@@ -135,7 +135,7 @@ TEST(strangers, that_flood_a_node_do_not_keep_a_new_one_out) {
     }
     over = true;
     flood.join();
-    EXPECT_LT(log.count("a connection ended"), 3 * log_gate::freely);
+    EXPECT_LT(log.count("a connection ended"), 3 * log_gate::burst_lines);
 }
 
 TEST(strangers, are_refused_when_the_connection_limit_is_reached) {

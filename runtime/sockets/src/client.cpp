@@ -1,18 +1,13 @@
 #include <partita/runtime/client.hpp>
 
-#include <openssl/rand.h>
-
 #include <boost/asio/connect.hpp>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <optional>
 
-#include <partita/runtime/socket_node.hpp>
-
+#include <partita/runtime/address.hpp>
 #include <partita/runtime/detail/delivery_stamp.hpp>
-#include "address.hpp"
 #include "connection.hpp"
-#include "protocol/tls.hpp"
 
 namespace partita {
 
@@ -20,37 +15,33 @@ namespace asio = boost::asio;
 using detail::connection;
 
 /// Runs the event loop only during calls.
-class client::inside final : private connection::owner {
+class client::inside final : public connection::owner {
    public:
-    explicit inside(const client_options& options) : options_(options) {}
     ~inside() override {
         if (connection_) connection_->abandon(true);
     }
 
-    [[nodiscard]] result<void> open() {
-        if (const auto status = check(options_.security); !status)
-            return tl::unexpected(status.error());
-        for (const auto& [kind, name] :
-             {std::pair("guest", &options_.name), std::pair("cluster", &options_.cluster)}) {
-            if (auto status = detail::check_name(kind, *name); !status)
-                return tl::unexpected(status.error().message);
-        }
-        if (options_.security.tls) {
-            auto tls = detail::tls_context::load(*options_.security.tls);
-            if (!tls) return tl::unexpected(tls.error().message);
-            tls_.emplace(std::move(*tls));
-        }
-        const auto address = parse_address(options_.address);
+    [[nodiscard]] result<void> open(const client_options& options) {
+        if (auto status = check(options.security); !status) return status;
+        auto tls = detail::check_name("guest", options.name)
+                       .and_then([&] { return detail::check_name("cluster", options.cluster); })
+                       .and_then([&] { return detail::load_tls(options.security); });
+        if (!tls) return tl::unexpected(tls.error().message);
+        tls_ = std::move(*tls);
+        options_.cluster = options.cluster;
+        options_.security = options.security;
+        const auto address = parse_address(options.address);
         if (!address) return tl::unexpected(address.error());
-        const auto deadline = std::chrono::steady_clock::now() + options_.connect_max;
+        const auto deadline = std::chrono::steady_clock::now() + options.connect_max;
         auto socket = connect(*address, deadline);
-        if (!socket) return tl::unexpected(socket.error());
-        greet(std::move(*socket));
-        io_.restart();
-        while (!ready_ && error_.empty() && io_.run_one_until(deadline) != 0) {
-        }
-        if (ready_) return {};
-        return tl::unexpected(options_.address + ": " + (error_.empty() ? "no answer" : error_));
+        if (!socket) return tl::unexpected(options.address + ": " + socket.error());
+        connection_ = std::make_shared<connection>(
+            shared_, std::move(*socket), *this, detail::node_identity{options.name, 1, {}, {}},
+            detail::dial_options{.lane = {std::string(detail::guest_lane)},
+                                 .receives_replies = true});
+        connection_->start();
+        if (run_until(deadline, [&] { return ready_; })) return {};
+        return tl::unexpected(options.address + ": " + (error_.empty() ? "no answer" : error_));
     }
 
     [[nodiscard]] bool is_connected() {
@@ -71,16 +62,22 @@ class client::inside final : private connection::owner {
             return tl::unexpected(std::string(detail::too_long));
         connection_->flush();
         const auto deadline = std::chrono::steady_clock::now() + timeout;
-        io_.restart();
-        while (!answer_ && error_.empty() && io_.run_one_until(deadline) != 0) {
-        }
-        if (answer_) return std::exchange(answer_, nullptr);
+        if (run_until(deadline, [&] { return answer_ != nullptr; }))
+            return std::exchange(answer_, nullptr);
         return tl::unexpected(error_.empty() ? "no answer within the time given" : error_);
     }
 
    private:
     using tcp = asio::ip::tcp;
     using error_code = boost::system::error_code;
+
+    /// Returns false if the deadline passes or the connection closes before `is_done` holds.
+    bool run_until(std::chrono::steady_clock::time_point deadline,
+                   const std::function<bool()>& is_done) {
+        io_.restart();
+        while (!is_done() && error_.empty() && io_.run_one_until(deadline) != 0) continue;
+        return is_done();
+    }
 
     [[nodiscard]] result<tcp::socket> connect(const socket_address& address,
                                               std::chrono::steady_clock::time_point deadline) {
@@ -93,36 +90,14 @@ class client::inside final : private connection::owner {
                 asio::async_connect(socket, endpoints,
                                     [&](const error_code& code, const auto&) { status = code; });
             });
-        while (!status && io_.run_one_until(deadline) != 0) {
-        }
-        const bool in_time = status.has_value();
-        if (!in_time) {
+        if (!run_until(deadline, [&] { return status.has_value(); })) {
             resolver.cancel();
             socket.close();
             io_.run();  // finish the handlers that refer to these locals
+            return tl::unexpected<std::string>("no connection in time");
         }
-        if (in_time && !*status) return socket;
-        return tl::unexpected(options_.address + ": " +
-                              (in_time ? status->message() : "no connection in time"));
-    }
-
-    void greet(tcp::socket socket) {
-        detail::handshake_options self;
-        self.self = {options_.name, 1, {}, {}};
-        self.cluster = options_.cluster;
-        self.secret = options_.security.secret;
-        RAND_bytes(self.nonce.data(), static_cast<int>(self.nonce.size()));
-        connection::purpose purpose;
-        purpose.dials = purpose.is_asked = true;
-        purpose.role_with = [](const detail::handshake_options& local,
-                               const detail::admission& admit) {
-            return detail::dialling(local, {std::string(detail::guest_lane), 0, 1}, {}, admit);
-        };
-        shared_ = {&io_, &envelopes_, tls_ ? &*tls_ : nullptr, &limits_, &timing_, &passes_};
-        connection::owner& self_as_owner = *this;
-        connection_ = std::make_shared<connection>(shared_, std::move(socket), self_as_owner,
-                                                   std::move(self), std::move(purpose));
-        connection_->start();
+        if (*status) return tl::unexpected(status->message());
+        return socket;
     }
 
     void ready(connection&) override { ready_ = true; }
@@ -130,19 +105,16 @@ class client::inside final : private connection::owner {
         if (message->correlation == request_id_)
             answer_ = std::move(message);  // ignore late answers
     }
-    void drained(connection&) override {}
     void closed(connection&, const std::string& reason, connection::ending) override {
         error_ = reason.empty() ? "closed" : reason;
     }
 
-    client_options options_;
+    socket_node_options options_;  // the default limits and timing of a node
     envelope_pool envelopes_;
     std::optional<detail::tls_context> tls_;
-    socket_limits limits_;
-    socket_timing timing_;
-    std::function<bool(node_id, node_id)> passes_;
-    detail::connection_environment shared_;
     asio::io_context io_{1};  // destroyed before the members its handlers use
+    detail::connection_environment shared_{
+        .io = io_, .envelopes = envelopes_, .options = options_, .tls = tls_};
     std::shared_ptr<connection> connection_;
     bool ready_ = false;
     std::string error_;
@@ -154,8 +126,8 @@ client::client(std::unique_ptr<inside> state) : inside_(std::move(state)) {}
 client::~client() = default;
 
 client::result<std::unique_ptr<client>> client::open(const client_options& options) {
-    auto state = std::make_unique<inside>(options);
-    if (auto status = state->open(); !status) return tl::unexpected(status.error());
+    auto state = std::make_unique<inside>();
+    if (auto status = state->open(options); !status) return tl::unexpected(status.error());
     return std::unique_ptr<client>(new client(std::move(state)));
 }
 

@@ -3,11 +3,9 @@
 #include <atomic>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 
 #include <partita/runtime/envelope.hpp>
 #include <partita/runtime/socket_node.hpp>
@@ -24,14 +22,20 @@ namespace partita::detail {
 
 /// State shared by the connections of one thread. Must outlive them.
 struct connection_environment {
-    boost::asio::io_context* io = nullptr;
-    envelope_pool* envelopes = nullptr;
-    const tls_context* tls = nullptr;  ///< null: plain
-    const socket_limits* limits = nullptr;
-    const socket_timing* timing = nullptr;
-    const std::function<bool(node_id, node_id)>* passes = nullptr;  ///< see socket_node_options
-    gatekeeper* gate = nullptr;                                     ///< null for a client
-    mutable std::size_t parting = 0;  ///< closed connections waiting for the peer to close
+    boost::asio::io_context& io;
+    envelope_pool& envelopes;
+    const socket_node_options& options;
+    const std::optional<tls_context>& tls;
+    gatekeeper* gate = nullptr;         ///< null for a client
+    mutable std::size_t lingering = 0;  ///< closed connections waiting for the peer to close
+};
+
+/// The settings of a connection that this side dialled.
+struct dial_options {
+    lane_identity lane;
+    std::string expected_node{};  ///< empty: any node
+    int compression = 0;
+    bool receives_replies = false;  ///< true only for a client
 };
 
 /// The order of an accepted connection within its lane. Once a newer connection delivers a message,
@@ -72,43 +76,37 @@ class connection : public std::enable_shared_from_this<connection> {
         virtual void ready(connection&) = 0;
         virtual void received(connection&, envelope_ptr) = 0;
         /// The dialling peer requests or releases the connection.
-        virtual void asked_for(connection&, bool) {}
+        virtual void requested(connection&, bool) {}
         /// The send queue became empty.
-        virtual void drained(connection&) = 0;
+        virtual void drained(connection&) {}
         /// The final callback.
         virtual void closed(connection&, const std::string& reason, ending cause) = 0;
     };
     using socket = boost::asio::ip::tcp::socket;
-    using role = std::variant<dialling, accepting>;
-    /// Connection settings. `role_with` is called once the TLS binding is available.
-    struct purpose {
-        bool dials = false;
-        std::function<role(const handshake_options&, const admission&)> role_with;
-        int compression = 0;    ///< of outgoing messages
-        bool is_asked = false;  ///< the dialler receives replies on this connection
-    };
 
-    connection(const connection_environment&, socket, owner&, handshake_options, purpose);
+    /// `dial` is nullopt for an accepted connection.
+    connection(const connection_environment&, socket, owner&, node_identity self,
+               std::optional<dial_options> dial);
 
     /// Begins the handshake.
     void start();
     /// Returns the message unsent if it exceeds socket_limits::frame_bytes_max. Requires: ready.
     [[nodiscard]] envelope_ptr send(envelope_ptr);
-    /// Queues a frame with no body. Requires: ready.
-    void say(frame_kind kind) { control(kind, {}); }
-    /// Writes the frames queued by send() and say(). Call once per turn.
+    /// Queues a frame other than a message. During the handshake, also flushes.
+    void send_control(frame_kind, std::span<const std::byte> body = {});
+    /// Writes the queued frames. Call once per turn.
     void flush();
     /// Reads without waiting for readiness. Returns false if there was no data.
     bool poll();
     [[nodiscard]] bool is_ready() const { return stage_ == stage::open; }
     [[nodiscard]] std::size_t queued_bytes() const { return queue_.bytes(); }
     /// Requires: ready.
-    [[nodiscard]] const node_identity& peer() const;
+    [[nodiscard]] const node_identity& peer() const { return handshake_.peer(); }
     /// Returns the peer's announced address or, for a wildcard, its remote IP address with the
     /// announced port. Empty if unknown. Requires: ready.
     [[nodiscard]] std::string address_of_peer() const;
-    /// Requires: accepted and ready.
-    [[nodiscard]] const lane_identity& lane() const { return std::get<accepting>(*role_).lane(); }
+    /// Requires: ready.
+    [[nodiscard]] const lane_identity& lane() const { return handshake_.lane(); }
     /// Closes and notifies the owner.
     void close(const std::string& reason, ending cause = ending::broken);
     /// Closes without notifying the owner, which may then be destroyed. With `graceful`, sends the
@@ -123,8 +121,8 @@ class connection : public std::enable_shared_from_this<connection> {
         lane_turn turn;  ///< set once accepted and ready
         bool to_be_flushed = false;
         bool has_greeted = false;  ///< the dialling peer sent its hello
-        bool is_guest = false;     ///< the peer is not a node; see socket_node_options
-        std::uint32_t asked = 0;   ///< unanswered guest requests
+        bool is_client = false;    ///< the peer is not a node; see socket_node_options::serve
+        std::uint32_t open_requests = 0;                   ///< of a client
         std::shared_ptr<const message_type> request_type;  ///< of the last request
     } notes;
 
@@ -132,52 +130,46 @@ class connection : public std::enable_shared_from_this<connection> {
     enum class stage : std::uint8_t { securing, greeting, open, closed };
     using error_code = boost::system::error_code;
 
-    void secure();
-    void greet();
-    void handshake_frame_in(frame_kind, std::span<const std::byte> body);
-    [[nodiscard]] std::optional<refusal> objection_to(const node_identity&,
-                                                      const lane_identity&) const;
+    [[nodiscard]] handshake make_handshake(node_identity self);
+    [[nodiscard]] std::optional<refusal> admit(const node_identity&, const lane_identity&) const;
     [[nodiscard]] bool passes(node_id from, node_id to) const;
-    void became_ready();
+    void secure();
+    void on_handshake_frame(const incoming_frame&);
+    void wait_readable();
     void on_readable();
     /// Returns false if there was no data.
     bool read();
-    [[nodiscard]] bool take_frames();
-    [[nodiscard]] bool take(const incoming_frame&);
-    void take_message(const incoming_frame&);
-    void fail(const io_result&);
-    void wait_readable();
+    void read_frames();
+    void on_frame(const incoming_frame&);
+    void on_message(const incoming_frame&);
     void wait_writable();
-    void again();
-    void control(frame_kind, std::span<const std::byte> body = {});
-    void watch_silence();
-    void give_sign();
-    void end();
-    void part();
-    void await_their_end();
-    [[nodiscard]] bool speaks_tls(std::span<const std::byte> first) const;
+    void wait_or_close(const io_result&);
+    void plan_heartbeat();
+    void heartbeat();
+    void close_socket();
+    void discard_input();
 
     const connection_environment& shared_;
     socket socket_;
-    owner* owner_;
-    handshake_options self_;
-    purpose purpose_;
-    std::optional<role> role_;
+    owner& owner_;
+    node_id self_id_;
+    std::optional<dial_options> dial_;
+    handshake handshake_;
     std::unique_ptr<byte_stream> stream_;
-    tls_stream* secured_ = nullptr;
+    tls_stream* tls_ = nullptr;  // stream_, if it is encrypted
     frame_reader reader_;
     frame_writer writer_;
     send_queue queue_;
     envelope_ptr spare_;  // for the next message
     boost::asio::steady_timer timer_;
     stage stage_ = stage::securing;
-    bool reading_ = false;  // a wait is under way
-    bool writing_ = false;
-    bool again_ = false;
-    bool linger_ = false;   // a refusal or TLS alert was just sent
-    bool greeted_ = false;  // data has arrived, after any TLS handshake
-    bool heard_ = false;    // data has arrived since the timer was set
-    unsigned silent_ = 0;   // consecutive intervals without data
+    bool awaits_readable_ = false;
+    bool awaits_writable_ = false;
+    bool is_read_posted_ = false;
+    bool must_linger_ = false;       // a refusal or TLS alert was just sent
+    bool has_received_ = false;      // data has arrived, after any TLS handshake
+    bool was_active_ = false;        // data has arrived since the last heartbeat
+    unsigned silent_intervals_ = 0;  // in a row
     std::uint32_t named_types_ = 0;
     const message_type* last_type_ = nullptr;
 };

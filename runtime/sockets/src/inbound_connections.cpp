@@ -6,12 +6,8 @@
 namespace partita::detail {
 
 void inbound_connections::accept(connection::socket socket, std::uint64_t number) {
-    connection::purpose purpose;
-    purpose.role_with = [](const handshake_options& self, const admission& admit) {
-        return accepting(self, admit);
-    };
     auto accepted = std::make_shared<connection>(thread_.environment(), std::move(socket), *this,
-                                                 group_.identity(), std::move(purpose));
+                                                 group_.identity(), std::nullopt);
     accepted->notes.number = number;
     accepted_[number] = accepted;
     accepted->start();
@@ -23,34 +19,34 @@ void inbound_connections::evict(std::uint64_t number) {
         it->second->close("evicted before authentication");
 }
 
-void inbound_connections::greeted(connection& source) { group_.greeted(source.notes.number); }
+void inbound_connections::greeted(connection& source) { group_.on_greeted(source.notes.number); }
 
 void inbound_connections::ready(connection& source) {
-    const bool is_guest = source.lane().channel == guest_lane;
-    const auto route = is_guest ? channel{} : lasting_channel(source.lane().channel);
+    const bool is_client = source.lane().channel == guest_lane;
+    const auto route = is_client ? channel{} : interned_channel(source.lane().channel);
     if (!route) return source.close("too many channels that no node declared");
-    group_.proved(source.notes.number);
+    group_.on_authenticated(source.notes.number);
     ++group_.counters.accepted;
     ++group_.counters.connections;
-    source.notes.is_guest = is_guest;
-    if (is_guest) return;
+    source.notes.is_client = is_client;
+    if (is_client) return;
     const node_identity& identity = source.peer();
     source.notes.lane_channel = *route;
-    source.notes.turn = group_.came_in({source.peer_id, route->hash, source.lane().index});
+    source.notes.turn = group_.add_inbound_lane({source.peer_id, route->hash, source.lane().index});
     const peer_spec peer{source.peer_id, identity.node, source.address_of_peer(), identity.tag};
-    node_thread* const first = group_.threads.front().get();
-    if (first != &thread_) {
-        first->post_to_peers(
-            [peer, number = identity.life](outbound_links& peers) { peers.answer(peer, number); });
-        return;
+    if (!thread_.is_first()) {
+        return group_.first_thread().post_to_links(
+            [peer, number = identity.incarnation](outbound_links& links) {
+                links.connect_back(peer, number);
+            });
     }
-    thread_.peers().answer(peer, identity.life);
+    thread_.outbound().connect_back(peer, identity.incarnation);
     // Let the overlay react before the peer's first message, which may need a reply.
     thread_.run_local();
 }
 
 void inbound_connections::received(connection& source, envelope_ptr message) {
-    if (source.notes.is_guest) return serve(source, std::move(message));
+    if (source.notes.is_client) return serve(source, std::move(message));
     if (!source.notes.turn.take()) return source.close("replaced by a newer connection");
     if (message->relays == 0 && message->source.node != source.peer_id) {
         return source.close("a message from another node that was not relayed",
@@ -64,26 +60,25 @@ void inbound_connections::received(connection& source, envelope_ptr message) {
     thread_.deliver(source, std::move(message));
 }
 
-/// Serves a request on the first thread and replies on the same connection. Disconnects a guest
+/// Serves a request on the first thread and replies on the same connection. Disconnects a client
 /// that has too many open requests or does not read.
-void inbound_connections::serve(connection& guest, envelope_ptr message) {
+void inbound_connections::serve(connection& client, envelope_ptr message) {
     constexpr std::uint32_t requests_max = 1'000;
-    if (++guest.notes.asked > requests_max) return guest.close("a guest that awaits no answers");
-    const std::weak_ptr<connection> origin = guest.shared_from_this();
+    if (++client.notes.open_requests > requests_max)
+        return client.close("a guest that awaits no answers");
+    const std::weak_ptr<connection> origin = client.shared_from_this();
     const answer_function answer = [this, origin,
                                     number = message->correlation](envelope_ptr response) {
-        const std::shared_ptr<envelope> copy(detached(std::move(response)).release(),
-                                             envelope_release{});
+        const std::shared_ptr<envelope> copy = detached(std::move(response));
         copy->correlation = number;
         copy->is_reply = true;
         thread_.post_action([this, origin, copy](node&) {
             if (const auto target = origin.lock()) reply(*target, *copy);
         });
     };
-    const std::shared_ptr<const envelope> request(detached(std::move(message)).release(),
-                                                  envelope_release{});
-    const auto type = guest.notes.request_type;  // must outlive the request
-    group_.threads.front()->post_action([this, request, type, answer](node& local) {
+    const std::shared_ptr<const envelope> request = detached(std::move(message));
+    const auto type = client.notes.request_type;  // must outlive the request
+    group_.first_thread().post_action([this, request, type, answer](node& local) {
         try {
             group_.options.serve(local, *request, answer);
         } catch (const std::exception& error) {
@@ -92,22 +87,22 @@ void inbound_connections::serve(connection& guest, envelope_ptr message) {
     });
 }
 
-void inbound_connections::reply(connection& guest, const envelope& answer) {
-    if (!guest.is_ready()) return;
-    if (guest.queued_bytes() > group_.options.limits.queue_bytes_max / 2)
-        return guest.close("a guest that does not read its answers");
-    if (guest.notes.asked != 0) --guest.notes.asked;
-    if (const envelope_ptr unsent = guest.send(thread_.environment().envelopes->copy(answer)))
+void inbound_connections::reply(connection& client, const envelope& answer) {
+    if (!client.is_ready()) return;
+    if (client.queued_bytes() > group_.options.limits.queue_bytes_max / 2)
+        return client.close("a guest that does not read its answers");
+    if (client.notes.open_requests != 0) --client.notes.open_requests;
+    if (const envelope_ptr unsent = client.send(thread_.environment().envelopes.copy(answer)))
         return thread_.drop_too_long(*unsent);
-    thread_.flush_later(guest);
+    thread_.flush_later(client);
 }
 
 void inbound_connections::closed(connection& source, const std::string& reason,
                                  connection::ending cause) {
     const auto it = accepted_.find(source.notes.number);
     if (it == accepted_.end()) return;
-    const bool is_guest = source.notes.is_guest;
-    const bool was_ready = is_guest || source.notes.turn.number != 0;
+    const bool is_client = source.notes.is_client;
+    const bool was_ready = is_client || source.notes.turn.number != 0;
     if (was_ready) --group_.counters.connections;
     const bool malformed = cause == connection::ending::malformed;
     if (malformed) {
@@ -122,35 +117,35 @@ void inbound_connections::closed(connection& source, const std::string& reason,
         group_.log("a connection" + (was_ready ? " from " + source.peer().node : std::string()) +
                    " ended: " + reason);
     }
-    if (was_ready && !is_guest) {
-        group_.went_away(source.peer_id,
-                         {source.peer_id, source.notes.lane_channel.hash, source.lane().index});
+    if (was_ready && !is_client) {
+        group_.remove_inbound_lane(
+            {source.peer_id, source.notes.lane_channel.hash, source.lane().index});
     }
     thread_.stop_polling(source);
     accepted_.erase(it);
-    group_.gone(source.notes.number, was_ready);
+    group_.on_closed(source.notes.number, was_ready);
 }
 
-/// Closes connections dialled by earlier incarnations. They are usually dead.
 void inbound_connections::close_older(node_id peer, std::uint64_t incarnation) {
     for (const auto& [number, each] : std::map(accepted_)) {
-        const bool former = each->is_ready() && !each->notes.is_guest && each->peer_id == peer &&
-                            each->peer().life < incarnation;
-        if (former) each->close("a later incarnation of the node is connected");
+        const bool is_older = each->is_ready() && !each->notes.is_client && each->peer_id == peer &&
+                              each->peer().incarnation < incarnation;
+        if (is_older) each->close("a later incarnation of the node is connected");
     }
 }
 
-void inbound_connections::asked_for(connection& source, bool asks) {
-    node_thread* const first = group_.threads.front().get();
-    if (first == &thread_) return thread_.peers().set_requested_by(source.peer_id, asks);
-    first->post_to_peers([peer = source.peer_id, asks](outbound_links& peers) {
-        peers.set_requested_by(peer, asks);
-    });
+void inbound_connections::requested(connection& source, bool is_requested) {
+    if (thread_.is_first())
+        return thread_.outbound().set_requested_by(source.peer_id, is_requested);
+    group_.first_thread().post_to_links(
+        [peer = source.peer_id, is_requested](outbound_links& links) {
+            links.set_requested_by(peer, is_requested);
+        });
 }
 
 void inbound_connections::close_from(node_id peer) {
     for (const auto& [number, each] : std::map(accepted_)) {
-        if (each->peer_id == peer && !each->notes.is_guest) each->close("this node disconnected");
+        if (each->peer_id == peer && !each->notes.is_client) each->close("this node disconnected");
     }
 }
 

@@ -15,6 +15,7 @@ class inbound_connections final : public connection::owner {
     /// Closes the connection if it is not authenticated yet.
     void evict(std::uint64_t number);
     void close_from(node_id peer);
+    /// Closes the connections of earlier incarnations. They are usually dead.
     void close_older(node_id peer, std::uint64_t incarnation);
     void abandon_all();
 
@@ -22,11 +23,10 @@ class inbound_connections final : public connection::owner {
     void greeted(connection&) override;
     void ready(connection&) override;
     void received(connection&, envelope_ptr) override;
-    void asked_for(connection&, bool) override;
-    void drained(connection&) override {}
+    void requested(connection&, bool) override;
     void closed(connection&, const std::string& reason, connection::ending cause) override;
-    void serve(connection& guest, envelope_ptr);
-    void reply(connection& guest, const envelope& answer);
+    void serve(connection& client, envelope_ptr);
+    void reply(connection& client, const envelope& answer);
 
     node_thread& thread_;
     node_group& group_;

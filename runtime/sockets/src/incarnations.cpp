@@ -3,10 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include <openssl/rand.h>
-
 #include <partita/text/number.hpp>
-#include <partita/text/quote.hpp>
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
 #include "storage/file_handle.hpp"
@@ -16,26 +13,19 @@ namespace {
 
 constexpr std::size_t replaced_max = 8;
 /// Microseconds: the range of is_plausible_incarnation(), less five years of uptime.
-constexpr std::uint64_t ahead_most = (std::uint64_t{1} << 51) - (std::uint64_t{1} << 47);
-/// Microseconds: a minute, for steps of some_way() and clock skew.
-constexpr std::uint64_t passing_room = std::uint64_t{1} << 26;
+constexpr std::uint64_t ahead_max = (std::uint64_t{1} << 51) - (std::uint64_t{1} << 47);
+/// Microseconds: a minute, for the random step of advance_past() and for clock skew.
+constexpr std::uint64_t margin = std::uint64_t{1} << 26;
 
-std::uint64_t of_the_clock() {
+std::uint64_t microseconds_since_1970() {
     const auto time = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(
         std::chrono::duration_cast<std::chrono::microseconds>(time).count());
 }
 
-/// A random step, so that two incarnations that overtake the same one do not collide.
-std::uint64_t some_way() {
-    std::uint32_t random = 0;
-    RAND_bytes(reinterpret_cast<unsigned char*>(&random), sizeof random);
-    return 1 + random % (1U << 24);
-}
-
 }  // namespace
 
-std::uint64_t incarnation_limit() { return of_the_clock() + ahead_most; }
+std::uint64_t incarnation_limit() { return microseconds_since_1970() + ahead_max; }
 
 std::uint64_t latest_claimed(const envelope& message) {
     if (const delivery_stamp* const stamp = message.delivery.get()) {
@@ -51,12 +41,12 @@ std::uint64_t latest_claimed(const envelope& message) {
 }
 
 own_incarnation::own_incarnation(std::uint64_t initial)
-    : number_(initial != 0 ? initial : of_the_clock()) {}
+    : number_(initial != 0 ? initial : microseconds_since_1970()) {}
 
-result<void> own_incarnation::keep_in(const std::string& directory, std::uint64_t latest) {
+result<void> own_incarnation::store_in(const std::string& directory, std::uint64_t latest) {
     directory_ = directory;
     const std::string path = directory + "/life";
-    if (const auto file = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY, path)) {
+    if (const auto file = file_handle::open(path, O_RDONLY)) {
         const auto text = file->read(32);
         if (!text) return tl::unexpected(text.error());
         const std::string_view line = std::string_view(*text).substr(0, text->find('\n'));
@@ -75,22 +65,19 @@ result<void> own_incarnation::keep_in(const std::string& directory, std::uint64_
 result<void> own_incarnation::write() const {
     const std::string path = directory_ + "/life";
     const std::string new_path = path + ".new";
-    const auto file =
-        file_handle::open_at(AT_FDCWD, new_path.c_str(), O_WRONLY | O_CREAT | O_TRUNC, new_path);
+    const auto file = file_handle::open(new_path, O_WRONLY | O_CREAT | O_TRUNC);
     if (!file) return tl::unexpected(file.error());
     if (auto status = file->write(std::to_string(number_) + "\n", 0); !status) return status;
     if (auto status = file->flush(); !status) return status;
     if (::rename(new_path.c_str(), path.c_str()) != 0) return file->cannot("rename");
-    const auto names =
-        file_handle::open_at(AT_FDCWD, directory_.c_str(), O_RDONLY | O_DIRECTORY, directory_);
-    if (!names) return tl::unexpected(names.error());
-    return names->flush();
+    return flush_directory(directory_);
 }
 
-bool own_incarnation::pass(std::uint64_t incarnation, std::uint64_t latest) {
-    if (incarnation <= number_ || incarnation > latest || latest - incarnation < passing_room)
+bool own_incarnation::advance_past(std::uint64_t incarnation, std::uint64_t latest) {
+    if (incarnation <= number_ || incarnation > latest || latest - incarnation < margin)
         return false;
-    number_ = incarnation + some_way();
+    // The step is random, so that two incarnations that overtake the same one do not collide.
+    number_ = incarnation + 1 + secure_random<std::uint32_t>() % (1U << 24);
     // If the write fails, peers will report the number again.
     if (!directory_.empty()) (void)write();
     return true;
@@ -103,28 +90,26 @@ std::optional<refusal> incarnation_table::admit(const node_identity& peer, std::
         std::erase_if(entries_, [&](const auto& each) { return !is_present(each.first); });
     }
     entry& state = entries_[id];
-    if (peer.life == state.life) {
+    if (peer.incarnation == state.incarnation) {
         state.address = peer.address;
         return std::nullopt;
     }
-    const bool was_replaced =
-        std::find(state.replaced.begin(), state.replaced.end(), peer.life) != state.replaced.end();
-    if (was_replaced && is_present(id)) {
+    if (std::ranges::count(state.replaced, peer.incarnation) != 0 && is_present(id)) {
         return refusal{refusal_code::name_taken, "another node called " + peer.node + ", at " +
                                                      state.address +
                                                      ", took the place of that at " + peer.address};
     }
-    if (peer.life < state.life) {
+    if (peer.incarnation < state.incarnation) {
         return refusal{refusal_code::outlived,
-                       "a later incarnation of node " + peer.node + " is known", state.life};
+                       "a later incarnation of node " + peer.node + " is known", state.incarnation};
     }
-    if (peer.life > latest) {
+    if (peer.incarnation > latest) {
         return refusal{refusal_code::malformed, "no incarnation of node " + peer.node +
                                                     " is that late, unless its clock is wrong"};
     }
-    if (state.life != 0) state.replaced.push_back(state.life);
+    if (state.incarnation != 0) state.replaced.push_back(state.incarnation);
     if (state.replaced.size() > replaced_max) state.replaced.erase(state.replaced.begin());
-    state.life = peer.life;
+    state.incarnation = peer.incarnation;
     state.address = peer.address;
     return std::nullopt;
 }

@@ -51,10 +51,10 @@ class own_incarnation {
     /// Raises the number above the one stored in `directory`, then stores it. Ignores a stored
     /// number at or above `latest` (see incarnation_limit()), left by a clock that was far ahead.
     /// Requires: exclusive use of an existing directory.
-    [[nodiscard]] result<void> keep_in(const std::string& directory, std::uint64_t latest);
+    [[nodiscard]] result<void> store_in(const std::string& directory, std::uint64_t latest);
     /// Advances past an `incarnation` reported by a peer. Returns false if it is not newer, or if
     /// the new number could exceed `latest` (see incarnation_limit()).
-    [[nodiscard]] bool pass(std::uint64_t incarnation, std::uint64_t latest);
+    [[nodiscard]] bool advance_past(std::uint64_t incarnation, std::uint64_t latest);
 
    private:
     [[nodiscard]] result<void> write() const;
@@ -89,7 +89,7 @@ class incarnation_table {
 
    private:
     struct entry {
-        std::uint64_t life = 0;
+        std::uint64_t incarnation = 0;
         std::string address;
         std::vector<std::uint64_t> replaced;  // the latest ones, in order
     };

@@ -8,7 +8,7 @@
 namespace partita::detail {
 namespace {
 
-constexpr std::size_t kinds_max = 1'000;
+constexpr std::size_t prefixes_max = 1'000;
 constexpr std::size_t line_bytes_max = 2'000;
 
 }  // namespace
@@ -16,17 +16,18 @@ constexpr std::size_t line_bytes_max = 2'000;
 std::optional<std::string> log_gate::pass(std::string_view line, time_point now) {
     using namespace std::chrono_literals;
     const std::string_view prefix = line.substr(0, line.find(':'));
-    if (kinds_.size() >= kinds_max && kinds_.find(prefix) == kinds_.end()) kinds_.clear();
-    kind& state = kinds_[std::string(prefix)];
-    if (now - std::exchange(state.seen, now) > 60s) state.passed = 0;
-    if (state.passed >= freely && now - state.last < 1s) {
-        ++state.left_out;
+    if (prefixes_.size() >= prefixes_max && prefixes_.find(prefix) == prefixes_.end())
+        prefixes_.clear();
+    prefix_state& state = prefixes_[std::string(prefix)];
+    if (now - std::exchange(state.last_offered, now) > 60s) state.passed = 0;
+    if (state.passed >= burst_lines && now - state.last_passed < 1s) {
+        ++state.suppressed;
         return std::nullopt;
     }
     ++state.passed;
-    state.last = now;
+    state.last_passed = now;
     std::string text = escaped(line.substr(0, line_bytes_max));
-    if (const std::uint64_t count = std::exchange(state.left_out, 0); count != 0)
+    if (const std::uint64_t count = std::exchange(state.suppressed, 0); count != 0)
         text += " (and " + std::to_string(count) + " more lines like this)";
     return text;
 }

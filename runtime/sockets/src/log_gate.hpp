@@ -15,19 +15,19 @@ namespace partita::detail {
 /// unprintable characters.
 class log_gate {
    public:
-    static constexpr unsigned freely = 100;  ///< lines per burst; resets after an idle minute
+    static constexpr unsigned burst_lines = 100;  ///< the count restarts after an idle minute
 
     /// Returns the text to log, or nullopt if the line is suppressed.
     [[nodiscard]] std::optional<std::string> pass(std::string_view line, time_point now);
 
    private:
-    struct kind {
+    struct prefix_state {
         unsigned passed = 0;
-        std::uint64_t left_out = 0;
-        time_point last;  // when a line last passed
-        time_point seen;
+        std::uint64_t suppressed = 0;
+        time_point last_passed;
+        time_point last_offered;
     };
-    std::map<std::string, kind, std::less<>> kinds_;
+    std::map<std::string, prefix_state, std::less<>> prefixes_;
 };
 
 }  // namespace partita::detail

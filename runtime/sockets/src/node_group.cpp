@@ -1,6 +1,5 @@
 #include "node_group.hpp"
 
-#include <openssl/rand.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -11,14 +10,14 @@
 
 #include "node_thread.hpp"
 #include "protocol/type_table.hpp"
+#include "system.hpp"
 
 namespace partita::detail {
 namespace {
 
 std::shared_ptr<const channel_table> table_of(std::vector<channel_options> declared) {
-    const bool has_default = std::any_of(declared.begin(), declared.end(),
-                                         [](const auto& each) { return each.name.empty(); });
-    if (!has_default) declared.emplace_back();
+    if (std::ranges::none_of(declared, [](const auto& it) { return it.name.empty(); }))
+        declared.emplace_back();
     return std::make_shared<const channel_table>(std::move(declared));
 }
 
@@ -35,19 +34,13 @@ std::size_t unauthenticated_max(const socket_limits& limits, std::size_t connect
     return std::min({ceiling, share, limits.connections_max});
 }
 
-std::uint64_t fresh_seed() {
-    std::uint64_t seed = 0;
-    RAND_bytes(reinterpret_cast<unsigned char*>(&seed), sizeof seed);
-    return seed;
-}
-
 }  // namespace
 
 node_group::node_group(const socket_node_options& settings, std::optional<tls_context> tls_state)
     : options(settings),
       channels(table_of(settings.channels)),
       tls(std::move(tls_state)),
-      seed(settings.seed ? *settings.seed : fresh_seed()),
+      seed(settings.seed ? *settings.seed : secure_random<std::uint64_t>()),
       own_incarnation_(settings.incarnation),
       incarnation_(own_incarnation_.number()),
       unauthenticated_(unauthenticated_max(settings.limits, 0)) {
@@ -55,17 +48,8 @@ node_group::node_group(const socket_node_options& settings, std::optional<tls_co
     self.name = settings.name;
     self.role = settings.role;
     remember_name(settings.name);
-    keep_channel(membership_channel.name);
-    for (const channel_options& each : channels->declared()) keep_channel(each.name);
-}
-
-handshake_options node_group::identity() const {
-    handshake_options handshake;
-    handshake.self = {self.name, incarnation_, self.address, self.role};
-    handshake.cluster = options.cluster;
-    handshake.secret = options.security.secret;
-    RAND_bytes(handshake.nonce.data(), static_cast<int>(handshake.nonce.size()));
-    return handshake;
+    declare_channel(membership_channel.name);
+    for (const channel_options& each : channels->declared()) declare_channel(each.name);
 }
 
 void node_group::log(const std::string& line) const {
@@ -84,21 +68,15 @@ void node_group::log(const std::string& line) const {
 // ---- incarnations ------------------------------------------------------------------------------
 
 result<void> node_group::store_incarnation_in(const std::string& directory) {
-    auto status = own_incarnation_.keep_in(directory, incarnation_limit());
+    auto status = own_incarnation_.store_in(directory, incarnation_limit());
     incarnation_ = own_incarnation_.number();
     return status;
-}
-
-/// Requires: mutex_ is held.
-bool node_group::is_present(node_id peer) const {
-    const auto it = reach_.find(peer);
-    return accepted_from_.contains(peer) || (it != reach_.end() && !none_open(it->second));
 }
 
 std::optional<refusal> node_group::admit(const node_identity& remote, const lane_identity& lane,
                                          bool accepted) {
     const std::lock_guard guard(mutex_);
-    if (accepted && proved_now_ >= options.limits.connections_max) {
+    if (accepted && authenticated_ >= options.limits.connections_max) {
         return refusal{refusal_code::too_many_connections,
                        "node " + self.name + " has as many connections as it accepts"};
     }
@@ -107,20 +85,20 @@ std::optional<refusal> node_group::admit(const node_identity& remote, const lane
         return refusal{refusal_code::unknown_channel, "node " + self.name + " answers no guests"};
     }
     remember_name(remote.node);
-    return incarnations_.admit(remote, incarnation_limit(),
-                               [this](node_id peer) { return is_present(peer); });
+    return incarnations_.admit(remote, incarnation_limit(), [this](node_id peer) {
+        const auto it = peers_.find(peer);
+        return is_dialled_by(peer) || (it != peers_.end() && !it->second.open_lanes.empty());
+    });
 }
 
 void node_group::outlived_by(std::uint64_t incarnation) {
     {
         const std::lock_guard guard(mutex_);
-        if (!own_incarnation_.pass(incarnation, incarnation_limit())) return;
+        if (!own_incarnation_.advance_past(incarnation, incarnation_limit())) return;
         incarnation_ = own_incarnation_.number();
     }
     log("a peer knows a later incarnation of this node; continuing with a higher number");
-    for (const auto& each : threads) {
-        each->post_to_peers(&outbound_links::adopt_incarnation);
-    }
+    for (const auto& each : threads) each->post_to_links(&outbound_links::adopt_incarnation);
 }
 
 // ---- names -------------------------------------------------------------------------------------
@@ -149,7 +127,7 @@ void node_group::publish(const std::shared_ptr<const route_table>& table) {
         routes_ = table;
     }
     for (const auto& each : threads) {
-        if (each->number() == 0) continue;
+        if (each->is_first()) continue;
         each->post_action([thread = each.get(), table](node&) { thread->take_routes(table); });
     }
 }
@@ -161,141 +139,127 @@ std::shared_ptr<const node_group::route_table> node_group::routes() const {
 
 // ---- which peers can be reached ----------------------------------------------------------------
 
-void node_group::tell(const peer_change& change) const {
-    node_thread* const first = threads.front().get();
-    first->post_action([first, change](node&) { first->hear(change); });
+void node_group::notify_node(const peer_change& change) const {
+    first_thread().post_action([this, change](node&) { first_thread().hear(change); });
 }
 
-bool node_group::complete(const reach& state) const {
-    return std::all_of(channels->declared().begin(), channels->declared().end(),
-                       [&](const channel_options& each) {
-                           const auto open = state.open.find(channel(each.name).hash);
-                           return open != state.open.end() && open->second == each.parallelism;
-                       });
+bool node_group::has_all_lanes(const peer_state& state, std::uint64_t hash) const {
+    channel key;
+    key.hash = hash;
+    const auto it = state.open_lanes.find(hash);
+    return it != state.open_lanes.end() && it->second == channels->of(key).parallelism;
 }
 
-node_group::reach* node_group::reach_of(node_id peer, std::uint64_t incarnation) {
-    reach& state = reach_[peer];
-    if (incarnation < state.life && !none_open(state)) return nullptr;
-    if (state.life != incarnation) state = {};
-    state.life = incarnation;
+node_group::peer_state* node_group::state_of(node_id peer, std::uint64_t incarnation) {
+    peer_state& state = peers_[peer];
+    if (incarnation < state.incarnation && !state.open_lanes.empty()) return nullptr;
+    if (state.incarnation != incarnation) state = {};
+    state.incarnation = incarnation;
     return &state;
 }
 
-void node_group::heard_from(node_id peer, std::uint64_t incarnation) {
+void node_group::mark_up(node_id peer, std::uint64_t incarnation) {
     const std::lock_guard guard(mutex_);
-    reach* const state = reach_of(peer, incarnation);
+    peer_state* const state = state_of(peer, incarnation);
     if (state == nullptr) return;
-    state->up = true;
-    state->down.clear();
+    state->is_up = true;
+    state->down_reason.clear();
 }
 
-std::uint64_t node_group::life_of(node_id peer) const {
+std::uint64_t node_group::incarnation_of(node_id peer) const {
     const std::lock_guard guard(mutex_);
-    const auto it = reach_.find(peer);
-    return it == reach_.end() ? 0 : it->second.life;
+    const auto it = peers_.find(peer);
+    return it == peers_.end() ? 0 : it->second.incarnation;
 }
 
+/// A channel is up once all its lanes are open, and a peer once all declared channels are up.
 void node_group::lane_opened(const peer_spec& peer, std::uint64_t incarnation, std::uint64_t hash) {
-    std::vector<std::uint64_t> up;
-    bool first = false;
-    {
-        const std::lock_guard guard(mutex_);
-        reach* const entry = reach_of(peer.id, incarnation);
-        if (entry == nullptr) return;
-        reach& state = *entry;
-        state.down.clear();
-        if (++state.open[hash] == lanes_of(hash)) up.push_back(hash);
-        if (!state.up && complete(state)) {
-            first = state.up = true;
-            up.clear();
-            for (const auto& [each, lanes] : state.open) {
-                if (lanes == lanes_of(each)) up.push_back(each);
-            }
-        }
-        if (!state.up) return;
+    std::unique_lock guard(mutex_);
+    peer_state* const state = state_of(peer.id, incarnation);
+    if (state == nullptr) return;
+    state->down_reason.clear();
+    ++state->open_lanes[hash];
+    const bool was_up = state->is_up;
+    state->is_up = was_up || std::ranges::all_of(channels->declared(), [&](const auto& it) {
+                       return has_all_lanes(*state, channel(it.name).hash);
+                   });
+    if (!state->is_up) return;
+    std::vector<std::uint64_t> new_channels;
+    for (const auto& [each, lanes] : state->open_lanes) {
+        if ((!was_up || each == hash) && has_all_lanes(*state, each)) new_channels.push_back(each);
     }
-    if (first) {
+    guard.unlock();
+
+    if (!was_up) {
         // Each thread must know the peer's identity before the node sends to it.
         for (const auto& each : threads) {
-            each->post_action([thread = each.get(), peer, incarnation](node&) {
-                thread->peers().meet(peer, incarnation, outbound_links::unknown::stays_so);
+            each->post_to_links([peer, incarnation](outbound_links& links) {
+                links.identify(peer, incarnation, outbound_links::origin::own_connection);
             });
         }
-        tell({peer_change::kind::up, peer, incarnation, {}});
+        notify_node({peer_change::kind::up, peer, incarnation, {}});
     }
-    for (const std::uint64_t each : up) {
-        tell({peer_change::kind::channel_up, peer, each, {}});
-    }
+    for (const std::uint64_t each : new_channels)
+        notify_node({peer_change::kind::channel_up, peer, each, {}});
 }
 
 /// A channel that lost only some lanes is slower, not down: their messages wait for reconnection.
 void node_group::lane_lost(node_id peer, std::uint64_t incarnation, std::uint64_t hash,
                            const std::string& reason) {
-    bool last = false;
-    {
-        const std::lock_guard guard(mutex_);
-        reach& state = reach_[peer];
-        if (state.life != incarnation || state.open[hash] == 0 || --state.open[hash] != 0) return;
-        last = none_open(state);
-        if (last) state.down = reason;
-        if (!state.up) return;
-        if (last) state.up = false;
-    }
+    std::unique_lock guard(mutex_);
+    peer_state& state = peers_[peer];
+    const auto it = state.open_lanes.find(hash);
+    if (state.incarnation != incarnation || it == state.open_lanes.end() || --it->second != 0)
+        return;
+    state.open_lanes.erase(it);
+    const bool is_last = state.open_lanes.empty();
+    if (is_last) state.down_reason = reason;
+    if (!state.is_up) return;
+    state.is_up = !is_last;
+    guard.unlock();
     // Report the loss of the last channel only as the loss of the peer.
-    if (last) return tell({peer_change::kind::down, {peer, {}, {}, {}}, 0, "connection lost"});
-    tell({peer_change::kind::channel_down, {peer, {}, {}, {}}, hash, {}});
-}
-
-bool node_group::none_open(const reach& state) {
-    return std::all_of(state.open.begin(), state.open.end(),
-                       [](const auto& each) { return each.second == 0; });
+    if (is_last) return notify_node(peer_down(peer, "connection lost"));
+    notify_node({peer_change::kind::channel_down, {peer, {}, {}, {}}, hash, {}});
 }
 
 void node_group::unreachable(node_id peer, std::uint64_t incarnation, const std::string& reason) {
     if (peer == node_id{}) return;
-    {
-        const std::lock_guard guard(mutex_);
-        reach& state = reach_[peer];
-        if (state.life != incarnation || !none_open(state) || !state.down.empty()) return;
-        state.down = reason;
-        state.up = false;
-    }
-    tell({peer_change::kind::down, {peer, {}, {}, {}}, 0, reason});
+    std::unique_lock guard(mutex_);
+    peer_state& state = peers_[peer];
+    if (state.incarnation != incarnation || !state.open_lanes.empty() || !state.down_reason.empty())
+        return;
+    state.down_reason = reason;
+    state.is_up = false;
+    guard.unlock();
+    notify_node(peer_down(peer, reason));
 }
 
 void node_group::requested_again(node_id peer) {
     const std::lock_guard guard(mutex_);
-    const auto it = reach_.find(peer);
-    if (it != reach_.end() && none_open(it->second)) it->second.down.clear();
+    const auto it = peers_.find(peer);
+    if (it != peers_.end() && it->second.open_lanes.empty()) it->second.down_reason.clear();
 }
 
 void node_group::not_found(node_id peer) {
     requested_again(peer);
-    unreachable(peer, life_of(peer), "its address is unknown");
+    unreachable(peer, incarnation_of(peer), "its address is unknown");
 }
 
 void node_group::forget(node_id peer) {
     const std::lock_guard guard(mutex_);
-    reach_.erase(peer);
+    peers_.erase(peer);
 }
 
-std::string node_group::trouble(node_id peer) const {
+std::string node_group::down_reason(node_id peer) const {
     const std::lock_guard guard(mutex_);
-    const auto it = reach_.find(peer);
-    return it == reach_.end() ? std::string() : it->second.down;
-}
-
-std::uint32_t node_group::lanes_of(std::uint64_t hash) const {
-    channel key;
-    key.hash = hash;
-    return channels->of(key).parallelism;
+    const auto it = peers_.find(peer);
+    return it == peers_.end() ? std::string() : it->second.down_reason;
 }
 
 // ---- accepted connections ----------------------------------------------------------------------
 
 /// The returned number modulo the thread count is `thread`.
-std::uint64_t node_group::admit_unauthenticated(const std::string& address, std::uint32_t thread) {
+std::uint64_t node_group::on_accepted(const std::string& address, std::uint32_t thread) {
     const std::lock_guard guard(mutex_);
     const std::uint64_t number = ++last_number_ * threads.size() + thread;
     const std::size_t limit = unauthenticated_max(options.limits, counters.connections);
@@ -304,7 +268,7 @@ std::uint64_t node_group::admit_unauthenticated(const std::string& address, std:
     return number;
 }
 
-void node_group::greeted(std::uint64_t number) {
+void node_group::on_greeted(std::uint64_t number) {
     const std::lock_guard guard(mutex_);
     evict(unauthenticated_.greet(number));
 }
@@ -315,40 +279,43 @@ void node_group::evict(std::optional<std::uint64_t> number) {
     home->post_action([home, victim = *number](node&) { home->inbound().evict(victim); });
 }
 
-void node_group::proved(std::uint64_t number) {
+void node_group::on_authenticated(std::uint64_t number) {
     const std::lock_guard guard(mutex_);
     unauthenticated_.prove(number);
-    ++proved_now_;
+    ++authenticated_;
 }
 
-void node_group::gone(std::uint64_t number, bool was_proved) {
+void node_group::on_closed(std::uint64_t number, bool was_authenticated) {
     const std::lock_guard guard(mutex_);
-    was_proved ? (void)--proved_now_ : unauthenticated_.leave(number);
+    if (!was_authenticated) return unauthenticated_.leave(number);
+    --authenticated_;
 }
 
-lane_turn node_group::came_in(const lane_key& lane) {
+lane_turn node_group::add_inbound_lane(const lane_key& lane) {
     const std::lock_guard guard(mutex_);
-    ++accepted_from_[std::get<node_id>(lane)];
     accepted_lane& state = accepted_lanes_[lane];
     ++state.connections;
     return {++state.last_number, state.in_use};
 }
 
-bool node_group::is_there(node_id peer) const {
-    const std::lock_guard guard(mutex_);
-    return accepted_from_.contains(peer);
+void node_group::remove_inbound_lane(const lane_key& lane) {
+    const node_id peer = std::get<node_id>(lane);
+    std::unique_lock guard(mutex_);
+    if (--accepted_lanes_[lane].connections == 0) accepted_lanes_.erase(lane);
+    if (is_dialled_by(peer)) return;
+    guard.unlock();
+    first_thread().post_to_links(
+        [peer](outbound_links& links) { links.on_peer_disconnected(peer); });
 }
 
-void node_group::went_away(node_id peer, const lane_key& lane) {
-    {
-        const std::lock_guard guard(mutex_);
-        const auto it = accepted_lanes_.find(lane);
-        if (--it->second.connections == 0) accepted_lanes_.erase(it);
-        if (--accepted_from_[peer] != 0) return;
-        accepted_from_.erase(peer);
-    }
-    node_thread* const first = threads.front().get();
-    first->post_to_peers([peer](outbound_links& peers) { peers.on_peer_disconnected(peer); });
+bool node_group::has_inbound_lane(node_id peer) const {
+    const std::lock_guard guard(mutex_);
+    return is_dialled_by(peer);
+}
+
+bool node_group::is_dialled_by(node_id peer) const {
+    const auto it = accepted_lanes_.lower_bound({peer, 0, 0});
+    return it != accepted_lanes_.end() && std::get<node_id>(it->first) == peer;
 }
 
 }  // namespace partita::detail

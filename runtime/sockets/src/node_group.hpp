@@ -1,7 +1,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,6 +20,11 @@ namespace partita::detail {
 
 class node_thread;
 
+inline peer_change peer_down(node_id peer, std::string reason) {
+    return {
+        .what = peer_change::kind::down, .peer = {peer, {}, {}, {}}, .reason = std::move(reason)};
+}
+
 /// Peer, channel hash and lane index.
 using lane_key = std::tuple<node_id, std::uint64_t, std::uint32_t>;
 
@@ -38,8 +42,11 @@ class node_group final : public gatekeeper {
     std::unique_ptr<storage_port> storage;  // safe to use on all threads
     std::vector<std::unique_ptr<node_thread>> threads;
 
-    /// Returns this node's settings for a handshake.
-    [[nodiscard]] handshake_options identity() const;
+    /// The thread that runs the overlay and decides which links exist.
+    [[nodiscard]] node_thread& first_thread() const { return *threads.front(); }
+    [[nodiscard]] node_identity identity() const {
+        return {self.name, incarnation_, self.address, self.role};
+    }
     void log(const std::string& line) const;
 
     // ---- incarnations ----
@@ -67,7 +74,7 @@ class node_group final : public gatekeeper {
     [[nodiscard]] std::shared_ptr<const route_table> routes() const;
 
     // ---- which peers can be reached ----
-    /// Record a connected or lost lane and notify the first thread's node of any resulting change.
+    /// Both notify the first thread's node of any resulting change.
     /// Connections to earlier incarnations are ignored.
     void lane_opened(const peer_spec&, std::uint64_t incarnation, std::uint64_t channel);
     void lane_lost(node_id peer, std::uint64_t incarnation, std::uint64_t channel,
@@ -79,26 +86,24 @@ class node_group final : public gatekeeper {
     /// The peer's address is unknown.
     void not_found(node_id peer);
     /// Records the peer's incarnation and marks it up. The caller notifies the node.
-    void heard_from(node_id peer, std::uint64_t incarnation);
+    void mark_up(node_id peer, std::uint64_t incarnation);
     /// Returns 0 if not yet known.
-    [[nodiscard]] std::uint64_t life_of(node_id peer) const;
+    [[nodiscard]] std::uint64_t incarnation_of(node_id peer) const;
     void forget(node_id peer);
     /// Returns why the peer is unreachable; empty if reachable or not yet known.
-    [[nodiscard]] std::string trouble(node_id peer) const;
+    [[nodiscard]] std::string down_reason(node_id peer) const;
 
     // ---- accepted connections ----
-    // Stages of a connection: admit_unauthenticated, optionally greeted and proved, then gone.
-    /// May evict other connections, which are closed asynchronously.
-    [[nodiscard]] std::uint64_t admit_unauthenticated(const std::string& address,
-                                                      std::uint32_t thread);
-    void greeted(std::uint64_t number);
-    void proved(std::uint64_t number);
-    void gone(std::uint64_t number, bool was_proved);
-    /// A connection that the peer dialled is ready.
-    [[nodiscard]] lane_turn came_in(const lane_key&);
+    /// Returns the new connection's number. May evict others, which are closed asynchronously.
+    [[nodiscard]] std::uint64_t on_accepted(const std::string& address, std::uint32_t thread);
+    void on_greeted(std::uint64_t number);
+    void on_authenticated(std::uint64_t number);
+    void on_closed(std::uint64_t number, bool was_authenticated);
+    /// Counts a ready connection that a peer dialled, until remove_inbound_lane().
+    [[nodiscard]] lane_turn add_inbound_lane(const lane_key&);
+    void remove_inbound_lane(const lane_key&);
     /// Whether a connection dialled by the peer is open.
-    [[nodiscard]] bool is_there(node_id peer) const;
-    void went_away(node_id peer, const lane_key&);
+    [[nodiscard]] bool has_inbound_lane(node_id peer) const;
 
     struct {
         std::atomic<std::uint64_t> connections{0}, accepted{0}, refused{0}, malformed{0},
@@ -106,11 +111,11 @@ class node_group final : public gatekeeper {
     } counters;
 
    private:
-    struct reach {
-        std::map<std::uint64_t, std::uint32_t> open;  // channel -> lanes
-        std::uint64_t life = 0;                       // the peer's incarnation
-        bool up = false;                              // reported to the node as up
-        std::string down;                             // why it is down
+    struct peer_state {
+        std::map<std::uint64_t, std::uint32_t> open_lanes;  // by channel; no entry is 0
+        std::uint64_t incarnation = 0;
+        bool is_up = false;  // as reported to the node
+        std::string down_reason;
     };
     struct accepted_lane {
         std::uint64_t last_number = 0;
@@ -118,15 +123,13 @@ class node_group final : public gatekeeper {
         std::shared_ptr<std::atomic<std::uint64_t>> in_use =
             std::make_shared<std::atomic<std::uint64_t>>(0);
     };
-    void tell(const peer_change&) const;
-    /// Returns the state of this incarnation, or null if a later one is connected. Requires: mutex_
-    /// is held.
-    reach* reach_of(node_id peer, std::uint64_t incarnation);
-    [[nodiscard]] bool complete(const reach&) const;
-    [[nodiscard]] static bool none_open(const reach&);
-    [[nodiscard]] std::uint32_t lanes_of(std::uint64_t channel) const;
+    void notify_node(const peer_change&) const;
+    [[nodiscard]] bool has_all_lanes(const peer_state&, std::uint64_t channel) const;
 
-    [[nodiscard]] bool is_present(node_id) const;
+    // These require that mutex_ is held.
+    /// Returns the state of this incarnation, or null if a later one is connected.
+    peer_state* state_of(node_id peer, std::uint64_t incarnation);
+    [[nodiscard]] bool is_dialled_by(node_id peer) const;
     void evict(std::optional<std::uint64_t> number);
 
     mutable std::mutex mutex_;
@@ -135,12 +138,11 @@ class node_group final : public gatekeeper {
     incarnation_table incarnations_;          // of the peers
     std::map<std::uint64_t, std::uint32_t> names_;
     std::shared_ptr<const route_table> routes_ = std::make_shared<const route_table>();
-    std::map<node_id, reach> reach_;
+    std::map<node_id, peer_state> peers_;
     std::map<lane_key, accepted_lane> accepted_lanes_;
-    std::map<node_id, std::size_t> accepted_from_;
-    std::size_t proved_now_ = 0;
+    std::size_t authenticated_ = 0;
     std::uint64_t last_number_ = 0;
-    strangers unauthenticated_;
+    pending_connections unauthenticated_;
     mutable std::mutex log_mutex_;
     mutable log_gate log_gate_;
 };

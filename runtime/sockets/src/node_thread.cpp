@@ -9,17 +9,16 @@
 
 #include <partita/runtime/detail/delivery_stamp.hpp>
 #include "peer_link.hpp"
-#include "shared_routes.hpp"
 
 namespace partita::detail {
 namespace {
 
 /// Local messages delivered between socket polls.
-constexpr std::size_t local_batch = 256;
+constexpr std::size_t local_batch_max = 256;
 /// Due timers fired between socket polls.
-constexpr std::size_t due_batch = 100'000;
+constexpr std::size_t timer_batch_max = 100'000;
 /// One poll in this many checks all sockets; the others check only the last active one.
-constexpr unsigned polls_a_round = 16;
+constexpr unsigned polls_per_round = 16;
 
 /// Returns the header size of a reliable message. Causal messages need more.
 std::size_t frame_front_bytes() {
@@ -27,25 +26,6 @@ std::size_t frame_front_bytes() {
     encode(stamp, delivery_stamp{});
     return message_header_bytes + stamp.size();
 }
-
-}  // namespace
-
-node_thread::node_thread(node_group& group, std::uint32_t number)
-    : group_(group),
-      number_(number),
-      io_(1),
-      environment_{&io_,
-                   &envelopes_,
-                   group.tls ? &*group.tls : nullptr,
-                   &group.options.limits,
-                   &group.options.timing,
-                   &group.options.passes,
-                   &group},
-      wake_up_(io_) {}
-
-node_thread::~node_thread() = default;
-
-namespace {
 
 /// Monotonic time since 1970, anchored to the system clock at first use. Stored or sent times are
 /// thus meaningful on other machines and after a reboot.
@@ -55,10 +35,43 @@ duration since_1970() {
     return std::chrono::duration_cast<duration>(boot + steady());
 }
 
+/// The overlay of every thread but the first: a view of the routes that the first one published.
+class published_overlay final : public overlay {
+   public:
+    explicit published_overlay(const std::shared_ptr<const node_group::route_table>& routes)
+        : routes_(routes) {}
+    [[nodiscard]] const std::vector<node_id>& members() const override { return routes_->members; }
+    [[nodiscard]] std::optional<node_id> next_hop(node_id destination) const override {
+        const auto it = routes_->next_hops.find(destination);
+        if (it == routes_->next_hops.end()) return std::nullopt;
+        return it->second;
+    }
+    [[nodiscard]] std::vector<node_id> neighbours() const override { return members(); }
+    [[nodiscard]] overlay_actions handle(const overlay_event&) override { return {}; }
+    [[nodiscard]] bool knows_all() const override { return routes_->knows_all; }
+    [[nodiscard]] std::size_t relays_most() const override { return routes_->relays_most; }
+    /// The first thread's membership actor handles joins and leaves for all threads.
+    [[nodiscard]] bool dynamic() const override { return true; }
+
+   private:
+    const std::shared_ptr<const node_group::route_table>& routes_;
+};
+
 }  // namespace
 
+node_thread::node_thread(node_group& group, std::uint32_t number)
+    : group_(group),
+      number_(number),
+      io_(1),
+      environment_{.io = io_,
+                   .envelopes = envelopes_,
+                   .options = group.options,
+                   .tls = group.tls,
+                   .gate = &group},
+      wake_up_(io_) {}
+
 time_point node_thread::clock() const {
-    return keeps_time() ? group_.options.clock() : time_point(since_1970());
+    return has_custom_clock() ? group_.options.clock() : time_point(since_1970());
 }
 
 // ---- the loop ----------------------------------------------------------------------------------
@@ -78,17 +91,16 @@ void node_thread::run(const std::function<void(node&)>& start) {
                               group_.options.limits.frame_bytes_max - frame_front_bytes()));
     options.channels = group_.channels;
     options.thread = number_;
-    ports outside;
-    outside.clock = this;
-    outside.transport = this;
-    outside.connections = &peers_;
-    outside.random = this;
-    outside.storage = group_.storage.get();
-    outside.tasks = this;
-    outside.events = group_.options.events;
-    outside.envelopes = &envelopes_;
-    if (keeps_time()) now_ = clock();
-    node_ = running_node::make(group_.self.id, options, outside, make_own_overlay(), stacks_);
+    const ports outside{.clock = this,
+                        .transport = this,
+                        .connections = &outbound_,
+                        .random = this,
+                        .storage = group_.storage.get(),
+                        .tasks = this,
+                        .events = group_.options.events,
+                        .envelopes = &envelopes_};
+    if (has_custom_clock()) now_ = clock();
+    node_ = running_node::make(group_.self.id, options, outside, make_thread_overlay(), stacks_);
     if (is_first()) {
         if (group_.self.role.empty()) group_.self.role = node_->overlay().self().role;
         node_->start_membership();
@@ -97,20 +109,19 @@ void node_thread::run(const std::function<void(node&)>& start) {
     const auto work = boost::asio::make_work_guard(io_);
     while (!stopping_) turn();
     inbound_.abandon_all();
-    peers_.close_all();
+    outbound_.close_all();
     node_->stop();
     node_.reset();
 }
 
-std::unique_ptr<partita::overlay> node_thread::make_own_overlay() {
-    if (is_first()) return overlay_of(group_);
-    auto routes = std::make_unique<shared_routes>(group_.routes());
-    routes_ = routes.get();
-    return routes;
-}
-
-void node_thread::take_routes(std::shared_ptr<const node_group::route_table> routes) {
-    routes_->take(std::move(routes));
+std::unique_ptr<partita::overlay> node_thread::make_thread_overlay() {
+    if (!is_first()) {
+        routes_ = group_.routes();
+        return std::make_unique<published_overlay>(routes_);
+    }
+    if (group_.options.overlay_with)
+        return group_.options.overlay_with(group_.self, group_.incarnation());
+    return std::make_unique<preset_overlay>(group_.self.id, std::vector<node_id>{});
 }
 
 void node_thread::stop() {
@@ -119,7 +130,7 @@ void node_thread::stop() {
 }
 
 void node_thread::turn() {
-    peers_.free_closed();
+    outbound_.free_closed();
     const bool more = run_local();
     if (routes_changed_) publish_routes();
     const bool had_input = run_inbox();
@@ -162,7 +173,7 @@ bool node_thread::poll_until(time_point deadline) {
 
 bool node_thread::poll() {
     if (inbox_filled_.load(std::memory_order_acquire)) return true;
-    if (++polled_ % polls_a_round != 0 && busiest_ != nullptr) return busiest_->poll();
+    if (++polled_ % polls_per_round != 0 && last_active_ != nullptr) return last_active_->poll();
     if (io_.poll_one() != 0) return true;
     std::this_thread::yield();  // the sender may need this processor
     return false;
@@ -170,11 +181,11 @@ bool node_thread::poll() {
 
 bool node_thread::run_local() {
     std::size_t count = 0;
-    while (!local_.empty() && count < local_batch) {
-        local_now_.swap(local_);
-        count += local_now_.size();
-        for (envelope_ptr& each : local_now_) node_->deliver_local(std::move(each));
-        local_now_.clear();
+    while (!local_.empty() && count < local_batch_max) {
+        local_batch_.swap(local_);
+        count += local_batch_.size();
+        for (envelope_ptr& each : local_batch_) node_->deliver_local(std::move(each));
+        local_batch_.clear();
     }
     routes_changed_ = routes_changed_ || count != 0;  // the membership actor may have run
     return count != 0;
@@ -190,7 +201,7 @@ void node_thread::flush_all() {
 /// usually without an actual change.
 void node_thread::publish_routes() {
     routes_changed_ = false;
-    if (number_ != 0 || group_.options.threads == 1) return;
+    if (!is_first() || group_.options.threads == 1) return;
     auto routes = std::make_shared<node_group::route_table>();
     routes->members = node_->members();
     routes->knows_all = node_->overlay().knows_all();
@@ -213,31 +224,21 @@ void node_thread::put(work_item item) {
         const std::lock_guard guard(inbox_mutex_);
         inbox_.push_back(std::move(item));
     }
-    if (!inbox_filled_.exchange(true, std::memory_order_acq_rel) && !here()) {
-        boost::asio::post(io_, [] {});
-    }
+    if (inbox_filled_.exchange(true, std::memory_order_acq_rel)) return;
+    if (std::this_thread::get_id() != id_.load()) boost::asio::post(io_, [] {});
 }
 
 void node_thread::post_action(std::function<void(running_node&)> action) {
     put({work_item::kind::action, nullptr, std::move(action)});
-}
-void node_thread::post_message(envelope_ptr message) {
-    put({work_item::kind::message, std::move(message), {}});
-}
-void node_thread::post_delivery(envelope_ptr message) {
-    put({work_item::kind::delivery, std::move(message), {}});
-}
-void node_thread::post_send(envelope_ptr message) {
-    put({work_item::kind::send, std::move(message), {}});
 }
 
 bool node_thread::run_inbox() {
     if (!inbox_filled_.exchange(false, std::memory_order_acq_rel)) return false;
     {
         const std::lock_guard guard(inbox_mutex_);
-        inbox_now_.swap(inbox_);
+        inbox_batch_.swap(inbox_);
     }
-    for (work_item& each : inbox_now_) {
+    for (work_item& each : inbox_batch_) {
         switch (each.what) {
             case work_item::kind::message:
                 node_->deliver_local(std::move(each.message));
@@ -250,12 +251,12 @@ bool node_thread::run_inbox() {
                 break;
             case work_item::kind::action:
                 routes_changed_ = true;
-                if (keeps_time()) run_timers();
+                if (has_custom_clock()) run_timers();
                 each.action(*node_);
                 break;
         }
     }
-    inbox_now_.clear();
+    inbox_batch_.clear();
     return true;
 }
 
@@ -284,9 +285,9 @@ void node_thread::cancel_timer(timer_id timer) {
 }
 
 void node_thread::run_timers() {
-    if (timers_.empty() && !keeps_time()) return;
+    if (timers_.empty() && !has_custom_clock()) return;
     now_ = clock();
-    for (std::size_t left = due_batch; left > 0; --left) {
+    for (std::size_t left = timer_batch_max; left > 0; --left) {
         if (timers_.empty() || timers_.front().at > now_) break;
         const std::uint64_t id = timers_.front().id;
         std::pop_heap(timers_.begin(), timers_.end());
@@ -301,11 +302,12 @@ void node_thread::run_timers() {
             send_held(std::move(message));
         } else {
             const bool was_held = message->source.node != message->destination.node;
-            if (keeps_time()) record_arrival(message->destination, nullptr, was_held ? "held" : "");
+            if (has_custom_clock())
+                record_arrival(message->destination, nullptr, was_held ? "held" : "");
             node_->deliver_timer(std::move(message));
         }
         // Reread the clock: the process may have been stopped or busy for a long time.
-        if (keeps_time()) now_ = clock();
+        if (has_custom_clock()) now_ = clock();
     }
 }
 
@@ -338,7 +340,7 @@ void node_thread::send_on_its_thread(envelope_ptr message) {
     const std::uint32_t thread =
         thread_of_lane(message->channel, lane_for(message->channel, message->partition_key));
     if (thread == number_) return send_now(std::move(message));
-    group_.threads[thread]->post_send(detached(std::move(message)));
+    group_.threads[thread]->put({work_item::kind::send, detached(std::move(message))});
 }
 
 lane_key node_thread::lane_of_message(const envelope& message) const {
@@ -352,7 +354,7 @@ bool node_thread::held_back(envelope_ptr& message, const passage_options& passag
     if (!delayed && (held_.empty() || passage.overtakable)) return false;
     time_point deadline = later(now(), passage.delay);
     if (passage.overtakable) {
-        (void)set_timer(deadline, std::move(message));
+        set_timer(deadline, std::move(message));
         return true;
     }
     const lane_key lane = lane_of_message(*message);
@@ -372,7 +374,7 @@ void node_thread::send_held(envelope_ptr message) {
 }
 
 void node_thread::send_now(envelope_ptr message) {
-    peer_link* const link = peers_.link_for(*message);
+    peer_link* const link = outbound_.link_for(*message);
     if (link == nullptr) return drop(*message, "not connected");
     group_.counters.messages_sent.fetch_add(1, std::memory_order_relaxed);
     const std::uint32_t lane = lane_for(message->channel, message->partition_key);
@@ -380,7 +382,7 @@ void node_thread::send_now(envelope_ptr message) {
 }
 
 bool node_thread::congested(node_id peer, const channel& route, std::uint64_t partition_key) const {
-    const peer_link* const link = peers_.link_to(peer);
+    const peer_link* const link = outbound_.link_to(peer);
     const std::uint32_t lane = lane_for(route, partition_key);
     return link != nullptr && thread_of_lane(route, lane) == number_ &&
            link->congested(route, lane);
@@ -411,7 +413,7 @@ std::uint64_t node_thread::next_ordinal(const envelope& message) {
 // ---- receiving ---------------------------------------------------------------------------------
 
 void node_thread::hear(const peer_change& change) {
-    if (keeps_time()) {
+    if (has_custom_clock()) {
         envelope message;
         message.type = &message_type_of<peer_change>;
         encode(message.payload, change);
@@ -447,15 +449,15 @@ node_thread& node_thread::home_of(actor_id actor) {
 }
 
 void node_thread::deliver(connection& source, envelope_ptr message) {
-    if (busiest_.get() != &source) busiest_ = source.shared_from_this();
+    if (last_active_.get() != &source) last_active_ = source.shared_from_this();
     if (message->channel == membership_channel) routes_changed_ = true;
     // Broadcast trees run on the first thread, regardless of the destination.
     node_thread& home = message->delivery && message->delivery->tree
-                            ? *group_.threads.front()
+                            ? group_.first_thread()
                             : home_of(message->destination);
-    if (keeps_time()) arrived(*message);
+    if (has_custom_clock()) arrived(*message);
     if (&home == this) return node_->deliver(std::move(message));
-    home.post_delivery(detached(std::move(message)));
+    home.put({work_item::kind::delivery, detached(std::move(message))});
 }
 
 // ---- randomness, tasks -------------------------------------------------------------------------
@@ -466,9 +468,9 @@ std::uint64_t node_thread::seed_of(std::string_view stream) {
 
 void node_thread::post(envelope_ptr message) {
     node_thread& home = home_of(message->destination);
-    if (&home != this) return home.post_message(detached(std::move(message)));
+    if (&home != this) return home.put({work_item::kind::message, detached(std::move(message))});
     // Order it with the timers, as in simulation.
-    if (keeps_time()) return (void)start_timer(duration{0}, std::move(message));
+    if (has_custom_clock()) return (void)start_timer(duration{0}, std::move(message));
     local_.push_back(std::move(message));
 }
 

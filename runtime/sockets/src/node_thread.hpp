@@ -20,8 +20,6 @@
 
 namespace partita::detail {
 
-class shared_routes;
-
 /// One thread of a node: its actors, connections and ports. Actors, timers and connections stay on
 /// the thread that created them; messages between threads go through a queue.
 class node_thread final : private clock_port,
@@ -30,21 +28,16 @@ class node_thread final : private clock_port,
                           private task_port {
    public:
     node_thread(node_group&, std::uint32_t number);
-    ~node_thread() override;
 
     /// Runs `start` with the node object, then the loop, until stop().
     void run(const std::function<void(node&)>& start);
     void stop();
-    [[nodiscard]] bool here() const { return std::this_thread::get_id() == id_.load(); }
 
     // From any thread:
     void post_action(std::function<void(running_node&)>);
-    void post_to_peers(std::function<void(outbound_links&)> action) {
-        post_action([this, action = std::move(action)](node&) { action(peers_); });
+    void post_to_links(std::function<void(outbound_links&)> action) {
+        post_action([this, action = std::move(action)](node&) { action(outbound_); });
     }
-    void post_message(envelope_ptr);   ///< for an actor of this thread, from this node
-    void post_delivery(envelope_ptr);  ///< for an actor of this thread, from a peer
-    void post_send(envelope_ptr);      ///< over a connection of this thread
 
     // From its connections and lanes:
     [[nodiscard]] boost::asio::io_context& io() { return io_; }
@@ -54,19 +47,22 @@ class node_thread final : private clock_port,
     [[nodiscard]] std::uint32_t thread_of_lane(const channel&, std::uint32_t lane) const;
     /// The current time; now() is the time that the node sees.
     [[nodiscard]] time_point clock() const;
-    [[nodiscard]] time_point now() const override { return keeps_time() ? now_ : clock(); }
+    [[nodiscard]] time_point now() const override { return has_custom_clock() ? now_ : clock(); }
     void flush_later(connection&);
     void flush_all();
     void drop(const envelope&, std::string_view reason);
     /// See socket_limits::frame_bytes_max.
     void drop_too_long(const envelope&);
     void hear(const peer_change&);
-    /// Installs new routes from the first thread.
-    void take_routes(std::shared_ptr<const node_group::route_table>);
+    /// Installs new routes from the first thread. Call only between events: an actor may be
+    /// iterating over the members.
+    void take_routes(std::shared_ptr<const node_group::route_table> routes) {
+        routes_ = std::move(routes);
+    }
     /// Passes a received message to the thread of its actor.
     void deliver(connection& source, envelope_ptr);
     void stop_polling(const connection& source) {
-        if (busiest_.get() == &source) busiest_.reset();
+        if (last_active_.get() == &source) last_active_.reset();
     }
     void routes_may_change() { routes_changed_ = true; }
 
@@ -74,7 +70,7 @@ class node_thread final : private clock_port,
     [[nodiscard]] std::size_t timers_pending() const { return timer_envelopes_.size(); }
     [[nodiscard]] std::size_t messages_pending() const { return local_.size(); }
     [[nodiscard]] running_node& local() { return *node_; }
-    [[nodiscard]] outbound_links& peers() { return peers_; }
+    [[nodiscard]] outbound_links& outbound() { return outbound_; }
     [[nodiscard]] inbound_connections& inbound() { return inbound_; }
     [[nodiscard]] bool is_first() const { return number_ == 0; }
     /// Delivers local messages. Returns false if there were none.
@@ -82,9 +78,14 @@ class node_thread final : private clock_port,
 
    private:
     struct work_item {
-        enum class kind : std::uint8_t { message, delivery, send, action } what;
+        enum class kind : std::uint8_t {
+            message,   // for an actor of this thread, from this node
+            delivery,  // for an actor of this thread, from a peer
+            send,      // over a connection of this thread
+            action
+        } what;
         envelope_ptr message;
-        std::function<void(running_node&)> action;
+        std::function<void(running_node&)> action{};
     };
     struct pending_timer {
         time_point at;
@@ -121,9 +122,9 @@ class node_thread final : private clock_port,
     void turn();
     [[nodiscard]] bool run_inbox();
     void run_timers();
-    [[nodiscard]] std::uint64_t set_timer(time_point, envelope_ptr);
+    std::uint64_t set_timer(time_point, envelope_ptr);
     /// See socket_node_options::clock.
-    [[nodiscard]] bool keeps_time() const { return group_.options.clock != nullptr; }
+    [[nodiscard]] bool has_custom_clock() const { return group_.options.clock != nullptr; }
     /// Records external input.
     void arrived(const envelope&);
     /// `message` is null for a timer, a local message or a held message.
@@ -132,6 +133,7 @@ class node_thread final : private clock_port,
     [[nodiscard]] bool poll();
     [[nodiscard]] bool poll_until(time_point);
     void arm_wake_up();
+    /// Called on any thread.
     void put(work_item);
     [[nodiscard]] node_thread& home_of(actor_id);
     [[nodiscard]] std::uint32_t lane_for(const channel&, std::uint64_t partition_key) const;
@@ -141,7 +143,7 @@ class node_thread final : private clock_port,
     [[nodiscard]] bool held_back(envelope_ptr&, const passage_options&);
     void send_held(envelope_ptr);
     void publish_routes();
-    [[nodiscard]] std::unique_ptr<partita::overlay> make_own_overlay();
+    [[nodiscard]] std::unique_ptr<partita::overlay> make_thread_overlay();
 
     node_group& group_;
     std::uint32_t number_;
@@ -150,14 +152,14 @@ class node_thread final : private clock_port,
     stack_pool stacks_;
     boost::asio::io_context io_;
     connection_environment environment_;
+    std::shared_ptr<const node_group::route_table> routes_;  // null on the first thread
     std::unique_ptr<running_node> node_;
-    shared_routes* routes_ = nullptr;  // the node's overlay; null on the first thread
 
     std::vector<envelope_ptr> local_;  // messages that stay on this thread
-    std::vector<envelope_ptr> local_now_;
+    std::vector<envelope_ptr> local_batch_;
     std::mutex inbox_mutex_;
     std::vector<work_item> inbox_;
-    std::vector<work_item> inbox_now_;
+    std::vector<work_item> inbox_batch_;
     std::atomic<bool> inbox_filled_{false};
     std::atomic<bool> stopping_{false};
     std::atomic<std::thread::id> id_{};
@@ -165,19 +167,19 @@ class node_thread final : private clock_port,
     std::vector<pending_timer> timers_;  // a heap
     std::unordered_map<std::uint64_t, envelope_ptr> timer_envelopes_;
     std::uint64_t last_timer_ = 0;
-    time_point now_{};  // if keeps_time(): start of the current event
+    time_point now_{};  // if has_custom_clock(): start of the current event
     boost::asio::steady_timer wake_up_;
     time_point wake_up_at_ = time_point::max();
 
     std::map<std::tuple<node_id, node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
     std::map<lane_key, held_lane> held_;
-    outbound_links peers_{*this};
+    outbound_links outbound_{*this};
     inbound_connections inbound_{*this, group_};
     std::vector<std::shared_ptr<connection>> to_flush_;
-    std::shared_ptr<connection> busiest_;  // delivered the last message
+    std::shared_ptr<connection> last_active_;  // delivered the last message
     unsigned polled_ = 0;
-    bool last_wait_short_ = false;  // the last wait was short
-    bool routes_changed_ = true;    // routes may need publishing
+    bool last_wait_short_ = false;
+    bool routes_changed_ = true;  // routes may need publishing
 };
 
 }  // namespace partita::detail

@@ -14,8 +14,8 @@ namespace partita::detail {
 outbound_links::outbound_links(node_thread& thread)
     : thread_(thread),
       group_(thread.group()),
-      sweeping_(thread.io()),
-      spreading_(group_.incarnation() + thread.number()) {}
+      sweep_timer_(thread.io()),
+      jitter_source_(group_.incarnation() + thread.number()) {}
 
 outbound_links::~outbound_links() = default;
 
@@ -27,7 +27,7 @@ void outbound_links::free_closed() { old_links_.clear(); }
 
 void outbound_links::on_other_threads(const std::function<void(outbound_links&)>& action) {
     for (const auto& each : group_.threads) {
-        if (each.get() != &thread_) each->post_to_peers(action);
+        if (each.get() != &thread_) each->post_to_links(action);
     }
 }
 
@@ -36,47 +36,59 @@ peer_link* outbound_links::link_to(node_id peer) const {
     return it == links_by_id_.end() ? nullptr : it->second;
 }
 
+peer_link* outbound_links::find_link(const std::function<bool(const peer_spec&)>& matches) const {
+    const auto it =
+        std::ranges::find_if(links_, [&](const auto& each) { return matches(each->spec()); });
+    return it == links_.end() ? nullptr : it->get();
+}
+
+void outbound_links::retire(peer_link& link) {
+    link.close();
+    const auto it =
+        std::ranges::find_if(links_, [&](const auto& each) { return each.get() == &link; });
+    if (it == links_.end()) return;
+    old_links_.push_back(std::move(*it));
+    links_.erase(it);
+}
+
 peer_link* outbound_links::link_for(const envelope& message) {
     peer_link* link = link_to(message.link_to);
     if (link != nullptr || !message.is_letter) return link;
     if (addresses_.contains(message.link_to)) introduce({}, {message.link_to, {}, {}, {}});
     link = link_to(message.link_to);
-    if (link == nullptr) miss(message.link_to);
+    if (link == nullptr) report_unknown_address(message.link_to);
     return link;
 }
 
 void outbound_links::connect(node_id, const peer_spec& peer) {
     if (peer.id == group_.self.id) return;
     remember_name(peer.name);
-    const auto same = [&](const std::unique_ptr<peer_link>& each) {
-        return peer.id != node_id{} ? each->spec().id == peer.id
-                                    : each->spec().address == peer.address;
-    };
-    const auto it = std::find_if(links_.begin(), links_.end(), same);
-    if (it != links_.end()) {
-        (*it)->ask_for(true);
-        const peer_link& link = **it;
-        const bool moved = is_dialable(peer.address) && peer.address != link.spec().address &&
-                           peer.address != link.announced_address();
-        if (moved) relocate(peer);
-        return seek(link.spec().id);
+    peer_link* const link = find_link([&](const peer_spec& it) {
+        return peer.id != node_id{} ? it.id == peer.id : it.address == peer.address;
+    });
+    if (link == nullptr) {
+        make_link(peer, true);
+        return probe(peer.id);
     }
-    make_link(peer, true);
-    seek(peer.id);
+    link->set_requested(true);
+    const bool has_moved = is_dialable(peer.address) && peer.address != link->spec().address &&
+                           peer.address != link->announced_address();
+    if (has_moved) relocate(peer);
+    probe(link->spec().id);
 }
 
 /// An overlay with a partial view is notified each time a requested peer is unreachable.
-void outbound_links::seek(node_id peer) {
+void outbound_links::probe(node_id peer) {
     peer_link* const link = link_to(peer);
     if (link == nullptr || !thread_.local().overlay().writes_letters()) return;
-    link->seek();
-    on_other_threads([peer](outbound_links& peers) {
-        if (peer_link* const other = peers.link_to(peer)) other->hurry();
+    link->probe();
+    on_other_threads([peer](outbound_links& links) {
+        if (peer_link* const other = links.link_to(peer)) other->shorten_backoff();
     });
 }
 
 /// Delayed, because the overlay may retry on each notification.
-void outbound_links::miss(node_id peer) {
+void outbound_links::report_unknown_address(node_id peer) {
     const auto timer = std::make_shared<boost::asio::steady_timer>(thread_.io());
     timer->expires_after(group_.options.timing.unknown_max);
     timer->async_wait([this, timer, peer](const boost::system::error_code& error) {
@@ -88,97 +100,94 @@ void outbound_links::miss(node_id peer) {
 void outbound_links::relocate(const peer_spec& peer) {
     if (peer_link* const link = link_to(peer.id)) link->move_to(peer.address);
     if (!thread_.is_first()) return;
-    on_other_threads([peer](outbound_links& peers) { peers.relocate(peer); });
+    on_other_threads([peer](outbound_links& links) { links.relocate(peer); });
 }
 
-void outbound_links::know(const peer_spec& peer) {
+void outbound_links::set_address(const peer_spec& peer) {
     addresses_[peer.id] = peer.address;
     peer_link* const link = link_to(peer.id);
-    if (link != nullptr && link->spec().address.empty()) link->set_address(peer.address);
+    if (link != nullptr && link->spec().address.empty()) link->move_to(peer.address);
 }
 
-void outbound_links::make_link(const peer_spec& peer, bool wanted) {
+void outbound_links::make_link(const peer_spec& peer, bool is_requested) {
     thread_.routes_may_change();
     peer_spec spec = peer;
     if (peer.id != node_id{} && !is_dialable(peer.address)) {
         const auto it = addresses_.find(peer.id);
         spec.address = it == addresses_.end() ? std::string() : it->second;
     }
-    links_.push_back(std::make_unique<peer_link>(thread_, spec));
-    links_.back()->ask_for(wanted);
-    if (peer.id != node_id{}) links_by_id_[peer.id] = links_.back().get();
-    links_.back()->open();
+    peer_link& link =
+        *links_.emplace_back(std::make_unique<peer_link>(thread_, spec, is_requested));
+    if (peer.id != node_id{}) links_by_id_[peer.id] = &link;
     if (!thread_.is_first()) return;
-    on_other_threads([spec](outbound_links& peers) { peers.meet(spec, 0); });
+    on_other_threads([spec](outbound_links& links) { links.identify(spec, 0); });
 }
 
-void outbound_links::meet(const peer_spec& peer, std::uint64_t incarnation, unknown policy) {
+void outbound_links::identify(const peer_spec& peer, std::uint64_t incarnation, origin source) {
     peer_link* link = link_to(peer.id);
     if (link == nullptr) {
         // The peer may have a link that knows only its address.
-        const auto same = std::find_if(links_.begin(), links_.end(), [&](const auto& each) {
-            return each->spec().id == node_id{} && each->spec().address == peer.address;
-        });
-        if (same == links_.end()) {
-            if (policy == unknown::is_linked) make_link(peer, false);
-            return;
-        }
-        if (peer.id == node_id{}) return;
-        link = same->get();
-        link->learn(peer, incarnation);
+        link = find_link(
+            [&](const peer_spec& it) { return it.id == node_id{} && it.address == peer.address; });
+        if (link == nullptr && source == origin::announcement) make_link(peer, false);
+        if (link == nullptr || peer.id == node_id{}) return;
+        link->set_identity(peer, incarnation);
         links_by_id_[peer.id] = link;
     }
-    const bool is_restart = link->life() != 0 && link->life() < incarnation;
-    if (policy == unknown::is_linked && incarnation != 0 && is_dialable(peer.address)) {
+    const bool is_restart = link->incarnation() != 0 && link->incarnation() < incarnation;
+    if (source == origin::announcement && incarnation != 0 && is_dialable(peer.address)) {
         link->on_announced_address(peer.address, is_restart);
     }
     // Connections to the previous incarnation may still look open.
-    if (is_restart) link->renew(incarnation);
-    if (is_restart) thread_.inbound().close_older(peer.id, incarnation);
-    if (link->life() == 0 && incarnation != 0) link->try_again();  // the peer is up now
-    if (link->spec().address.empty() && is_dialable(peer.address)) link->set_address(peer.address);
+    if (is_restart) {
+        link->set_identity(link->spec(), incarnation);
+        link->reconnect("the peer was restarted");
+        thread_.inbound().close_older(peer.id, incarnation);
+    }
+    if (link->incarnation() == 0 && incarnation != 0) link->try_again();  // the peer is up now
+    if (link->spec().address.empty() && is_dialable(peer.address)) link->move_to(peer.address);
 }
 
-void outbound_links::answer(const peer_spec& peer, std::uint64_t incarnation) {
-    group_.heard_from(peer.id, incarnation);
-    on_other_threads([peer, incarnation](outbound_links& peers) { peers.meet(peer, incarnation); });
-    meet(peer, incarnation);
+void outbound_links::connect_back(const peer_spec& peer, std::uint64_t incarnation) {
+    group_.mark_up(peer.id, incarnation);
+    on_other_threads(
+        [peer, incarnation](outbound_links& links) { links.identify(peer, incarnation); });
+    identify(peer, incarnation);
     // Messages to the peer wait until the outgoing connections are open.
     thread_.hear({peer_change::kind::up, peer, incarnation, {}});
 }
 
 void outbound_links::adopt_incarnation() {
     thread_.local().live_on(group_.incarnation());
-    for (const auto& each : links_) each->repeat_handshake();
+    for (const auto& each : links_) each->reconnect("this node has a new incarnation");
 }
 
 void outbound_links::on_peer_disconnected(node_id peer) {
     released_by_.erase(peer);
     const peer_link* const link = link_to(peer);
-    if (link != nullptr && !link->asked_for()) close_link(peer, "it disconnected");
+    if (link != nullptr && !link->is_requested()) close_link(peer, "it disconnected");
 }
 
 void outbound_links::close_link(node_id peer, std::string_view reason) {
-    const bool is_news = group_.trouble(peer).empty();
+    const bool is_unreported = group_.down_reason(peer).empty();
     group_.forget(peer);  // avoids a report for each closed connection
     disconnect(group_.self.id, peer);
-    if (is_news)
-        thread_.hear({peer_change::kind::down, {peer, {}, {}, {}}, 0, std::string(reason)});
+    if (is_unreported) thread_.hear(peer_down(peer, std::string(reason)));
 }
 
-void outbound_links::set_requested_by(node_id peer, bool asks) {
-    if (asks) return void(released_by_.erase(peer));
+void outbound_links::set_requested_by(node_id peer, bool is_requested) {
+    if (is_requested) return void(released_by_.erase(peer));
     released_by_.insert(peer);
     const peer_link* const link = link_to(peer);
-    if (link == nullptr || link->asked_for()) return;
+    if (link == nullptr || link->is_requested()) return;
     idle_links_.try_emplace(peer, thread_.now());
     plan_sweep();
 }
 
 void outbound_links::plan_sweep() {
     if (idle_links_.empty() || std::exchange(is_sweeping_, true)) return;
-    sweeping_.expires_after(group_.options.timing.unasked_max / 2);
-    sweeping_.async_wait([this](const boost::system::error_code& error) {
+    sweep_timer_.expires_after(group_.options.timing.unasked_max / 2);
+    sweep_timer_.async_wait([this](const boost::system::error_code& error) {
         if (error) return;
         is_sweeping_ = false;
         sweep();
@@ -191,61 +200,53 @@ void outbound_links::sweep() {
     const time_point time = thread_.now();
     for (const auto& [peer, last_use] : std::map(idle_links_)) {
         const peer_link* const link = link_to(peer);
-        if (link == nullptr || link->asked_for()) {
+        if (link == nullptr || link->is_requested()) {
             idle_links_.erase(peer);
         } else if (time - last_use >= group_.options.timing.unasked_max &&
-                   (released_by_.contains(peer) || !group_.is_there(peer))) {
+                   (released_by_.contains(peer) || !group_.has_inbound_lane(peer))) {
             idle_links_.erase(peer);
             close_link(peer, nobody_asks);
         }
     }
 }
 
-bool outbound_links::learn_peer(peer_link& link, const peer_spec& peer, std::uint64_t incarnation) {
+bool outbound_links::on_handshake(peer_link& link, const peer_spec& peer,
+                                  std::uint64_t incarnation) {
     if (link.spec().id == peer.id) {
-        link.learn(peer, incarnation);
+        link.set_identity(peer, incarnation);
         return true;
     }
     if (link.spec().id != node_id{}) links_by_id_.erase(link.spec().id);
-    const auto it = links_by_id_.find(peer.id);
-    if (it == links_by_id_.end()) {
-        link.learn(peer, incarnation);
+    peer_link* const other = link_to(peer.id);
+    if (other == nullptr) {
+        link.set_identity(peer, incarnation);
         links_by_id_[peer.id] = &link;
         return true;
     }
     // A node that already has a link answered at another address, perhaps its only reachable one.
-    if (link.asked_for()) it->second->ask_for(true);
+    if (link.is_requested()) other->set_requested(true);
     if (link.spec().id == node_id{}) thread_.local().contact_known(link.spec().address, peer.id);
-    if (!it->second->is_connected() && it->second->spec().address != link.spec().address)
-        it->second->found_at(link.spec().address);
-    link.close();
-    const auto slot = std::find_if(links_.begin(), links_.end(),
-                                   [&](const auto& each) { return each.get() == &link; });
-    if (slot != links_.end()) {
-        old_links_.push_back(std::move(*slot));
-        links_.erase(slot);
-    }
+    if (!other->is_connected() && other->spec().address != link.spec().address)
+        other->found_at(link.spec().address);
+    retire(link);
     return false;
 }
 
 void outbound_links::disconnect(node_id, node_id peer) {
     thread_.inbound().close_from(peer);
-    const auto slot = std::find_if(links_.begin(), links_.end(),
-                                   [&](const auto& each) { return each->spec().id == peer; });
-    if (slot == links_.end()) return;
-    (*slot)->close();
+    peer_link* const link = find_link([&](const peer_spec& it) { return it.id == peer; });
+    if (link == nullptr) return;
+    retire(*link);
     links_by_id_.erase(peer);
-    old_links_.push_back(std::move(*slot));
-    links_.erase(slot);
     if (!thread_.is_first()) return;
     group_.forget(peer);
-    on_other_threads([peer](outbound_links& peers) { peers.disconnect({}, peer); });
+    on_other_threads([peer](outbound_links& links) { links.disconnect({}, peer); });
 }
 
 void outbound_links::release(node_id, node_id peer) {
     peer_link* const link = link_to(peer);
     if (link == nullptr) return;
-    link->ask_for(false);
+    link->set_requested(false);
     idle_links_[peer] = thread_.now();
     plan_sweep();
 }
@@ -264,16 +265,15 @@ void outbound_links::introduce(node_id, const peer_spec& peer) {
 }
 
 void outbound_links::watch(node_id, node_id peer) {
-    const std::string reason = link_to(peer) == nullptr ? "not connected" : group_.trouble(peer);
+    const std::string reason =
+        link_to(peer) == nullptr ? "not connected" : group_.down_reason(peer);
     if (reason.empty()) return;
-    thread_.post_action([this, peer, reason](node&) {
-        thread_.hear({peer_change::kind::down, {peer, {}, {}, {}}, 0, reason});
-    });
+    thread_.post_action([this, peer, reason](node&) { thread_.hear(peer_down(peer, reason)); });
 }
 
-duration outbound_links::spread(duration limit) {
+duration outbound_links::jittered(duration limit) {
     const auto half = static_cast<std::uint64_t>(limit.count() / 2);
-    return duration(static_cast<std::int64_t>(half + (half == 0 ? 0 : spreading_() % half)));
+    return duration(static_cast<std::int64_t>(half + (half == 0 ? 0 : jitter_source_() % half)));
 }
 
 }  // namespace partita::detail

@@ -27,21 +27,23 @@ class outbound_links final : public connection_port {
     /// Like link_to(), but creates the link for a datagram to a known address.
     [[nodiscard]] peer_link* link_for(const envelope&);
     /// Returns a random retry delay between `limit` / 2 and `limit`.
-    [[nodiscard]] duration spread(duration limit);
-    /// Identifies a peer known only by address. Returns false if it already has a link.
-    [[nodiscard]] bool learn_peer(peer_link&, const peer_spec&, std::uint64_t incarnation);
-    enum class unknown : std::uint8_t { is_linked, stays_so };
-    /// Associates the link with the peer's name and `incarnation` (0: any).
-    void meet(const peer_spec&, std::uint64_t incarnation, unknown = unknown::is_linked);
+    [[nodiscard]] duration jittered(duration limit);
+    /// Records which peer answered on the link. If that peer has another link, closes this one and
+    /// returns false.
+    [[nodiscard]] bool on_handshake(peer_link&, const peer_spec&, std::uint64_t incarnation);
+    /// How this node learned of a peer. Only an announcement creates a link or a second address.
+    enum class origin : std::uint8_t { announcement, own_connection };
+    /// Associates a link with the peer's name and `incarnation` (0: any).
+    void identify(const peer_spec&, std::uint64_t incarnation, origin = origin::announcement);
     /// Connects back to a peer that dialled this node, while that peer stays connected.
-    void answer(const peer_spec&, std::uint64_t incarnation);
+    void connect_back(const peer_spec&, std::uint64_t incarnation);
     void on_peer_disconnected(node_id);
     /// Records whether a connected peer still requests the link.
-    void set_requested_by(node_id peer, bool asks);
+    void set_requested_by(node_id peer, bool is_requested);
     /// Notifies the overlay, after a delay, that a requested peer has no known address.
-    void miss(node_id peer);
+    void report_unknown_address(node_id peer);
     /// Records the peer's address for later connections by name.
-    void know(const peer_spec&);
+    void set_address(const peer_spec&);
     /// Adopts the node's new incarnation and reconnects to announce it.
     void adopt_incarnation();
     void close_all();
@@ -50,9 +52,12 @@ class outbound_links final : public connection_port {
 
    private:
     void on_other_threads(const std::function<void(outbound_links&)>&);
-    void make_link(const peer_spec&, bool wanted);
+    void make_link(const peer_spec&, bool is_requested);
+    [[nodiscard]] peer_link* find_link(const std::function<bool(const peer_spec&)>& matches) const;
+    /// Closes the link. It is freed later, because its code may be running.
+    void retire(peer_link&);
     void relocate(const peer_spec&);
-    void seek(node_id);
+    void probe(node_id);
     void plan_sweep();
     void sweep();
     void close_link(node_id peer, std::string_view reason);
@@ -65,9 +70,9 @@ class outbound_links final : public connection_port {
     std::map<node_id, std::string> addresses_;  // of nodes that an overlay may ask for by name
     std::map<node_id, time_point> idle_links_;  // last use of links not requested here
     std::set<node_id> released_by_;             // peers that released their connection
-    boost::asio::steady_timer sweeping_;
+    boost::asio::steady_timer sweep_timer_;
     bool is_sweeping_ = false;
-    std::mt19937_64 spreading_;
+    std::mt19937_64 jitter_source_;
 };
 
 }  // namespace partita::detail

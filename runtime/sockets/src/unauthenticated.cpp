@@ -9,7 +9,7 @@
 namespace partita::detail {
 
 /// Trusted addresses weigh less, because a member opens all its lanes at once.
-std::string unauthenticated_set::crowd(std::uint64_t draw) const {
+std::string unauthenticated_set::busiest_address(std::uint64_t draw) const {
     constexpr std::size_t lanes_usual = 16;
     std::tuple<std::size_t, std::uint64_t, const std::string*> largest{};
     for (const auto& [address, count] : counts_) {
@@ -20,7 +20,7 @@ std::string unauthenticated_set::crowd(std::uint64_t draw) const {
 }
 
 void unauthenticated_set::trust(const std::string& address) {
-    trusted_[address] = ++trustings_;
+    trusted_[address] = ++trust_count_;
     if (trusted_.size() <= trusted_max) return;
     trusted_.erase(std::min_element(
         trusted_.begin(), trusted_.end(),
@@ -28,7 +28,7 @@ void unauthenticated_set::trust(const std::string& address) {
 }
 
 std::uint64_t unauthenticated_set::evict(std::uint64_t draw) {
-    const std::string address = crowd(draw);
+    const std::string address = busiest_address(draw);
     const std::uint64_t victim =
         std::find_if(waiting_.begin(), waiting_.end(), [&](const auto& each) {
             return each.second == address;
@@ -61,17 +61,17 @@ std::optional<std::string> unauthenticated_set::leave(std::uint64_t number) {
     return std::move(entry.mapped());
 }
 
-std::optional<std::uint64_t> strangers::greet(std::uint64_t number) {
+std::optional<std::uint64_t> pending_connections::greet(std::uint64_t number) {
     std::optional<std::string> address = silent_.leave(number);
     if (!address) return std::nullopt;
     return greeted_.enter(number, std::move(*address));
 }
 
-void strangers::leave(std::uint64_t number) {
+void pending_connections::leave(std::uint64_t number) {
     if (!silent_.leave(number)) greeted_.leave(number);
 }
 
-void strangers::prove(std::uint64_t number) {
+void pending_connections::prove(std::uint64_t number) {
     const auto address = greeted_.leave(number);
     if (!address) return leave(number);
     silent_.trust(*address);

@@ -28,12 +28,12 @@ class unauthenticated_set {
     [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
    private:
-    [[nodiscard]] std::string crowd(std::uint64_t draw) const;
+    [[nodiscard]] std::string busiest_address(std::uint64_t draw) const;
     [[nodiscard]] std::uint64_t evict(std::uint64_t draw);
 
     static constexpr std::size_t trusted_max = 1'024;
     std::size_t limit_;
-    std::uint64_t trustings_ = 0;
+    std::uint64_t trust_count_ = 0;
     std::map<std::string, std::uint64_t> trusted_;  // order of authentication
     std::map<std::uint64_t, std::string> waiting_;  // by age
     std::map<std::string, std::size_t> counts_;     // connections per address
@@ -41,9 +41,9 @@ class unauthenticated_set {
 
 /// Unauthenticated connections. They have their own capacity, so they cannot lock members out.
 /// Those before and after the hello are limited separately.
-class strangers {
+class pending_connections {
    public:
-    explicit strangers(std::size_t limit) : silent_(limit), greeted_(limit) {}
+    explicit pending_connections(std::size_t limit) : silent_(limit), greeted_(limit) {}
 
     [[nodiscard]] std::optional<std::uint64_t> enter(std::uint64_t number, std::string address) {
         return silent_.enter(number, std::move(address));

@@ -4,9 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <climits>
-#include <cstring>
 #include <stdexcept>
-#include <system_error>
 #include <utility>
 
 #include <openssl/err.h>
@@ -17,6 +15,7 @@
 #include <partita/text/quote.hpp>
 
 #include "protocol/tls.hpp"
+#include "system.hpp"
 
 namespace partita::detail {
 
@@ -24,12 +23,10 @@ namespace {
 
 io_result moved(std::size_t bytes) { return {io_status::moved, bytes, {}}; }
 
-std::string system_reason(int code) { return std::generic_category().message(code); }
-
 /// Converts errno after a failed socket call to a result.
-io_result stopped_by_system(io_status blocked) {
-    if (errno == EAGAIN || errno == EWOULDBLOCK) return {blocked, 0, {}};
-    return {io_status::failed, 0, system_reason(errno)};
+io_result result_of_errno(io_status blocked) {
+    if (errno == EAGAIN || errno == EWOULDBLOCK) return {blocked};
+    return {io_status::failed, 0, reason_of(errno)};
 }
 
 std::size_t bytes_of(std::span<const iovec> pieces) {
@@ -38,157 +35,24 @@ std::size_t bytes_of(std::span<const iovec> pieces) {
     return total;
 }
 
-/// Walks over the bytes of pieces without joining them.
-class piece_cursor {
-   public:
-    explicit piece_cursor(std::span<const iovec> pieces) : pieces_(pieces) { skip_empty(); }
-    /// The rest of the current piece.
-    [[nodiscard]] std::span<const std::byte> here() const {
-        if (pieces_.empty()) return {};
-        const auto* start = static_cast<const std::byte*>(pieces_.front().iov_base);
-        return {start + used_, pieces_.front().iov_len - used_};
+/// Returns the address of `count` contiguous bytes from `offset` on. Copies them into `buffer` only
+/// if they are in several pieces. Requires: that many bytes, at least one.
+const std::byte* contiguous(std::span<const iovec> pieces, std::size_t offset, std::size_t count,
+                            std::vector<std::byte>& buffer) {
+    buffer.clear();
+    for (const iovec& piece : pieces) {
+        const std::size_t skipped = std::min(offset, piece.iov_len);
+        offset -= skipped;
+        const std::byte* const start = static_cast<const std::byte*>(piece.iov_base) + skipped;
+        const std::size_t size = std::min(piece.iov_len - skipped, count - buffer.size());
+        if (size == count) return start;
+        buffer.insert(buffer.end(), start, start + size);
     }
-    void skip(std::size_t bytes) {
-        while (bytes != 0) {
-            const std::size_t step = std::min(bytes, here().size());
-            used_ += step;
-            bytes -= step;
-            skip_empty();
-        }
-    }
-    /// Copies the next bytes without advancing.
-    void peek(std::byte* buffer, std::size_t bytes) const {
-        for (piece_cursor cursor = *this; bytes != 0;) {
-            const std::size_t step = std::min(bytes, cursor.here().size());
-            std::memcpy(buffer, cursor.here().data(), step);
-            cursor.skip(step);
-            buffer += step;
-            bytes -= step;
-        }
-    }
-
-   private:
-    void skip_empty() {
-        while (!pieces_.empty() && used_ == pieces_.front().iov_len) {
-            pieces_ = pieces_.subspan(1);
-            used_ = 0;
-        }
-    }
-    std::span<const iovec> pieces_;
-    std::size_t used_ = 0;
-};
-
-}  // namespace
-
-io_result plain_stream::read(std::span<std::byte> buffer) {
-    if (buffer.empty()) return moved(0);
-    ssize_t count = 0;
-    do {
-        count = ::recv(socket_, buffer.data(), buffer.size(), 0);
-    } while (count < 0 && errno == EINTR);
-    if (count > 0) return moved(static_cast<std::size_t>(count));
-    return count == 0 ? io_result{io_status::closed, 0, {}}
-                      : stopped_by_system(io_status::would_block_read);
+    return buffer.data();
 }
-
-io_result plain_stream::write(std::span<const iovec> pieces) {
-    if (bytes_of(pieces) == 0) return moved(0);
-    msghdr message{};
-    message.msg_iov = const_cast<iovec*>(pieces.data());  // sendmsg only reads them
-    message.msg_iovlen = std::min<std::size_t>(pieces.size(), IOV_MAX);
-    ssize_t count = 0;
-    do {
-        count = ::sendmsg(socket_, &message, MSG_NOSIGNAL);
-    } while (count < 0 && errno == EINTR);
-    return count >= 0 ? moved(static_cast<std::size_t>(count))
-                      : stopped_by_system(io_status::would_block_write);
-}
-
-io_result plain_stream::shutdown() {
-    if (::shutdown(socket_, SHUT_WR) == 0) return moved(0);
-    return {io_status::failed, 0, system_reason(errno)};
-}
-
-void ssl_release::operator()(SSL* ssl) const noexcept { SSL_free(ssl); }
-
-tls_stream::tls_stream(std::unique_ptr<SSL, ssl_release> ssl) : ssl_(std::move(ssl)) {}
-
-io_result tls_stream::handshake() {
-    if (!failure_.empty()) return failed(failure_);
-    ERR_clear_error();
-    const int status = SSL_do_handshake(ssl_.get());
-    if (status != 1) return stopped(status);
-    // Read many records per system call instead of using two calls per record. If enabled earlier,
-    // the handshake could buffer later data and a wait on the socket would stall.
-    SSL_set_read_ahead(ssl_.get(), 1);
-    return moved(0);
-}
-
-io_result tls_stream::read(std::span<std::byte> buffer) {
-    if (!failure_.empty()) return failed(failure_);
-    std::size_t total = 0;
-    while (total < buffer.size()) {
-        std::size_t count = 0;
-        ERR_clear_error();
-        const int status =
-            SSL_read_ex(ssl_.get(), buffer.data() + total, buffer.size() - total, &count);
-        if (status != 1) {
-            io_result stop = stopped(status);
-            // Return the data first; the next read reports the condition again.
-            return total == 0 ? std::move(stop) : moved(total);
-        }
-        total += count;
-    }
-    return moved(total);
-}
-
-io_result tls_stream::write(std::span<const iovec> pieces) {
-    if (!failure_.empty()) return failed(failure_);
-    const std::size_t limit = std::min(bytes_of(pieces), tls_write_bytes_max);
-    piece_cursor cursor(pieces);
-    std::size_t total = 0;
-    while (total < limit) {
-        std::size_t bytes = std::min(limit - total, tls_record_bytes_max);
-        if (unfinished_bytes_ > bytes)
-            return failed("a retried write is shorter than the first attempt");
-        if (unfinished_bytes_ != 0) bytes = unfinished_bytes_;
-        const std::byte* record = cursor.here().data();
-        if (cursor.here().size() < bytes) {
-            if (!gathered_) gathered_.reset(new std::byte[tls_record_bytes_max]);
-            cursor.peek(gathered_.get(), bytes);
-            record = gathered_.get();
-        }
-        io_result progress = write_record(record, bytes);
-        if (progress.status != io_status::moved)
-            return total == 0 ? std::move(progress) : moved(total);
-        cursor.skip(progress.bytes);
-        total += progress.bytes;
-    }
-    return moved(total);
-}
-
-/// Writes at most one record, so an unfinished write covers all of its input and can be retried
-/// from a different address.
-io_result tls_stream::write_record(const std::byte* record, std::size_t bytes) {
-    std::size_t count = 0;
-    ERR_clear_error();
-    const int status = SSL_write_ex(ssl_.get(), record, bytes, &count);
-    unfinished_bytes_ = status == 1 ? 0 : bytes;
-    return status == 1 ? moved(count) : stopped(status);
-}
-
-io_result tls_stream::shutdown() {
-    if (!failure_.empty()) return failed(failure_);
-    ERR_clear_error();
-    const int status = SSL_shutdown(ssl_.get());
-    // 0: our close_notify is sent. Only reads should wait for the peer's.
-    return status >= 0 ? moved(0) : stopped(status);
-}
-
-namespace {
 
 /// Describes a TLS failure for users who do not know OpenSSL.
-std::string tls_trouble(const SSL* ssl) {
+std::string describe_tls_error(const SSL* ssl) {
     const unsigned long code = ERR_peek_last_error();
     const int reason = ERR_SYSTEM_ERROR(code) ? 0 : ERR_GET_REASON(code);
     const std::string text = openssl_reason();
@@ -209,24 +73,115 @@ std::string tls_trouble(const SSL* ssl) {
     return "refused by the other side: " + (alert == "unknown" ? text : alert);
 }
 
+std::string line_of(const ASN1_STRING* name) {
+    const auto* const text = reinterpret_cast<const char*>(ASN1_STRING_get0_data(name));
+    const int length = std::max(ASN1_STRING_length(name), 0);
+    return without_controls({text, static_cast<std::size_t>(length)}, 255);
+}
+
 }  // namespace
 
+io_result plain_stream::read(std::span<std::byte> buffer) {
+    if (buffer.empty()) return moved(0);
+    const ssize_t count =
+        uninterrupted([&] { return ::recv(socket_, buffer.data(), buffer.size(), 0); });
+    if (count < 0) return result_of_errno(io_status::would_block_read);
+    return count == 0 ? io_result{io_status::closed} : moved(static_cast<std::size_t>(count));
+}
+
+io_result plain_stream::write(std::span<const iovec> pieces) {
+    if (bytes_of(pieces) == 0) return moved(0);
+    msghdr message{};
+    message.msg_iov = const_cast<iovec*>(pieces.data());  // sendmsg only reads them
+    message.msg_iovlen = std::min<std::size_t>(pieces.size(), IOV_MAX);
+    const ssize_t count = uninterrupted([&] { return ::sendmsg(socket_, &message, MSG_NOSIGNAL); });
+    if (count < 0) return result_of_errno(io_status::would_block_write);
+    return moved(static_cast<std::size_t>(count));
+}
+
+io_result plain_stream::shutdown() {
+    if (::shutdown(socket_, SHUT_WR) == 0) return moved(0);
+    return {io_status::failed, 0, reason_of(errno)};
+}
+
+io_result tls_stream::handshake() {
+    if (!failure_.empty()) return failed(failure_);
+    ERR_clear_error();
+    const int status = SSL_do_handshake(ssl_.get());
+    if (status != 1) return result_of_error(status);
+    // Read many records per system call instead of using two calls per record. If enabled earlier,
+    // the handshake could buffer later data and a wait on the socket would stall.
+    SSL_set_read_ahead(ssl_.get(), 1);
+    return moved(0);
+}
+
+io_result tls_stream::read(std::span<std::byte> buffer) {
+    if (!failure_.empty()) return failed(failure_);
+    std::size_t total = 0;
+    while (total < buffer.size()) {
+        std::size_t count = 0;
+        ERR_clear_error();
+        const int status =
+            SSL_read_ex(ssl_.get(), buffer.data() + total, buffer.size() - total, &count);
+        if (status != 1) {
+            io_result stop = result_of_error(status);
+            // Return the data first; the next read reports the condition again.
+            return total == 0 ? std::move(stop) : moved(total);
+        }
+        total += count;
+    }
+    return moved(total);
+}
+
+/// Passes at most one record to OpenSSL at a time, so an unfinished write covers all of its input
+/// and can be retried from a different address.
+io_result tls_stream::write(std::span<const iovec> pieces) {
+    if (!failure_.empty()) return failed(failure_);
+    const std::size_t limit = std::min(bytes_of(pieces), tls_write_bytes_max);
+    std::size_t total = 0;
+    while (total < limit) {
+        std::size_t bytes = std::min(limit - total, tls_record_bytes_max);
+        if (unfinished_bytes_ > bytes)
+            return failed("a retried write is shorter than the first attempt");
+        if (unfinished_bytes_ != 0) bytes = unfinished_bytes_;
+        const std::byte* const record = contiguous(pieces, total, bytes, gathered_);
+        std::size_t count = 0;
+        ERR_clear_error();
+        const int status = SSL_write_ex(ssl_.get(), record, bytes, &count);
+        unfinished_bytes_ = status == 1 ? 0 : bytes;
+        if (status != 1) {
+            io_result stop = result_of_error(status);
+            return total == 0 ? std::move(stop) : moved(total);
+        }
+        total += count;
+    }
+    return moved(total);
+}
+
+io_result tls_stream::shutdown() {
+    if (!failure_.empty()) return failed(failure_);
+    ERR_clear_error();
+    const int status = SSL_shutdown(ssl_.get());
+    // 0: our close_notify is sent. Only reads should wait for the peer's.
+    return status >= 0 ? moved(0) : result_of_error(status);
+}
+
 /// Must be called right after the failed OpenSSL call.
-io_result tls_stream::stopped(int status) {
+io_result tls_stream::result_of_error(int status) {
     const int code = errno;
     switch (SSL_get_error(ssl_.get(), status)) {
         case SSL_ERROR_WANT_READ:
-            return {io_status::would_block_read, 0, {}};
+            return {io_status::would_block_read};
         case SSL_ERROR_WANT_WRITE:
-            return {io_status::would_block_write, 0, {}};
+            return {io_status::would_block_write};
         case SSL_ERROR_ZERO_RETURN:
-            return {io_status::closed, 0, {}};
+            return {io_status::closed};
         case SSL_ERROR_SYSCALL:
-            return failed(code != 0 ? system_reason(code) : "cut off");
+            return failed(code != 0 ? reason_of(code) : "cut off");
         default:
             break;
     }
-    return failed("TLS: " + tls_trouble(ssl_.get()));
+    return failed("TLS: " + describe_tls_error(ssl_.get()));
 }
 
 io_result tls_stream::failed(std::string reason) {
@@ -254,42 +209,22 @@ std::string tls_stream::binding() const {
     return {bytes.begin(), bytes.end()};
 }
 
-namespace {
-
-std::string line_of(const ASN1_STRING* name) {
-    const auto* const text = reinterpret_cast<const char*>(ASN1_STRING_get0_data(name));
-    const int length = std::max(ASN1_STRING_length(name), 0);
-    return without_controls({text, static_cast<std::size_t>(length)}, 255);
-}
-
-void add_dns_names(X509* certificate, std::vector<std::string>& names) {
+std::vector<std::string> tls_stream::peer_names() const {
+    X509* certificate = SSL_get0_peer_certificate(ssl_.get());
+    if (certificate == nullptr) return {};
+    std::vector<std::string> names;
     auto* entries = static_cast<GENERAL_NAMES*>(
         X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
     for (int index = 0; index < sk_GENERAL_NAME_num(entries); ++index) {
         const GENERAL_NAME* name = sk_GENERAL_NAME_value(entries, index);
-        if (name->type != GEN_DNS) continue;
-        names.push_back(line_of(name->d.dNSName));
+        if (name->type == GEN_DNS) names.push_back(line_of(name->d.dNSName));
     }
     GENERAL_NAMES_free(entries);
-}
-
-void add_common_name(X509* certificate, std::vector<std::string>& names) {
+    if (!names.empty()) return names;
     const X509_NAME* subject = X509_get_subject_name(certificate);
     const int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    if (index < 0) return;
-    const ASN1_STRING* name = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index));
-    names.push_back(line_of(name));
-}
-
-}  // namespace
-
-std::vector<std::string> peer_names(const tls_stream& stream) {
-    std::vector<std::string> names;
-    X509* certificate = SSL_get0_peer_certificate(stream.ssl());
-    if (certificate == nullptr) return names;
-    add_dns_names(certificate, names);
-    if (names.empty()) add_common_name(certificate, names);
-    return names;
+    if (index < 0) return {};
+    return {line_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)))};
 }
 
 }  // namespace partita::detail

@@ -25,12 +25,12 @@ enum class io_status : std::uint8_t {
 struct io_result {
     io_status status = io_status::moved;
     std::size_t bytes = 0;  ///< more than 0 only if moved
-    std::string failure;
+    std::string failure{};
 };
 
-/// Bytes in order, until closed or failed; never blocks. Used by one thread at a time. Does not own
-/// the socket, which must be non-blocking and outlive it. Under TLS, reading may have to wait until
-/// the socket is writable, and writing until it is readable.
+/// An ordered stream of bytes that never blocks. Used by one thread at a time. Does not own the
+/// socket, which must be non-blocking and outlive it. Under TLS, reading may have to wait until the
+/// socket is writable, and writing until it is readable.
 class byte_stream {
    public:
     virtual ~byte_stream() = default;
@@ -59,10 +59,7 @@ class plain_stream final : public byte_stream {
     int socket_;
 };
 
-/// Frees an SSL; made by tls_context.
-struct ssl_release {
-    void operator()(SSL*) const noexcept;
-};
+using ssl_handle = std::unique_ptr<SSL, void (*)(SSL*)>;
 
 /// One end of a TLS session; tls_context makes it.
 ///
@@ -75,7 +72,7 @@ struct ssl_release {
 /// its certificate: a rejected dialler gets the error on its first read.
 class tls_stream final : public byte_stream {
    public:
-    explicit tls_stream(std::unique_ptr<SSL, ssl_release>);
+    explicit tls_stream(ssl_handle ssl) : ssl_(std::move(ssl)) {}
     [[nodiscard]] io_result handshake() override;
     [[nodiscard]] io_result read(std::span<std::byte>) override;
     [[nodiscard]] io_result write(std::span<const iovec>) override;
@@ -87,15 +84,16 @@ class tls_stream final : public byte_stream {
     /// Returns 32 bytes known only to the two ends of this session (RFC 9266, tls-exporter), for
     /// the handshake's bind(). Requires: handshake done.
     [[nodiscard]] std::string binding() const;
+    /// Returns the names in the peer's certificate, for error messages. Requires: handshake done.
+    [[nodiscard]] std::vector<std::string> peer_names() const;
     [[nodiscard]] const SSL* ssl() const { return ssl_.get(); }
 
    private:
-    [[nodiscard]] io_result stopped(int status);
-    [[nodiscard]] io_result write_record(const std::byte* record, std::size_t bytes);
+    [[nodiscard]] io_result result_of_error(int status);
     [[nodiscard]] io_result failed(std::string reason);
 
-    std::unique_ptr<SSL, ssl_release> ssl_;
-    std::unique_ptr<std::byte[]> gathered_;
+    ssl_handle ssl_;
+    std::vector<std::byte> gathered_;  // a record that consists of several pieces
     /// Exact size of the write to retry; 0 if none.
     std::size_t unfinished_bytes_ = 0;
     std::string failure_;
@@ -103,8 +101,5 @@ class tls_stream final : public byte_stream {
 
 inline constexpr std::size_t tls_record_bytes_max = std::size_t{16} * 1024;
 inline constexpr std::size_t tls_write_bytes_max = 64 * tls_record_bytes_max;
-
-/// Returns the names in the peer's certificate, for error messages. Requires: handshake done.
-[[nodiscard]] std::vector<std::string> peer_names(const tls_stream&);
 
 }  // namespace partita::detail

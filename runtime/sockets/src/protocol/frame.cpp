@@ -20,19 +20,23 @@ constexpr std::size_t checksum_copied_max = 512;
 constexpr std::uint8_t reply_flag = 1;
 constexpr std::uint8_t copy_flag = 2;
 
-template <typename Integer>
-std::byte* put(std::byte* output, Integer value) {
+/// Writes the integers one after the other, in little-endian order.
+template <typename Integer, typename... Rest>
+void put(std::byte* output, Integer value, Rest... rest) {
     const Integer wire = little_endian(value);
     std::memcpy(output, &wire, sizeof wire);
-    return output + sizeof wire;
+    if constexpr (sizeof...(rest) != 0) put(output + sizeof wire, rest...);
 }
 
-template <typename Integer>
-const std::byte* get(const std::byte* input, Integer& value) {
+/// Reverses put().
+template <typename Integer, typename... Rest>
+void get(const std::byte* input, Integer& value, Rest&... rest) {
     std::memcpy(&value, input, sizeof value);
     value = little_endian(value);
-    return input + sizeof value;
+    if constexpr (sizeof...(rest) != 0) get(input + sizeof value, rest...);
 }
+
+bool is_handshake(frame_kind kind) { return kind <= frame_kind::refusal; }
 
 /// Returns the body size limit for `kind`.
 std::uint32_t body_bytes_max(frame_kind kind, const frame_limits& limits) {
@@ -54,12 +58,9 @@ std::uint32_t copied_checksum(const std::byte* header, pieces body) {
     return static_cast<std::uint32_t>(XXH3_64bits(buffer.data(), size));
 }
 
-struct state_release {
-    void operator()(XXH3_state_t* state) const noexcept { XXH3_freeState(state); }
-};
-
 std::uint32_t streamed_checksum(const std::byte* header, pieces body) {
-    const std::unique_ptr<XXH3_state_t, state_release> state(XXH3_createState());
+    const std::unique_ptr<XXH3_state_t, decltype(&XXH3_freeState)> state(XXH3_createState(),
+                                                                         XXH3_freeState);
     if (!state) throw std::bad_alloc();
     XXH3_64bits_reset(state.get());
     XXH3_64bits_update(state.get(), header, checksum_at);
@@ -107,43 +108,17 @@ std::string_view to_text(frame_error error) {
 }
 
 std::string_view to_text(frame_kind kind) {
-    switch (kind) {
-        case frame_kind::hello:
-            return "hello";
-        case frame_kind::challenge:
-            return "challenge";
-        case frame_kind::proof:
-            return "proof";
-        case frame_kind::welcome:
-            return "welcome";
-        case frame_kind::refusal:
-            return "refusal";
-        case frame_kind::ping:
-            return "ping";
-        case frame_kind::type_name:
-            return "type name";
-        case frame_kind::message:
-            return "message";
-        case frame_kind::goodbye:
-            return "goodbye";
-        case frame_kind::asking:
-            return "asking";
-        case frame_kind::releasing:
-            return "releasing";
-    }
-    return "unknown";
+    constexpr std::array<std::string_view, 13> names{
+        "unknown", "hello",     "challenge", "proof",   "welcome", "refusal",  "ping",
+        "unknown", "type name", "message",   "goodbye", "asking",  "releasing"};
+    const auto index = static_cast<std::size_t>(kind);
+    return index < names.size() ? names[index] : "unknown";
 }
-
-bool is_handshake(frame_kind kind) { return kind <= frame_kind::refusal; }
 
 std::array<std::byte, frame_header_bytes> encode(const frame_header& header) {
     std::array<std::byte, frame_header_bytes> bytes;
-    std::byte* output = put(bytes.data(), header.body_bytes);
-    output = put(output, frame_version);
-    output = put(output, static_cast<std::uint8_t>(header.kind));
-    output = put(output, header.flags);
-    output = put(output, header.sequence);
-    put(output, header.checksum);
+    put(bytes.data(), header.body_bytes, frame_version, static_cast<std::uint8_t>(header.kind),
+        header.flags, header.sequence, header.checksum);
     return bytes;
 }
 
@@ -152,12 +127,8 @@ tl::expected<frame_header, frame_error> decode(std::span<const std::byte, frame_
     frame_header header;
     std::uint8_t version = 0;
     std::uint8_t kind = 0;
-    const std::byte* input = get(bytes.data(), header.body_bytes);
-    input = get(input, version);
-    input = get(input, kind);
-    input = get(input, header.flags);
-    input = get(input, header.sequence);
-    get(input, header.checksum);
+    get(bytes.data(), header.body_bytes, version, kind, header.flags, header.sequence,
+        header.checksum);
     header.kind = static_cast<frame_kind>(kind);
 
     if (version != frame_version) return tl::unexpected(frame_error::wrong_version);
@@ -189,32 +160,22 @@ std::uint32_t frame_checksum(const frame_header& header, pieces body) {
 
 std::vector<std::byte> small_frame(frame_kind kind, std::uint32_t sequence,
                                    std::span<const std::byte> body) {
-    frame_header header{.body_bytes = static_cast<std::uint32_t>(body.size()),
-                        .kind = kind,
-                        .flags = 0,
-                        .sequence = sequence,
-                        .checksum = 0};
+    frame_header header{
+        .body_bytes = static_cast<std::uint32_t>(body.size()), .kind = kind, .sequence = sequence};
     header.checksum = frame_checksum(header, body);
     const auto head = encode(header);
     std::vector<std::byte> frame(head.size() + body.size());
-    std::memcpy(frame.data(), head.data(), head.size());
-    if (!body.empty()) std::memcpy(frame.data() + head.size(), body.data(), body.size());
+    std::ranges::copy(body, std::ranges::copy(head, frame.begin()).out);
     return frame;
 }
 
 std::array<std::byte, message_header_bytes> encode(const message_header& header) {
     std::array<std::byte, message_header_bytes> bytes;
-    std::byte* output = bytes.data();
-    for (const std::uint64_t field :
-         {header.source.node.bits(), header.source.local, header.destination.node.bits(),
-          header.destination.local, header.type, header.ordinal, header.correlation,
-          header.partition_key}) {
-        output = put(output, field);
-    }
     const int flags = (header.is_reply ? reply_flag : 0) | (header.is_copy ? copy_flag : 0);
-    output = put(output, static_cast<std::uint8_t>(flags));
-    output = put(output, header.hops);
-    put(output, header.extension_bytes);
+    put(bytes.data(), header.source.node.bits(), header.source.local,
+        header.destination.node.bits(), header.destination.local, header.type, header.ordinal,
+        header.correlation, header.partition_key, static_cast<std::uint8_t>(flags), header.hops,
+        header.extension_bytes);
     return bytes;
 }
 
@@ -227,17 +188,9 @@ tl::expected<message_header, frame_error> decode_message_header(std::span<const 
     std::uint64_t source = 0;
     std::uint64_t destination = 0;
     std::uint8_t flags = 0;
-    const std::byte* input = get(start.data(), source);
-    input = get(input, header.source.local);
-    input = get(input, destination);
-    input = get(input, header.destination.local);
-    input = get(input, header.type);
-    input = get(input, header.ordinal);
-    input = get(input, header.correlation);
-    input = get(input, header.partition_key);
-    input = get(input, flags);
-    input = get(input, header.hops);
-    get(input, header.extension_bytes);
+    get(start.data(), source, header.source.local, destination, header.destination.local,
+        header.type, header.ordinal, header.correlation, header.partition_key, flags, header.hops,
+        header.extension_bytes);
     if (!node_id::is_one(source) || !node_id::is_one(destination))
         return tl::unexpected(frame_error::no_node_name);
     header.source.node = node_id::from_bits(source);
@@ -256,8 +209,8 @@ tl::expected<message_header, frame_error> decode_message_header(std::span<const 
 
 std::vector<std::byte> encode_type_name(std::string_view name) {
     std::vector<std::byte> body(sizeof(std::uint64_t) + name.size());
-    std::byte* output = put(body.data(), name_hash(name));
-    if (!name.empty()) std::memcpy(output, name.data(), name.size());
+    put(body.data(), name_hash(name));
+    std::ranges::copy(std::as_bytes(std::span(name)), body.data() + sizeof(std::uint64_t));
     return body;
 }
 
@@ -266,8 +219,9 @@ tl::expected<std::string_view, frame_error> decode_type_name(std::span<const std
         return tl::unexpected(frame_error::wrong_type_name);
     }
     std::uint64_t hash = 0;
-    const std::byte* input = get(body.data(), hash);
-    const std::string_view name(reinterpret_cast<const char*>(input), body.size() - sizeof hash);
+    get(body.data(), hash);
+    body = body.subspan(sizeof hash);
+    const std::string_view name(reinterpret_cast<const char*>(body.data()), body.size());
     if (name_hash(name) != hash) return tl::unexpected(frame_error::wrong_type_name);
     return name;
 }

@@ -89,11 +89,9 @@ struct frame_limits {
     bool handshake_only = false;
 };
 
-[[nodiscard]] bool is_handshake(frame_kind);
-
 [[nodiscard]] std::array<std::byte, frame_header_bytes> encode(const frame_header&);
 
-/// Checks all but sequence and checksum.
+/// Validates every field except the sequence and the checksum.
 [[nodiscard]] tl::expected<frame_header, frame_error> decode(
     std::span<const std::byte, frame_header_bytes>, const frame_limits&);
 
@@ -119,7 +117,7 @@ class frame_sequence {
     std::uint32_t next_ = 0;
 };
 
-/// A whole frame, for small bodies: a copy is cheaper than a second piece to write.
+/// Encodes a whole frame. For a small body, a copy is cheaper than a second piece to write.
 [[nodiscard]] std::vector<std::byte> small_frame(frame_kind, std::uint32_t sequence,
                                                  std::span<const std::byte> body);
 

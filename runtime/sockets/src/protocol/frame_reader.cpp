@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 
 #include <partita/runtime/wire.hpp>
 
@@ -20,19 +21,20 @@ constexpr std::size_t read_bytes_after_large = 512;
 }  // namespace
 
 frame_reader::frame_reader(const frame_limits& limits)
-    : limits_(limits), buffer_(memory_block::make(buffer_bytes)), read_bytes_(buffer_bytes) {}
+    : limits_(limits),
+      buffer_(memory_block::make(buffer_bytes)),
+      read_bytes_(buffer_bytes),
+      decompressor_(nullptr, ZSTD_freeDCtx) {}
 
-frame_reader::~frame_reader() { ZSTD_freeDCtx(unpacker_); }
-
-std::span<std::byte> frame_reader::large_message::room() const {
-    if (got < front_bytes) return {front->data() + got, front_bytes - got};
-    const std::size_t offset = got - front_bytes;
+std::span<std::byte> frame_reader::large_message::free_space() const {
+    if (position < front_bytes) return {front->data() + position, front_bytes - position};
+    const std::size_t offset = position - front_bytes;
     return {content->data() + offset, content_bytes - offset};
 }
 
-std::span<std::byte> frame_reader::room(std::size_t bytes_max) {
+std::span<std::byte> frame_reader::free_space(std::size_t bytes_max) {
     if (large_) {
-        const std::span<std::byte> left = large_->room();
+        const std::span<std::byte> left = large_->free_space();
         return left.first(std::min(left.size(), bytes_max));
     }
     if (begin_ == end_) begin_ = end_ = 0;
@@ -46,39 +48,30 @@ std::span<std::byte> frame_reader::room(std::size_t bytes_max) {
     return {buffer_->data() + end_, std::max<std::size_t>(limit, 1)};
 }
 
-void frame_reader::filled(std::size_t count) { (large_ ? large_->got : end_) += count; }
+void frame_reader::filled(std::size_t count) { (large_ ? large_->position : end_) += count; }
 
-tl::expected<std::optional<incoming_frame>, frame_error> frame_reader::next(payload& output) {
+frame_reader::progress frame_reader::next(payload& output) {
     done_.reset();
-    if (large_) {
-        if (!large_->is_whole()) return std::nullopt;
-        return end_large(output);
-    }
-    const std::span<const std::byte> bytes = waiting();
+    if (large_) return large_->is_whole() ? end_large(output) : std::nullopt;
+    const std::span<const std::byte> bytes(buffer_->data() + begin_, end_ - begin_);
     if (bytes.size() < frame_header_bytes) return std::nullopt;
     const auto header = decode(bytes.first<frame_header_bytes>(), limits_);
     if (!header) return tl::unexpected(header.error());
-    const std::size_t frame_bytes = frame_header_bytes + header->body_bytes;
-    if (bytes.size() < frame_bytes) {
-        if (header->kind != frame_kind::message || header->body_bytes < large_bytes_min) {
-            return std::nullopt;
-        }
-        const auto status = begin_large(*header);
-        if (!status) return tl::unexpected(status.error());
-        return std::nullopt;
-    }
-    if (!sequence_.accept(*header)) return tl::unexpected(frame_error::wrong_sequence);
-    auto frame = small(*header, output);
-    if (!frame) return tl::unexpected(frame.error());
-    begin_ += frame_bytes;
-    read_bytes_ = buffer_bytes;
-    return *std::move(frame);
+    const std::span<const std::byte> body = bytes.subspan(frame_header_bytes);
+    if (body.size() >= header->body_bytes)
+        return read_small(*header, body.first(header->body_bytes), output);
+    const bool is_large =
+        header->kind == frame_kind::message && header->body_bytes >= large_bytes_min;
+    if (is_large && body.size() >= message_header_bytes) return begin_large(*header, body);
+    return std::nullopt;
 }
 
-tl::expected<incoming_frame, frame_error> frame_reader::small(const frame_header& header,
-                                                              payload& output) {
-    const std::span<const std::byte> body =
-        waiting().subspan(frame_header_bytes, header.body_bytes);
+/// Consumes a frame that is complete in the buffer.
+frame_reader::progress frame_reader::read_small(const frame_header& header,
+                                                std::span<const std::byte> body, payload& output) {
+    if (!sequence_.accept(header)) return tl::unexpected(frame_error::wrong_sequence);
+    begin_ += frame_header_bytes + body.size();
+    read_bytes_ = buffer_bytes;
     if (frame_checksum(header, body) != header.checksum) {
         return tl::unexpected(frame_error::wrong_checksum);
     }
@@ -93,16 +86,15 @@ tl::expected<incoming_frame, frame_error> frame_reader::small(const frame_header
     const auto content = body.subspan(message_header_bytes + head->extension_bytes);
     if ((header.flags & frame_compressed) == 0) {
         output.assign(content);
-    } else if (!unpack(content, output)) {
+    } else if (!decompress(content, output)) {
         return tl::unexpected(frame_error::undecodable_compression);
     }
     return frame;
 }
 
-/// Returns false if the message header is incomplete.
-tl::expected<bool, frame_error> frame_reader::begin_large(const frame_header& header) {
-    std::span<const std::byte> body = waiting().subspan(frame_header_bytes);
-    if (body.size() < message_header_bytes) return false;
+/// Moves the buffered start of a body into blocks of its own. Never returns a frame.
+frame_reader::progress frame_reader::begin_large(const frame_header& header,
+                                                 std::span<const std::byte> body) {
     const auto head = decode_message_header(body, header.body_bytes);
     if (!head) return tl::unexpected(head.error());
     const std::size_t front = message_header_bytes + head->extension_bytes;
@@ -114,20 +106,19 @@ tl::expected<bool, frame_error> frame_reader::begin_large(const frame_header& he
     message.content_bytes = header.body_bytes - front;
     message.content = block_ref(memory_block::make(message.content_bytes));
     while (!body.empty()) {
-        const std::span<std::byte> space = message.room();
+        const std::span<std::byte> space = message.free_space();
         const std::size_t count = std::min(space.size(), body.size());
         std::memcpy(space.data(), body.data(), count);
-        message.got += count;
+        message.position += count;
         body = body.subspan(count);
     }
     begin_ = end_ = 0;
     large_ = std::move(message);
-    return true;
+    return std::nullopt;
 }
 
-tl::expected<std::optional<incoming_frame>, frame_error> frame_reader::end_large(payload& output) {
-    done_ = std::move(large_);
-    large_.reset();
+frame_reader::progress frame_reader::end_large(payload& output) {
+    done_ = std::exchange(large_, std::nullopt);
     read_bytes_ = read_bytes_after_large;
     const std::span<const std::byte> front(done_->front->data(), done_->front_bytes);
     const std::span<const std::byte> content(done_->content->data(), done_->content_bytes);
@@ -141,13 +132,13 @@ tl::expected<std::optional<incoming_frame>, frame_error> frame_reader::end_large
     frame.extension = front.subspan(message_header_bytes);
     if ((done_->frame.flags & frame_compressed) == 0) {
         output.adopt(std::move(done_->content), done_->content_bytes);
-    } else if (!unpack(content, output)) {
+    } else if (!decompress(content, output)) {
         return tl::unexpected(frame_error::undecodable_compression);
     }
     return frame;
 }
 
-bool frame_reader::unpack(std::span<const std::byte> packed, payload& output) {
+bool frame_reader::decompress(std::span<const std::byte> packed, payload& output) {
     std::uint32_t size = 0;
     if (packed.size() < sizeof size) return false;
     std::memcpy(&size, packed.data(), sizeof size);
@@ -158,11 +149,11 @@ bool frame_reader::unpack(std::span<const std::byte> packed, payload& output) {
         ZSTD_getFrameContentSize(frame.data(), frame.size()) != size) {
         return false;
     }
-    if (unpacker_ == nullptr) unpacker_ = ZSTD_createDCtx();
-    if (unpacker_ == nullptr) return false;
+    if (!decompressor_) decompressor_.reset(ZSTD_createDCtx());
+    if (!decompressor_) return false;
     block_ref raw(memory_block::make(size));
     const std::size_t bytes =
-        ZSTD_decompressDCtx(unpacker_, raw->data(), size, frame.data(), frame.size());
+        ZSTD_decompressDCtx(decompressor_.get(), raw->data(), size, frame.data(), frame.size());
     if (ZSTD_isError(bytes) != 0 || bytes != size) return false;
     output.adopt(std::move(raw), size);
     return true;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 
@@ -29,21 +30,20 @@ struct incoming_frame {
 /// plus one buffer. Must not be used after an error.
 class frame_reader {
    public:
+    /// A frame, nullopt if more bytes are needed, or a fatal error.
+    using progress = tl::expected<std::optional<incoming_frame>, frame_error>;
+
     explicit frame_reader(const frame_limits&);
-    ~frame_reader();
-    frame_reader(const frame_reader&) = delete;
-    frame_reader& operator=(const frame_reader&) = delete;
 
     /// Call after the handshake.
     void allow_messages() { limits_.handshake_only = false; }
 
     /// Returns the buffer for the next read, of 1 to `bytes_max` bytes. Requires: next() returned
     /// no frame.
-    [[nodiscard]] std::span<std::byte> room(std::size_t bytes_max);
-    /// Commits `count` bytes read into room().
+    [[nodiscard]] std::span<std::byte> free_space(std::size_t bytes_max);
+    /// Commits `count` bytes read into free_space().
     void filled(std::size_t count);
-    /// Returns the next frame, nullopt if more bytes are needed, or a fatal error.
-    [[nodiscard]] tl::expected<std::optional<incoming_frame>, frame_error> next(payload& output);
+    [[nodiscard]] progress next(payload& output);
 
    private:
     /// A message whose front and payload are being read into blocks of their own.
@@ -53,22 +53,18 @@ class frame_reader {
         std::size_t front_bytes = 0;
         block_ref content;
         std::size_t content_bytes = 0;
-        std::size_t got = 0;  // bytes read, front and content
+        std::size_t position = 0;  // of the next byte, counted over front and content
 
-        [[nodiscard]] bool is_whole() const { return got == front_bytes + content_bytes; }
+        [[nodiscard]] bool is_whole() const { return position == front_bytes + content_bytes; }
         /// Returns the buffer for the next read. Requires: !is_whole().
-        [[nodiscard]] std::span<std::byte> room() const;
+        [[nodiscard]] std::span<std::byte> free_space() const;
     };
 
-    [[nodiscard]] std::span<const std::byte> waiting() const {
-        return {buffer_->data() + begin_, end_ - begin_};
-    }
-    [[nodiscard]] tl::expected<bool, frame_error> begin_large(const frame_header&);
-    [[nodiscard]] tl::expected<std::optional<incoming_frame>, frame_error> end_large(
-        payload& output);
-    [[nodiscard]] tl::expected<incoming_frame, frame_error> small(const frame_header&,
-                                                                  payload& output);
-    [[nodiscard]] bool unpack(std::span<const std::byte> packed, payload& output);
+    [[nodiscard]] progress read_small(const frame_header&, std::span<const std::byte> body,
+                                      payload& output);
+    [[nodiscard]] progress begin_large(const frame_header&, std::span<const std::byte> body);
+    [[nodiscard]] progress end_large(payload& output);
+    [[nodiscard]] bool decompress(std::span<const std::byte> packed, payload& output);
 
     frame_limits limits_;
     frame_sequence sequence_;
@@ -78,7 +74,7 @@ class frame_reader {
     std::size_t read_bytes_;  // limit for the next read
     std::optional<large_message> large_;
     std::optional<large_message> done_;  // backs the last returned frame
-    ZSTD_DCtx_s* unpacker_ = nullptr;
+    std::unique_ptr<ZSTD_DCtx_s, std::size_t (*)(ZSTD_DCtx_s*)> decompressor_;
 };
 
 }  // namespace partita::detail

@@ -3,7 +3,6 @@
 #include <zstd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstring>
 
 #include <partita/runtime/wire.hpp>
@@ -19,24 +18,22 @@ constexpr std::size_t copied_bytes_max = 4 * 1024;
 constexpr std::size_t compressed_bytes_min = 256;
 
 message_header header_of(const envelope& message, std::size_t extension_bytes) {
-    message_header header;
-    header.source = message.source;
-    header.destination = message.destination;
-    header.type = message.type->hash;
-    header.ordinal = message.ordinal;
-    header.correlation = message.correlation;
-    header.partition_key = message.partition_key;
-    header.is_reply = message.is_reply;
-    header.is_copy = message.is_copy;
-    header.hops = message.relays;
-    header.extension_bytes = static_cast<std::uint32_t>(extension_bytes);
-    return header;
+    return {.source = message.source,
+            .destination = message.destination,
+            .type = message.type->hash,
+            .ordinal = message.ordinal,
+            .correlation = message.correlation,
+            .partition_key = message.partition_key,
+            .is_reply = message.is_reply,
+            .is_copy = message.is_copy,
+            .hops = message.relays,
+            .extension_bytes = static_cast<std::uint32_t>(extension_bytes)};
 }
 
-/// Every piece of a body, message header first.
-using body_pieces = std::vector<std::span<const std::byte>>;
-
-void add_pieces(body_pieces& output, const payload& content) {
+/// Returns the pieces of a body in order, without copying the payload's attachments.
+std::vector<std::span<const std::byte>> pieces_of(std::span<const std::byte> front,
+                                                  const payload& content) {
+    std::vector<std::span<const std::byte>> output{front};
     const std::span<const std::byte> rest = content.unattached();
     std::size_t offset = 0;
     for (const payload::attachment& each : content.attachments()) {
@@ -45,22 +42,25 @@ void add_pieces(body_pieces& output, const payload& content) {
         offset = each.position;
     }
     output.push_back(rest.subspan(offset));
+    return output;
 }
 
 }  // namespace
 
-frame_writer::~frame_writer() { ZSTD_freeCCtx(compressor_); }
+frame_writer::frame_writer(int compression, std::size_t body_bytes_max)
+    : compression_(compression),
+      body_bytes_max_(body_bytes_max),
+      compressor_(nullptr, ZSTD_freeCCtx) {}
 
 void frame_writer::control(send_queue& queue, frame_kind kind, std::span<const std::byte> body) {
-    queue.append(small_frame(kind, sequence_.take(), body));
+    const std::vector<std::byte> frame = small_frame(kind, sequence_.take(), body);
+    std::ranges::copy(frame, queue.extend(frame.size()).begin());
 }
 
 void frame_writer::announce(send_queue& queue, const message_type& type) {
     if (type.hash == last_type_) return;
     last_type_ = type.hash;
-    const auto it = std::lower_bound(announced_.begin(), announced_.end(), type.hash);
-    if (it != announced_.end() && *it == type.hash) return;
-    announced_.insert(it, type.hash);
+    if (!announced_.insert(type.hash).second) return;
     const bool is_valid = name_hash(type.name) == type.hash && !type.name.empty() &&
                           type.name.size() <= type_name_bytes_max;
     if (is_valid) control(queue, frame_kind::type_name, encode_type_name(type.name));
@@ -70,13 +70,13 @@ void frame_writer::announce(send_queue& queue, const message_type& type) {
 bool frame_writer::compress(payload& content) {
     const std::span<const std::byte> raw = content.bytes();
     if (raw.size() < compressed_bytes_min) return false;
-    if (compressor_ == nullptr) compressor_ = ZSTD_createCCtx();
-    if (compressor_ == nullptr) return false;
+    if (!compressor_) compressor_.reset(ZSTD_createCCtx());
+    if (!compressor_) return false;
     block_ref packed(memory_block::make(sizeof(std::uint32_t) + ZSTD_compressBound(raw.size())));
     const std::uint32_t size = little_endian(static_cast<std::uint32_t>(raw.size()));
     std::memcpy(packed->data(), &size, sizeof size);
     const std::size_t bytes =
-        ZSTD_compressCCtx(compressor_, packed->data() + sizeof size,
+        ZSTD_compressCCtx(compressor_.get(), packed->data() + sizeof size,
                           packed->capacity() - sizeof size, raw.data(), raw.size(), compression_);
     if (ZSTD_isError(bytes) != 0 || bytes + sizeof size >= raw.size()) return false;
     content.adopt(std::move(packed), bytes + sizeof size);
@@ -102,21 +102,17 @@ envelope_ptr frame_writer::message(send_queue& queue, envelope_ptr item) {
         queue.extend(frame_header_bytes + front + (is_small ? payload_bytes : 0));
     std::byte* const body = buffer.data() + frame_header_bytes;
     std::memcpy(body, head.data(), head.size());
-    if (extension_.size() != 0) {
-        std::memcpy(body + message_header_bytes, extension_.bytes().data(), extension_.size());
-    }
+    std::ranges::copy(extension_.bytes(), body + message_header_bytes);
     if (is_small) {
-        const std::span<const std::byte> bytes = item->payload.bytes();
-        if (!bytes.empty()) std::memcpy(body + front, bytes.data(), bytes.size());
+        std::ranges::copy(item->payload.bytes(), body + front);
         header.checksum = frame_checksum(header, {body, front + payload_bytes});
     } else {
-        body_pieces pieces{{body, front}};
-        add_pieces(pieces, item->payload);
+        const auto pieces = pieces_of({body, front}, item->payload);
         header.checksum = frame_checksum(header, pieces);
+        queue.append(std::span(pieces).subspan(1), std::move(item));
     }
     const auto prefix = encode(header);
     std::memcpy(buffer.data(), prefix.data(), prefix.size());
-    if (!is_small) queue.append_payload(std::move(item));
     return nullptr;
 }
 

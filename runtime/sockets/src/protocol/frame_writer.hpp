@@ -2,8 +2,8 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <span>
-#include <vector>
 
 #include <partita/runtime/envelope.hpp>
 
@@ -19,11 +19,7 @@ class frame_writer {
    public:
     /// `compression`: zstd level of payloads, 0 for none. `body_bytes_max`: the peer's limit,
     /// compressed or not.
-    frame_writer(int compression, std::size_t body_bytes_max)
-        : compression_(compression), body_bytes_max_(body_bytes_max) {}
-    ~frame_writer();
-    frame_writer(const frame_writer&) = delete;
-    frame_writer& operator=(const frame_writer&) = delete;
+    frame_writer(int compression, std::size_t body_bytes_max);
 
     void control(send_queue&, frame_kind, std::span<const std::byte> body);
     /// Queues a message, preceded by its type name on first use. An oversized message is returned
@@ -38,9 +34,9 @@ class frame_writer {
     std::size_t body_bytes_max_;
     frame_sequence sequence_;
     std::uint64_t last_type_ = 0;
-    std::vector<std::uint64_t> announced_;  // sorted hashes
+    std::set<std::uint64_t> announced_;  // hashes of types
     payload extension_;
-    ZSTD_CCtx_s* compressor_ = nullptr;
+    std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> compressor_;
 };
 
 }  // namespace partita::detail

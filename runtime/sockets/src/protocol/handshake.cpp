@@ -97,15 +97,17 @@ std::vector<std::byte> bytes_of(const Body& body) {
     return {bytes.begin(), bytes.end()};
 }
 
-bool is_text(std::string_view text, std::size_t bytes_max) {
-    return text.size() <= bytes_max && std::none_of(text.begin(), text.end(), is_control);
-}
-
 std::string one_line(std::string_view text) { return without_controls(text, name_bytes_max); }
 std::string quoted_line(std::string_view text) { return '"' + one_line(text) + '"'; }
 
+/// `subject` names the text in the error.
+result<void> check_text(const std::string& subject, std::string_view text, std::size_t bytes_max) {
+    if (text.size() <= bytes_max && std::ranges::none_of(text, is_control)) return {};
+    return fail(error_code::bad_input, subject + " is too long or has control characters");
+}
+
 introduction introduction_of(const node_identity& self) {
-    return {node_id(self.node), self.node, self.life, self.address, self.tag};
+    return {node_id(self.node), self.node, self.incarnation, self.address, self.tag};
 }
 
 /// Validates an introduction and converts it to an identity.
@@ -122,30 +124,10 @@ result<node_identity> identity_of(introduction&& wire) {
 
 sha256_digest digest_of_bytes(bytes_view bytes) {
     sha256_digest sum;
-    unsigned length = 0;
-    if (EVP_Digest(bytes.data(), bytes.size(), sum.data(), &length, EVP_sha256(), nullptr) != 1) {
+    if (EVP_Digest(bytes.data(), bytes.size(), sum.data(), nullptr, EVP_sha256(), nullptr) != 1) {
         throw std::runtime_error("OpenSSL cannot compute SHA-256");
     }
     return sum;
-}
-
-/// Proves that `role` holds the secret and saw exactly this transcript. All fields after the role
-/// have a fixed length, so the encoding is unambiguous.
-sha256_digest proof_of(std::string_view role, const std::string& secret, const std::string& session,
-                       bytes_view hello, bytes_view challenge) {
-    std::vector<std::uint8_t> input(role.begin(), role.end());
-    for (const bytes_view part : {std::as_bytes(std::span(session)), hello, challenge}) {
-        const sha256_digest sum = digest_of_bytes(part);
-        input.insert(input.end(), sum.begin(), sum.end());
-    }
-    sha256_digest proof;
-    unsigned length = 0;
-    // A null key would reuse the previous key; c_str() is never null.
-    if (HMAC(EVP_sha256(), secret.c_str(), static_cast<int>(secret.size()), input.data(),
-             input.size(), proof.data(), &length) == nullptr) {
-        throw std::runtime_error("OpenSSL cannot compute HMAC-SHA256");
-    }
-    return proof;
 }
 
 bool same(const sha256_digest& left, const sha256_digest& right) {
@@ -156,109 +138,80 @@ bytes_view without_proof(bytes_view challenge) {
     return challenge.first(challenge.size() - sizeof(sha256_digest));
 }
 
-handshake_step sending(frame_kind kind, std::vector<std::byte> body, bool done) {
-    return {handshake_frame{kind, std::move(body)}, done, std::nullopt};
+handshake_step refuse(refusal_code code, std::string text) {
+    refusal reason{code, std::move(text)};
+    return {.send = refusal_frame(reason), .failed = std::move(reason)};
 }
 
-handshake_step refusing(refusal reason) {
-    return {refusal_frame(reason), false, std::move(reason)};
+handshake_step malformed(std::string text) {
+    return refuse(refusal_code::malformed, std::move(text));
 }
 
-handshake_step silent_failure(refusal_code code, std::string text) {
-    return {std::nullopt, false, refusal{code, std::move(text)}};
+handshake_step wrong_secret(std::string_view dialler, std::string_view acceptor) {
+    return refuse(refusal_code::wrong_secret, "nodes " + quoted_line(dialler) + " and " +
+                                                  quoted_line(acceptor) +
+                                                  " do not hold the same secret");
 }
 
-/// The other side's refusal is not answered.
-handshake_step refused(bytes_view body) {
-    const auto failure = [](refusal_code code, const std::string& text) {
-        return silent_failure(code, "refused by the other side: " + one_line(text));
-    };
-    if (outlived_body notice;
-        partita::decode(body, notice) && notice.code == refusal_code::outlived) {
-        return failure(notice.code, notice.text);
-    }
-    refusal_body message;
-    if (!partita::decode(body, message) || message.code < refusal_code::malformed ||
-        message.code > refusal_code::name_taken) {
-        return silent_failure(refusal_code::malformed, "refused, and the reason does not decode");
-    }
-    return failure(message.code, message.text);
+handshake_step wrong_node(std::string_view expected, std::string_view actual) {
+    return refuse(refusal_code::wrong_node, "dialled node " + quoted_line(expected) +
+                                                ", reached node " + quoted_line(actual));
+}
+
+handshake_step same_name(refusal_code code, std::string_view name) {
+    return refuse(code,
+                  "node " + quoted_line(name) + " dialled itself, or a node of the same name");
 }
 
 handshake_frame outlived_frame(const refusal& reason, const sha256_digest& proof) {
     return {frame_kind::refusal,
-            bytes_of(outlived_body{reason.code, one_line(reason.text), reason.life, proof})};
+            bytes_of(outlived_body{reason.code, one_line(reason.text), reason.incarnation, proof})};
 }
 
-std::string out_of_place(frame_kind kind, std::string_view expected) {
-    return "expected a " + std::string(expected) + ", not a " + std::string(to_text(kind));
-}
-
-/// Checks common to both state machines. Returns nullopt if the frame should be processed.
-std::optional<handshake_step> turned_away(bool ended, frame_kind kind, bytes_view body,
-                                          frame_kind expected) {
-    if (ended) {
-        return silent_failure(refusal_code::malformed, "a frame after the end of the handshake");
+/// Returns the reason that the other side sent.
+refusal decode_refusal(bytes_view body) {
+    const std::string prefix = "refused by the other side: ";
+    outlived_body notice;
+    if (partita::decode(body, notice) && notice.code == refusal_code::outlived)
+        return {notice.code, prefix + one_line(notice.text)};
+    refusal_body message;
+    if (!partita::decode(body, message) || message.code < refusal_code::malformed ||
+        message.code > refusal_code::name_taken) {
+        return {refusal_code::malformed, "refused, and the reason does not decode"};
     }
-    if (body.size() > handshake_body_bytes_max) {
-        return refusing({refusal_code::malformed, "a handshake frame that is too long"});
-    }
-    if (kind == frame_kind::refusal) return refused(body);
-    if (kind == expected) return std::nullopt;
-    return refusing({refusal_code::malformed, out_of_place(kind, to_text(expected))});
+    return {message.code, prefix + one_line(message.text)};
 }
 
-/// Decodes a hello of this version, or returns a refusal.
-tl::expected<hello_body, refusal> read_hello(bytes_view bytes) {
+/// Refuses a hello of another protocol or version.
+std::optional<handshake_step> check_version(bytes_view hello) {
     hello_start start;
-    const bytes_view front = bytes.first(std::min(bytes.size(), hello_start_bytes));
-    if (!partita::decode(front, start) || start.magic != hello_magic) {
-        return tl::unexpected(refusal{refusal_code::malformed, "a hello that is not Partita's"});
-    }
-    if (start.version != handshake_version) {
-        return tl::unexpected(refusal{
-            refusal_code::wrong_version,
-            "the dialler speaks version " + std::to_string(start.version) +
-                " of the protocol, the acceptor version " + std::to_string(handshake_version)});
-    }
-    hello_body hello;
-    if (!partita::decode(bytes, hello)) {
-        return tl::unexpected(refusal{refusal_code::malformed, "a hello that does not decode"});
-    }
-    return hello;
-}
-
-std::optional<refusal> objection_of(const admission& admit, const node_identity& peer,
-                                    const lane_identity& lane) {
-    return admit ? admit(peer, lane) : std::nullopt;
+    const bytes_view front = hello.first(std::min(hello.size(), hello_start_bytes));
+    if (!partita::decode(front, start) || start.magic != hello_magic)
+        return malformed("a hello that is not Partita's");
+    if (start.version == handshake_version) return std::nullopt;
+    return refuse(refusal_code::wrong_version, "the dialler speaks version " +
+                                                   std::to_string(start.version) +
+                                                   " of the protocol, the acceptor version " +
+                                                   std::to_string(handshake_version));
 }
 
 constexpr const char* oversized_handshake = "names, address and tag are too long for a handshake";
 
-std::string two_names(std::string_view name) {
-    return "node " + quoted_line(name) + " dialled itself, or a node of the same name";
-}
-
 }  // namespace
 
 result<void> check_name(std::string_view kind, std::string_view name) {
-    if (is_text(name, name_bytes_max)) return {};
-    return fail(error_code::bad_input, "the " + std::string(kind) + " name " + quoted_line(name) +
-                                           " is too long or has control characters");
+    return check_text("the " + std::string(kind) + " name " + quoted_line(name), name,
+                      name_bytes_max);
 }
 
 result<void> check(const node_identity& identity) {
-    if (identity.node.empty()) return fail(error_code::bad_input, "a node without a name");
-    if (auto status = check_name("node", identity.node); !status) return status;
-    if (!is_text(identity.address, name_bytes_max)) {
-        return fail(error_code::bad_input, "the address of node " + identity.node +
-                                               " is too long or has control characters");
-    }
-    if (!is_text(identity.tag, tag_bytes_max)) {
-        return fail(error_code::bad_input,
-                    "the tag of node " + identity.node + " is too long or has control characters");
-    }
-    return {};
+    const std::string& name = identity.node;
+    if (name.empty()) return fail(error_code::bad_input, "a node without a name");
+    auto status = check_name("node", name);
+    if (status)
+        status = check_text("the address of node " + name, identity.address, name_bytes_max);
+    if (status) status = check_text("the tag of node " + name, identity.tag, tag_bytes_max);
+    return status;
 }
 
 result<void> check(const lane_identity& lane) {
@@ -276,168 +229,147 @@ handshake_frame refusal_frame(const refusal& reason) {
     return {frame_kind::refusal, bytes_of(refusal_body{reason.code, one_line(reason.text)})};
 }
 
-dialling::dialling(handshake_options options, lane_identity lane, std::string expected_node,
-                   admission admit)
+handshake::handshake(handshake_options options, lane_identity lane, std::string expected_node,
+                     admission admit)
     : options_(std::move(options)),
       lane_(std::move(lane)),
       expected_node_(std::move(expected_node)),
-      admit_(std::move(admit)) {}
+      admit_(std::move(admit)),
+      expected_(frame_kind::challenge) {}
 
-handshake_frame dialling::start() {
-    hello_ = bytes_of(hello_body{{},
-                                 introduction_of(options_.self),
-                                 options_.cluster,
-                                 expected_node_,
-                                 lane_.channel,
-                                 lane_.index,
-                                 lane_.count,
-                                 options_.nonce});
+handshake::handshake(handshake_options options, admission admit)
+    : options_(std::move(options)), admit_(std::move(admit)), expected_(frame_kind::hello) {}
+
+handshake_frame handshake::start() {
+    hello_ = bytes_of(hello_body{.start = {},
+                                 .self = introduction_of(options_.self),
+                                 .cluster = options_.cluster,
+                                 .expected_node = expected_node_,
+                                 .channel = lane_.channel,
+                                 .lane_index = lane_.index,
+                                 .lane_count = lane_.count,
+                                 .nonce = options_.nonce});
     if (hello_.size() <= handshake_body_bytes_max) return {frame_kind::hello, hello_};
-    awaited_ = stage::ended;
+    expected_.reset();
     return refusal_frame({refusal_code::malformed, oversized_handshake});
 }
 
-handshake_step dialling::on_frame(frame_kind kind, bytes_view body) {
-    const bool first = awaited_ == stage::challenged;
-    const frame_kind expected = first ? frame_kind::challenge : frame_kind::welcome;
-    if (auto step = turned_away(awaited_ == stage::ended, kind, body, expected)) {
-        // The acceptor is trusted only after its challenge.
-        outlived_body notice;
-        const bool proved = awaited_ == stage::welcomed && kind == frame_kind::refusal;
-        if (proved && partita::decode(body, notice)) step->outlived_by = notice.life;
-        awaited_ = stage::ended;
-        return std::move(*step);
+handshake_step handshake::on_frame(frame_kind kind, bytes_view body) {
+    if (!expected_)
+        return {.failed =
+                    refusal{refusal_code::malformed, "a frame after the end of the handshake"}};
+    // The handshake ends with this frame, unless the frame's handler expects another one.
+    const frame_kind expected = *std::exchange(expected_, std::nullopt);
+    if (body.size() > handshake_body_bytes_max)
+        return malformed("a handshake frame that is too long");
+    if (kind == frame_kind::refusal) return on_refusal(body, expected);
+    if (kind != expected) {
+        return malformed("expected a " + std::string(to_text(expected)) + ", not a " +
+                         std::string(to_text(kind)));
     }
-    return first ? on_challenge(body) : on_welcome(body);
-}
-
-handshake_step dialling::on_challenge(bytes_view body) {
-    challenge_body challenge;
-    if (!partita::decode(body, challenge)) {
-        return refuse(refusal_code::malformed, "a challenge that does not decode");
-    }
-    const sha256_digest expected =
-        proof_of(acceptor_role, options_.secret, session_, hello_, without_proof(body));
-    if (!same(expected, challenge.proof)) {
-        return refuse(refusal_code::wrong_secret, "nodes " + quoted_line(options_.self.node) +
-                                                      " and " + quoted_line(challenge.self.node) +
-                                                      " do not hold the same secret");
-    }
-    auto acceptor = identity_of(std::move(challenge.self));
-    if (!acceptor) return refuse(refusal_code::malformed, acceptor.error().message);
-    if (acceptor->node == options_.self.node) {
-        return refuse(refusal_code::self_connection, two_names(acceptor->node));
-    }
-    if (!expected_node_.empty() && acceptor->node != expected_node_) {
-        return refuse(refusal_code::wrong_node, "dialled node " + quoted_line(expected_node_) +
-                                                    ", reached node " +
-                                                    quoted_line(acceptor->node));
-    }
-    const sha256_digest proof = proof_of(dialler_role, options_.secret, session_, hello_, body);
-    if (auto objection = objection_of(admit_, *acceptor, lane_)) {
-        awaited_ = stage::ended;
-        if (objection->code != refusal_code::outlived) return refusing(std::move(*objection));
-        return {outlived_frame(*objection, proof), false, std::move(*objection)};
-    }
-    peer_ = std::move(*acceptor);
-    awaited_ = stage::welcomed;
-    return sending(frame_kind::proof, bytes_of(proof_body{proof}), false);
-}
-
-handshake_step dialling::on_welcome(bytes_view body) {
+    if (kind == frame_kind::hello) return on_hello(body);
+    if (kind == frame_kind::challenge) return on_challenge(body);
+    if (kind == frame_kind::proof) return on_proof(body);
     welcome_body welcome;
-    if (!partita::decode(body, welcome)) {
-        return refuse(refusal_code::malformed, "a welcome that does not decode");
-    }
-    awaited_ = stage::ended;
-    return {std::nullopt, true, std::nullopt};
+    if (!partita::decode(body, welcome)) return malformed("a welcome that does not decode");
+    return {.done = true};
 }
 
-handshake_step dialling::refuse(refusal_code code, std::string text) {
-    awaited_ = stage::ended;
-    return refusing({code, std::move(text)});
-}
-
-accepting::accepting(handshake_options options, admission admit)
-    : options_(std::move(options)), admit_(std::move(admit)) {}
-
-handshake_step accepting::on_frame(frame_kind kind, bytes_view body) {
-    const bool first = awaited_ == stage::greeted;
-    const frame_kind expected = first ? frame_kind::hello : frame_kind::proof;
-    if (auto step = turned_away(awaited_ == stage::ended, kind, body, expected)) {
-        outlived_body notice;
-        const bool proves = awaited_ == stage::proved && kind == frame_kind::refusal &&
-                            partita::decode(body, notice) && is_proof(notice.proof);
-        if (proves) step->outlived_by = notice.life;
-        awaited_ = stage::ended;
-        return std::move(*step);
-    }
-    return first ? on_hello(body) : on_proof(body);
-}
-
-handshake_step accepting::on_hello(bytes_view body) {
-    auto hello = read_hello(body);
-    if (!hello) return refuse(hello.error().code, hello.error().text);
-    auto dialler = identity_of(std::move(hello->self));
-    if (!dialler) return refuse(refusal_code::malformed, dialler.error().message);
+handshake_step handshake::on_hello(bytes_view body) {
+    if (auto step = check_version(body)) return std::move(*step);
+    hello_body hello;
+    if (!partita::decode(body, hello)) return malformed("a hello that does not decode");
+    auto dialler = identity_of(std::move(hello.self));
+    if (!dialler) return malformed(dialler.error().message);
     const std::string& self = options_.self.node;
-    if (hello->cluster != options_.cluster) {
+    if (hello.cluster != options_.cluster) {
         return refuse(refusal_code::wrong_cluster,
                       "node " + quoted_line(dialler->node) + " is of cluster " +
-                          quoted_line(hello->cluster) + ", node " + quoted_line(self) +
+                          quoted_line(hello.cluster) + ", node " + quoted_line(self) +
                           " of cluster " + quoted_line(options_.cluster));
     }
     if (dialler->node == self) {
-        const bool is_itself = dialler->life == options_.self.life;
-        return refuse(is_itself ? refusal_code::self_connection : refusal_code::name_taken,
-                      two_names(self));
+        const bool is_itself = dialler->incarnation == options_.self.incarnation;
+        return same_name(is_itself ? refusal_code::self_connection : refusal_code::name_taken,
+                         self);
     }
-    if (!hello->expected_node.empty() && hello->expected_node != self) {
-        return refuse(refusal_code::wrong_node, "dialled node " +
-                                                    quoted_line(hello->expected_node) +
-                                                    ", reached node " + quoted_line(self));
-    }
-    lane_ = {std::move(hello->channel), hello->lane_index, hello->lane_count};
-    if (const auto status = check(lane_); !status) {
-        return refuse(refusal_code::malformed, status.error().message);
-    }
+    if (!hello.expected_node.empty() && hello.expected_node != self)
+        return wrong_node(hello.expected_node, self);
+    lane_ = {std::move(hello.channel), hello.lane_index, hello.lane_count};
+    if (const auto status = check(lane_); !status) return malformed(status.error().message);
     peer_ = std::move(*dialler);
     hello_.assign(body.begin(), body.end());
 
     challenge_body challenge{introduction_of(options_.self), options_.nonce, {}};
+    challenge.proof = proof_of(acceptor_role, without_proof(bytes_of(challenge)));
     challenge_ = bytes_of(challenge);
-    challenge.proof =
-        proof_of(acceptor_role, options_.secret, session_, hello_, without_proof(challenge_));
-    challenge_ = bytes_of(challenge);
-    if (challenge_.size() > handshake_body_bytes_max) {
-        return refuse(refusal_code::malformed, oversized_handshake);
-    }
-    awaited_ = stage::proved;
-    return sending(frame_kind::challenge, challenge_, false);
+    if (challenge_.size() > handshake_body_bytes_max) return malformed(oversized_handshake);
+    expected_ = frame_kind::proof;
+    return {.send = handshake_frame{frame_kind::challenge, challenge_}};
 }
 
-handshake_step accepting::on_proof(bytes_view body) {
+handshake_step handshake::on_challenge(bytes_view body) {
+    challenge_body challenge;
+    if (!partita::decode(body, challenge)) return malformed("a challenge that does not decode");
+    const std::string& self = options_.self.node;
+    if (!same(proof_of(acceptor_role, without_proof(body)), challenge.proof))
+        return wrong_secret(self, challenge.self.node);
+    auto acceptor = identity_of(std::move(challenge.self));
+    if (!acceptor) return malformed(acceptor.error().message);
+    if (acceptor->node == self) return same_name(refusal_code::self_connection, self);
+    if (!expected_node_.empty() && acceptor->node != expected_node_)
+        return wrong_node(expected_node_, acceptor->node);
+    const sha256_digest proof = proof_of(dialler_role, body);
+    if (const auto reason = admit_ ? admit_(*acceptor, lane_) : std::nullopt) {
+        const bool needs_proof = reason->code == refusal_code::outlived;
+        return {.send = needs_proof ? outlived_frame(*reason, proof) : refusal_frame(*reason),
+                .failed = reason};
+    }
+    peer_ = std::move(*acceptor);
+    expected_ = frame_kind::welcome;
+    return {.send = handshake_frame{frame_kind::proof, bytes_of(proof_body{proof})}};
+}
+
+handshake_step handshake::on_proof(bytes_view body) {
     proof_body message;
-    if (!partita::decode(body, message)) {
-        return refuse(refusal_code::malformed, "a proof that does not decode");
-    }
-    if (!is_proof(message.proof)) {
-        return refuse(refusal_code::wrong_secret, "nodes " + quoted_line(peer_.node) + " and " +
-                                                      quoted_line(options_.self.node) +
-                                                      " do not hold the same secret");
-    }
-    awaited_ = stage::ended;
-    if (auto objection = objection_of(admit_, peer_, lane_)) return refusing(std::move(*objection));
-    return sending(frame_kind::welcome, bytes_of(welcome_body{}), true);
+    if (!partita::decode(body, message)) return malformed("a proof that does not decode");
+    if (!same(proof_of(dialler_role, challenge_), message.proof))
+        return wrong_secret(peer_.node, options_.self.node);
+    if (const auto reason = admit_ ? admit_(peer_, lane_) : std::nullopt)
+        return {.send = refusal_frame(*reason), .failed = reason};
+    return {.send = handshake_frame{frame_kind::welcome, bytes_of(welcome_body{})}, .done = true};
 }
 
-bool accepting::is_proof(const std::array<std::uint8_t, 32>& proof) const {
-    return same(proof_of(dialler_role, options_.secret, session_, hello_, challenge_), proof);
+/// A refusal is not answered. Its incarnation counts only if the peer is authenticated: an acceptor
+/// by its challenge, a dialler by the proof in the refusal.
+handshake_step handshake::on_refusal(bytes_view body, frame_kind expected) const {
+    handshake_step step{.failed = decode_refusal(body)};
+    outlived_body notice;
+    if (!partita::decode(body, notice)) return step;
+    const bool is_authenticated =
+        expected == frame_kind::welcome ||
+        (expected == frame_kind::proof && same(proof_of(dialler_role, challenge_), notice.proof));
+    if (is_authenticated) step.outlived_by = notice.life;
+    return step;
 }
 
-handshake_step accepting::refuse(refusal_code code, std::string text) {
-    awaited_ = stage::ended;
-    return refusing({code, std::move(text)});
+/// Proves that `role` holds the secret and saw exactly this transcript. All fields after the role
+/// have a fixed length, so the encoding is unambiguous.
+sha256_digest handshake::proof_of(std::string_view role, bytes_view challenge) const {
+    std::vector<std::uint8_t> input(role.begin(), role.end());
+    for (const bytes_view part :
+         {std::as_bytes(std::span(session_)), bytes_view(hello_), challenge}) {
+        const sha256_digest sum = digest_of_bytes(part);
+        input.insert(input.end(), sum.begin(), sum.end());
+    }
+    sha256_digest proof;
+    const std::string& secret = options_.secret;
+    // A null key would reuse the previous key; c_str() is never null.
+    if (HMAC(EVP_sha256(), secret.c_str(), static_cast<int>(secret.size()), input.data(),
+             input.size(), proof.data(), nullptr) == nullptr) {
+        throw std::runtime_error("OpenSSL cannot compute HMAC-SHA256");
+    }
+    return proof;
 }
 
 }  // namespace partita::detail

@@ -17,14 +17,14 @@
 /// Mutual authentication at the start of a connection, before any message:
 ///
 ///     dialler                                   acceptor
-///       hello      who, which lane, nonce   ->
-///                                           <-  challenge  who, nonce, proof
+///       hello      identity, lane, nonce    ->
+///                                           <-  challenge  identity, nonce, proof
 ///       proof                               ->
 ///                                           <-  welcome
 ///
 /// Either side may send a refusal with a reason at any point. The proofs are
 ///
-///     HMAC-SHA256(secret, "partita acceptor" | H(session) | H(hello) | H(challenge but its proof))
+///     HMAC-SHA256(secret, "partita acceptor" | H(session) | H(hello) | H(challenge before proof))
 ///     HMAC-SHA256(secret, "partita dialler"  | H(session) | H(hello) | H(challenge))
 ///
 /// where H is SHA-256 of a frame's body. This is the challenge-response of ISO/IEC 9798-4 (mutual,
@@ -39,7 +39,7 @@ inline constexpr std::uint32_t handshake_version = 1;
 inline constexpr std::size_t name_bytes_max = 255;
 inline constexpr std::size_t tag_bytes_max = 1024;
 inline constexpr std::uint32_t lane_count_max = 1024;
-/// The lane of a guest: a client that is not a node.
+/// The channel that a client, which is not a node, names in its hello.
 inline constexpr std::string_view guest_lane = "partita.guest";
 
 /// 32 unique, unpredictable bytes (RAND_bytes).
@@ -47,10 +47,10 @@ using handshake_nonce = std::array<std::uint8_t, 32>;
 
 /// One incarnation of a node, as it announces itself.
 struct node_identity {
-    std::string node;        ///< its name, not empty
-    std::uint64_t life = 0;  ///< incarnation; higher is newer
-    std::string address;     ///< what others dial
-    std::string tag;         ///< its roles
+    std::string node;               ///< its name, not empty
+    std::uint64_t incarnation = 0;  ///< higher is newer
+    std::string address;            ///< what others dial
+    std::string tag;                ///< its roles
     bool operator==(const node_identity&) const = default;
 };
 
@@ -93,8 +93,8 @@ enum class refusal_code : std::uint8_t {
 
 struct refusal {
     refusal_code code = refusal_code::malformed;
-    std::string text;        ///< one line that makes sense on both sides
-    std::uint64_t life = 0;  ///< for `outlived`: the later incarnation
+    std::string text;               ///< one line that makes sense on both sides
+    std::uint64_t incarnation = 0;  ///< for `outlived`: the later one
 };
 
 /// A frame to send; the connection's owner numbers it.
@@ -106,12 +106,12 @@ struct handshake_frame {
 /// Encodes a refusal. An `outlived` refusal is encoded without a proof.
 [[nodiscard]] handshake_frame refusal_frame(const refusal&);
 
-/// What to do after a frame: send `send` if there is one, then go on waiting, or use the
-/// connection (done), or close it (failed).
+/// The result of one frame. The caller sends `send` if it is set. It then uses the connection if
+/// `done`, closes it if `failed`, and otherwise waits for the next frame.
 struct handshake_step {
-    std::optional<handshake_frame> send;
+    std::optional<handshake_frame> send{};
     bool done = false;
-    std::optional<refusal> failed;
+    std::optional<refusal> failed{};
     /// A later incarnation of this node, reported by the authenticated peer; 0 if none.
     std::uint64_t outlived_by = 0;
 };
@@ -121,65 +121,44 @@ struct handshake_step {
 /// peers thus learn nothing about channels or connected nodes. An empty function admits all peers.
 using admission = std::function<std::optional<refusal>(const node_identity&, const lane_identity&)>;
 
-/// The dialling side. Rejects an acceptor that lacks the secret, has this node's name, or is not
-/// `expected_node` (empty: any node).
-class dialling {
+/// One side of a handshake. It rejects a peer that lacks the secret or has this node's name.
+class handshake {
    public:
-    dialling(handshake_options, lane_identity, std::string expected_node, admission);
+    /// The dialling side. Also rejects an acceptor that is not `expected_node` (empty: any node).
+    handshake(handshake_options, lane_identity, std::string expected_node, admission);
+    /// The accepting side. Also rejects a dialler that expects another cluster or node.
+    handshake(handshake_options, admission);
+
     /// Binds the proofs to a TLS session (tls_stream::binding()), so that they cannot be relayed
     /// between sessions. Requires: called before the first frame, on both sides or neither.
     void bind(std::string session) { session_ = std::move(session); }
     /// Returns the hello, or a refusal if the hello would exceed the frame limit.
-    /// Requires: called once, before on_frame.
+    /// Requires: called once on the dialling side, before on_frame.
     [[nodiscard]] handshake_frame start();
     [[nodiscard]] handshake_step on_frame(frame_kind, std::span<const std::byte> body);
-    /// The acceptor. Requires: done.
-    [[nodiscard]] const node_identity& peer() const { return peer_; }
 
-   private:
-    enum class stage : std::uint8_t { challenged, welcomed, ended };
-    [[nodiscard]] handshake_step on_challenge(std::span<const std::byte> body);
-    [[nodiscard]] handshake_step on_welcome(std::span<const std::byte> body);
-    [[nodiscard]] handshake_step refuse(refusal_code, std::string text);
-
-    handshake_options options_;
-    std::string session_;
-    lane_identity lane_;
-    std::string expected_node_;
-    admission admit_;
-    std::vector<std::byte> hello_;
-    node_identity peer_;
-    stage awaited_ = stage::challenged;
-};
-
-/// The accepting side. Rejects a dialler that lacks the secret, is in another cluster, has this
-/// node's name, or dialled another node.
-class accepting {
-   public:
-    accepting(handshake_options, admission);
-    /// As dialling::bind.
-    void bind(std::string session) { session_ = std::move(session); }
-    [[nodiscard]] handshake_step on_frame(frame_kind, std::span<const std::byte> body);
-    /// The dialler and its lane. Requires: done.
+    /// Both require: done.
     [[nodiscard]] const node_identity& peer() const { return peer_; }
     [[nodiscard]] const lane_identity& lane() const { return lane_; }
 
    private:
-    enum class stage : std::uint8_t { greeted, proved, ended };
     [[nodiscard]] handshake_step on_hello(std::span<const std::byte> body);
+    [[nodiscard]] handshake_step on_challenge(std::span<const std::byte> body);
     [[nodiscard]] handshake_step on_proof(std::span<const std::byte> body);
-    /// Verifies the dialler's proof.
-    [[nodiscard]] bool is_proof(const std::array<std::uint8_t, 32>&) const;
-    [[nodiscard]] handshake_step refuse(refusal_code, std::string text);
+    [[nodiscard]] handshake_step on_refusal(std::span<const std::byte> body,
+                                            frame_kind expected) const;
+    [[nodiscard]] std::array<std::uint8_t, 32> proof_of(std::string_view role,
+                                                        std::span<const std::byte> challenge) const;
 
     handshake_options options_;
-    std::string session_;
+    lane_identity lane_;
+    std::string expected_node_;
     admission admit_;
+    std::optional<frame_kind> expected_;  // the next frame; nullopt after the end
+    std::string session_;
     std::vector<std::byte> hello_;
     std::vector<std::byte> challenge_;
     node_identity peer_;
-    lane_identity lane_;
-    stage awaited_ = stage::greeted;
 };
 
 }  // namespace partita::detail

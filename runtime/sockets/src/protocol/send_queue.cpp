@@ -1,7 +1,6 @@
 #include "protocol/send_queue.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace partita::detail {
@@ -24,42 +23,12 @@ std::span<std::byte> send_queue::extend(std::size_t count) {
     return {start, count};
 }
 
-void send_queue::append(std::span<const std::byte> bytes) {
-    const std::span<std::byte> buffer = extend(bytes.size());
-    if (!bytes.empty()) std::memcpy(buffer.data(), bytes.data(), bytes.size());
-}
-
-void send_queue::push(segment part) {
-    if (part.size == 0) return;
-    bytes_ += part.size;
-    segments_.push_back(std::move(part));
-}
-
-void send_queue::append(blob shared) {
-    segment part;
-    part.data = shared.bytes().data();
-    part.size = shared.size();
-    part.shared = std::move(shared);
-    push(std::move(part));
-}
-
-void send_queue::append_payload(envelope_ptr message) {
-    const payload& content = message->payload;
-    const std::span<const std::byte> rest = content.unattached();
-    std::size_t offset = 0;
-    const auto push_until = [&](std::size_t end) {
-        segment part;
-        part.data = rest.data() + offset;
-        part.size = end - offset;
-        offset = end;
-        push(std::move(part));
-    };
-    for (const payload::attachment& each : content.attachments()) {
-        push_until(each.position);
-        append(each.content);
+void send_queue::append(std::span<const std::span<const std::byte>> pieces, envelope_ptr owner) {
+    for (const std::span<const std::byte> piece : pieces) {
+        if (!piece.empty()) segments_.push_back({piece.data(), piece.size()});
+        bytes_ += piece.size();
     }
-    push_until(rest.size());
-    if (!segments_.empty()) segments_.back().owner = std::move(message);
+    segments_.back().owner = std::move(owner);
 }
 
 std::span<const iovec> send_queue::gather(std::size_t bytes_max) {

@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <deque>
 #include <span>
-#include <vector>
 
 #include <partita/runtime/blob.hpp>
 #include <partita/runtime/envelope.hpp>
@@ -24,11 +23,9 @@ class send_queue {
 
     /// Appends `count` contiguous bytes, which the caller must fill at once.
     [[nodiscard]] std::span<std::byte> extend(std::size_t count);
-    void append(std::span<const std::byte>);
-    /// Appends the payload without copying. Holds the envelope until it is written.
-    void append_payload(envelope_ptr);
-    /// Appends a blob and holds it until it is written.
-    void append(blob);
+    /// Appends pieces of a payload without copying, and holds their `owner` until all are written.
+    /// Requires: at least one byte.
+    void append(std::span<const std::span<const std::byte>> pieces, envelope_ptr owner);
 
     /// The next bytes to write, at most `bytes_max`, in at most pieces_max pieces.
     [[nodiscard]] std::span<const iovec> gather(std::size_t bytes_max);
@@ -39,13 +36,11 @@ class send_queue {
     static constexpr std::size_t chunk_bytes = 64 * 1024;
 
     struct segment {
-        block_ref chunk;     // coalesced small frames, or
-        blob shared;         // a blob, or
-        envelope_ptr owner;  // the last piece of a payload, which owns all of it
         const std::byte* data = nullptr;
         std::size_t size = 0;
+        block_ref chunk{};     // set for coalesced small frames
+        envelope_ptr owner{};  // set for the last piece of a payload
     };
-    void push(segment);
 
     std::deque<segment> segments_;
     std::size_t offset_ = 0;  // bytes written of the first segment

@@ -1,13 +1,14 @@
 #include "protocol/tls.hpp"
 
 #include <new>
-#include <system_error>
 #include <utility>
 
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
+
+#include "system.hpp"
 
 namespace partita::detail {
 
@@ -39,12 +40,7 @@ BIO_METHOD* make_socket_method() {
     return method;
 }
 
-const BIO_METHOD* socket_method() {
-    static const BIO_METHOD* const method = make_socket_method();
-    return method;
-}
-
-/// Without it OpenSSL would ask for the password of an encrypted key at the terminal, and wait.
+/// Keeps OpenSSL from prompting at the terminal for the password of an encrypted key.
 int no_password(char*, int, int, void* is_encrypted) {
     *static_cast<bool*>(is_encrypted) = true;
     return -1;
@@ -87,49 +83,50 @@ std::string openssl_reason() {
     const unsigned long code = ERR_peek_error();
     ERR_clear_error();
     if (code == 0) return "no reason given";
-    if (ERR_SYSTEM_ERROR(code)) return std::generic_category().message(ERR_GET_REASON(code));
+    if (ERR_SYSTEM_ERROR(code)) return reason_of(ERR_GET_REASON(code));
     const char* reason = ERR_reason_error_string(code);
     return reason != nullptr ? reason : "error " + std::to_string(code);
 }
 
-void tls_context::release::operator()(SSL_CTX* context) const noexcept { SSL_CTX_free(context); }
-
 result<tls_context> tls_context::load(const tls_options& files) {
     ERR_clear_error();
-    handle context(SSL_CTX_new(TLS_method()));
-    if (!context) return fail(error_code::bad_input, "cannot set up TLS: " + openssl_reason());
-    set_policy(context.get());
-    if (SSL_CTX_use_certificate_chain_file(context.get(), files.certificate_file.c_str()) != 1) {
+    SSL_CTX* const context = SSL_CTX_new(TLS_method());
+    if (context == nullptr)
+        return fail(error_code::bad_input, "cannot set up TLS: " + openssl_reason());
+    tls_context tls;
+    tls.context_.reset(context, SSL_CTX_free);
+    set_policy(context);
+    if (SSL_CTX_use_certificate_chain_file(context, files.certificate_file.c_str()) != 1)
         return cannot_read("certificate", files.certificate_file);
-    }
-    if (auto status = use_key(context.get(), files.key_file); !status) {
-        return tl::unexpected(std::move(status.error()));
-    }
-    if (SSL_CTX_load_verify_file(context.get(), files.authority_file.c_str()) != 1) {
+    if (auto status = use_key(context, files.key_file); !status)
+        return tl::unexpected(status.error());
+    if (SSL_CTX_load_verify_file(context, files.authority_file.c_str()) != 1)
         return cannot_read("authority", files.authority_file);
-    }
-    return tls_context(std::move(context));
+    return tls;
 }
 
-std::unique_ptr<SSL, ssl_release> tls_context::session(int socket) const {
-    std::unique_ptr<SSL, ssl_release> ssl(SSL_new(context_.get()));
-    BIO* bio = BIO_new(socket_method());
+result<std::optional<tls_context>> load_tls(const security_options& options) {
+    if (!options.tls) return std::nullopt;
+    return tls_context::load(*options.tls);
+}
+
+std::unique_ptr<tls_stream> tls_context::open(int socket, void (*set_side)(SSL*)) const {
+    static const BIO_METHOD* const method = make_socket_method();
+    ssl_handle ssl(SSL_new(context_.get()), SSL_free);
+    BIO* bio = BIO_new(method);
     if (!ssl || bio == nullptr) throw std::bad_alloc();
     BIO_set_fd(bio, socket, BIO_NOCLOSE);
     SSL_set_bio(ssl.get(), bio, bio);
-    return ssl;
+    set_side(ssl.get());
+    return std::make_unique<tls_stream>(std::move(ssl));
 }
 
 std::unique_ptr<tls_stream> tls_context::dialler(int socket) const {
-    auto ssl = session(socket);
-    SSL_set_connect_state(ssl.get());
-    return std::make_unique<tls_stream>(std::move(ssl));
+    return open(socket, SSL_set_connect_state);
 }
 
 std::unique_ptr<tls_stream> tls_context::acceptor(int socket) const {
-    auto ssl = session(socket);
-    SSL_set_accept_state(ssl.get());
-    return std::make_unique<tls_stream>(std::move(ssl));
+    return open(socket, SSL_set_accept_state);
 }
 
 }  // namespace partita::detail

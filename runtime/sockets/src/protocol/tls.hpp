@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <partita/runtime/security.hpp>
@@ -21,15 +22,14 @@ class tls_context {
     [[nodiscard]] std::unique_ptr<tls_stream> acceptor(int socket) const;
 
    private:
-    struct release {
-        void operator()(SSL_CTX*) const noexcept;
-    };
-    using handle = std::unique_ptr<SSL_CTX, release>;
-    explicit tls_context(handle context) : context_(std::move(context)) {}
-    [[nodiscard]] std::unique_ptr<SSL, ssl_release> session(int socket) const;
+    tls_context() = default;
+    [[nodiscard]] std::unique_ptr<tls_stream> open(int socket, void (*set_side)(SSL*)) const;
 
-    handle context_;
+    std::shared_ptr<SSL_CTX> context_;
 };
+
+/// Returns nullopt if the options do not ask for TLS.
+[[nodiscard]] result<std::optional<tls_context>> load_tls(const security_options&);
 
 /// Returns the reason of this thread's first OpenSSL error and clears the queue.
 [[nodiscard]] std::string openssl_reason();

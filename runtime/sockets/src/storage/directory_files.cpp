@@ -17,15 +17,14 @@
 namespace partita::detail {
 namespace {
 
-tl::unexpected<disk_error> refused() {
+tl::unexpected<disk_error> last_disk_error() {
     if (errno == ENOENT) return tl::unexpected(disk_error::not_found);
     const bool full = errno == ENOSPC || errno == EDQUOT || errno == EFBIG;
     return tl::unexpected(full ? disk_error::full : disk_error::failed);
 }
 
-/// Converts the status of a system call (0 on success).
-disk_result<void> done(int status) {
-    if (status < 0) return refused();
+disk_result<void> disk_status(bool succeeded) {
+    if (!succeeded) return last_disk_error();
     return {};
 }
 
@@ -34,32 +33,22 @@ class posix_file final : public disk_file {
     explicit posix_file(file_handle&& handle) : file_(std::move(handle)) {}
 
     disk_result<std::size_t> read(std::uint64_t offset, std::span<std::byte> buffer) override {
-        std::size_t count = 0;
-        while (count < buffer.size()) {
-            const ssize_t length = uninterrupted([&] {
-                return ::pread(file_.number(), buffer.data() + count, buffer.size() - count,
-                               static_cast<off_t>(offset + count));
-            });
-            if (length < 0) return refused();
-            if (length == 0) break;
-            count += static_cast<std::size_t>(length);
-        }
-        return count;
+        if (const auto count = file_.read(buffer, offset)) return *count;
+        return last_disk_error();
     }
     disk_result<void> write(std::uint64_t offset, std::span<const std::byte> bytes) override {
         const std::string_view text(reinterpret_cast<const char*>(bytes.data()), bytes.size());
-        if (file_.write(text, offset)) return {};
-        return refused();
+        return disk_status(file_.write(text, offset).has_value());
     }
     disk_result<void> resize(std::uint64_t bytes) override {
-        return done(file_.cut_to(bytes) ? 0 : -1);
+        return disk_status(file_.resize(bytes).has_value());
     }
     disk_result<std::uint64_t> size() override {
         struct stat info {};
-        if (::fstat(file_.number(), &info) < 0) return refused();
+        if (::fstat(file_.number(), &info) < 0) return last_disk_error();
         return static_cast<std::uint64_t>(info.st_size);
     }
-    disk_result<void> sync() override { return done(file_.flush_data() ? 0 : -1); }
+    disk_result<void> sync() override { return disk_status(file_.flush_data().has_value()); }
 
    private:
     file_handle file_;
@@ -75,18 +64,16 @@ class directory_files final : public file_port {
     }
 
     disk_result<std::unique_ptr<disk_file>> open(std::string_view name, bool create) override {
-        const std::string plain(name);
-        auto handle = file_handle::open_at(directory_.number(), plain.c_str(),
-                                           create ? O_RDWR | O_CREAT : O_RDWR, plain);
-        if (!handle) return refused();
+        auto handle = directory_.open_entry(std::string(name), create ? O_RDWR | O_CREAT : O_RDWR);
+        if (!handle) return last_disk_error();
         return std::make_unique<posix_file>(std::move(*handle));
     }
     disk_result<void> rename(std::string_view from, std::string_view to) override {
-        return done(::renameat(directory_.number(), std::string(from).c_str(), directory_.number(),
-                               std::string(to).c_str()));
+        return disk_status(::renameat(directory_.number(), std::string(from).c_str(),
+                                      directory_.number(), std::string(to).c_str()) == 0);
     }
     disk_result<void> remove(std::string_view name) override {
-        return done(::unlinkat(directory_.number(), std::string(name).c_str(), 0));
+        return disk_status(::unlinkat(directory_.number(), std::string(name).c_str(), 0) == 0);
     }
     [[nodiscard]] std::vector<std::string> names() const override {
         std::vector<std::string> entries;
@@ -96,7 +83,7 @@ class directory_files final : public file_port {
         std::sort(entries.begin(), entries.end());
         return entries;
     }
-    disk_result<void> sync_names() override { return done(directory_.flush() ? 0 : -1); }
+    disk_result<void> sync_names() override { return disk_status(directory_.flush().has_value()); }
     [[nodiscard]] std::string_view directory() const override { return directory_.path(); }
 
    private:
@@ -110,22 +97,16 @@ result<std::unique_ptr<file_port>> open_files(const std::string& directory) {
     std::string path = directory;
     if (directory.empty()) {
         path = (std::filesystem::temp_directory_path() / "partita-XXXXXX").string();
-        if (::mkdtemp(path.data()) == nullptr)
-            return fail(error_code::unavailable,
-                        "cannot create the directory " + path + ": " + reason_of(errno));
+        if (::mkdtemp(path.data()) == nullptr) return cannot_create_directory(path);
     } else if (::mkdir(path.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) < 0 && errno != EEXIST) {
-        return fail(error_code::unavailable,
-                    "cannot create the directory " + path + ": " + reason_of(errno));
+        return cannot_create_directory(path);
     }
-    auto handle = file_handle::open_at(AT_FDCWD, path.c_str(), O_RDONLY | O_DIRECTORY,
-                                       std::filesystem::absolute(path));
+    auto handle = file_handle::open_directory(std::filesystem::absolute(path));
     if (!handle) return tl::unexpected(handle.error());
     if (!directory.empty()) {
         // Also if it existed: the process that created it may have ended before this flush.
-        const auto status =
-            file_handle::open_at(handle->number(), "..", O_RDONLY | O_DIRECTORY, path + "/..")
-                .and_then([](const file_handle& parent) { return parent.flush(); });
-        if (!status) return tl::unexpected(status.error());
+        if (auto status = flush_directory(path + "/.."); !status)
+            return tl::unexpected(status.error());
     }
     return std::make_unique<directory_files>(std::move(*handle), directory.empty());
 }

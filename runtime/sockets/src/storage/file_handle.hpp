@@ -2,9 +2,9 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
-#include <system_error>
 #include <utility>
 
 #include <fcntl.h>
@@ -12,31 +12,23 @@
 #include <unistd.h>
 #include <partita/text/result.hpp>
 
+#include "system.hpp"
+
 namespace partita::detail {
-
-/// Retries `call` on EINTR.
-template <typename Call>
-auto uninterrupted(Call call) {
-    auto status = call();
-    while (status < 0 && errno == EINTR) status = call();
-    return status;
-}
-
-inline std::string reason_of(int code) { return std::generic_category().message(code); }
 
 /// Owns an open file or directory and its path for error messages. Closed on exec.
 class file_handle {
    public:
     file_handle() = default;
-    /// `name` is relative to `directory`; `path` appears in errors.
-    [[nodiscard]] static result<file_handle> open_at(int directory, const char* name, int flags,
-                                                     std::string path) {
-        file_handle file;
-        file.path_ = std::move(path);
-        file.number_ = uninterrupted(
-            [&] { return ::openat(directory, name, flags | O_CLOEXEC, S_IRUSR | S_IWUSR); });
-        if (file.number_ < 0) return file.cannot("open");
-        return file;
+    [[nodiscard]] static result<file_handle> open(const std::string& path, int flags) {
+        return open_at(AT_FDCWD, path, flags, path);
+    }
+    [[nodiscard]] static result<file_handle> open_directory(const std::string& path) {
+        return open(path, O_RDONLY | O_DIRECTORY);
+    }
+    /// Opens a file of this directory.
+    [[nodiscard]] result<file_handle> open_entry(const std::string& name, int flags) const {
+        return open_at(number_, name, flags, path_ + "/" + name);
     }
     file_handle(file_handle&& other) noexcept
         : number_(std::exchange(other.number_, -1)), path_(std::move(other.path_)) {}
@@ -45,15 +37,13 @@ class file_handle {
         std::swap(path_, other.path_);
         return *this;
     }
-    file_handle(const file_handle&) = delete;
-    file_handle& operator=(const file_handle&) = delete;
     ~file_handle() {
         if (number_ >= 0) ::close(number_);
     }
 
     [[nodiscard]] int number() const { return number_; }
     [[nodiscard]] const std::string& path() const { return path_; }
-    void renamed(std::string path) { path_ = std::move(path); }
+    void set_path(std::string path) { path_ = std::move(path); }
 
     /// Formats errno as `cannot VERB FILE: REASON`.
     [[nodiscard]] tl::unexpected<error> cannot(const char* verb) const {
@@ -62,20 +52,28 @@ class file_handle {
                     std::string("cannot ") + verb + " " + path_ + ": " + reason_of(code));
     }
 
-    /// Reads up to `bytes` bytes from the start.
-    [[nodiscard]] result<std::string> read(std::size_t bytes) const {
-        std::string data(bytes, '\0');
-        std::size_t offset = 0;
-        while (offset < bytes) {
+    /// Returns the number of bytes read. It is less than the buffer's size only at the end.
+    [[nodiscard]] result<std::size_t> read(std::span<std::byte> buffer,
+                                           std::uint64_t offset) const {
+        std::size_t total = 0;
+        while (total < buffer.size()) {
             const ssize_t count = uninterrupted([&] {
-                return ::pread(number_, data.data() + offset, bytes - offset,
-                               static_cast<off_t>(offset));
+                return ::pread(number_, buffer.data() + total, buffer.size() - total,
+                               static_cast<off_t>(offset + total));
             });
             if (count < 0) return cannot("read");
             if (count == 0) break;
-            offset += static_cast<std::size_t>(count);
+            total += static_cast<std::size_t>(count);
         }
-        data.resize(offset);
+        return total;
+    }
+
+    /// Reads up to `bytes` bytes from the start.
+    [[nodiscard]] result<std::string> read(std::size_t bytes) const {
+        std::string data(bytes, '\0');
+        const auto count = read(std::as_writable_bytes(std::span(data)), 0);
+        if (!count) return tl::unexpected(count.error());
+        data.resize(*count);
         return data;
     }
 
@@ -92,7 +90,7 @@ class file_handle {
         return {};
     }
 
-    [[nodiscard]] result<void> cut_to(std::uint64_t bytes) const {
+    [[nodiscard]] result<void> resize(std::uint64_t bytes) const {
         const auto size = static_cast<off_t>(bytes);
         if (uninterrupted([&] { return ::ftruncate(number_, size); }) < 0) return cannot("shorten");
         return {};
@@ -111,8 +109,31 @@ class file_handle {
     }
 
    private:
+    static result<file_handle> open_at(int directory, const std::string& name, int flags,
+                                       std::string path) {
+        file_handle file;
+        file.path_ = std::move(path);
+        file.number_ = uninterrupted([&] {
+            return ::openat(directory, name.c_str(), flags | O_CLOEXEC, S_IRUSR | S_IWUSR);
+        });
+        if (file.number_ < 0) return file.cannot("open");
+        return file;
+    }
+
     int number_ = -1;
     std::string path_;
 };
+
+/// Makes the entries of a directory durable.
+inline result<void> flush_directory(const std::string& path) {
+    return file_handle::open_directory(path).and_then(
+        [](const file_handle& it) { return it.flush(); });
+}
+
+/// Formats errno after a failed mkdir.
+inline tl::unexpected<error> cannot_create_directory(const std::string& path) {
+    const std::string reason = reason_of(errno);
+    return fail(error_code::unavailable, "cannot create the directory " + path + ": " + reason);
+}
 
 }  // namespace partita::detail

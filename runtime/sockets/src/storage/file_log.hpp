@@ -9,14 +9,14 @@
 #include <string_view>
 
 #include <xxhash.h>
-#include <tl/expected.hpp>
+#include <partita/text/result.hpp>
 
 /// The log format of file_storage.hpp. No I/O happens here.
 ///
 ///     log       header, records
 ///     header    magic (8), version (8), id (8), checksum of these (8)
 ///     record    bytes of the body (8), checksum of the body (8), checksum of these (8), body
-///     body      changes, to be made all or not at all
+///     body      changes, applied atomically
 ///     change    kind (1), bytes of the key (8), bytes of the value (8), key, value
 ///
 /// Numbers are little-endian, checksums XXH3-64. Record checksums are seeded with the log's random
@@ -62,12 +62,13 @@ inline std::string log_header(std::uint64_t id) {
 /// Starts a record. Append changes, then seal it for its offset.
 inline std::string unsealed_record() { return std::string(record_head_bytes, '\0'); }
 
-inline void append_change(std::string& record, change_kind kind, std::string_view key,
-                          std::string_view value) {
-    record += static_cast<char>(kind);
+/// A null `value` erases the key.
+inline void append_change(std::string& record, std::string_view key, const std::string* value) {
+    record += static_cast<char>(value != nullptr ? change_kind::put : change_kind::erase);
     append_number(record, key.size());
-    append_number(record, value.size());
-    record.append(key).append(value);
+    append_number(record, value != nullptr ? value->size() : 0);
+    record += key;
+    if (value != nullptr) record += *value;
 }
 
 inline void seal(std::string& record, std::uint64_t id, std::uint64_t offset) {
@@ -138,53 +139,37 @@ inline bool take_change(std::string_view& body, log_entries& entries) {
     return true;
 }
 
-/// Why a log cannot be read, and from which offset on.
-struct log_damage {
-    std::uint64_t offset = 0;
-    std::string text;
-};
-
 struct log_contents {
     log_entries entries;
     std::uint64_t id = 0;
-    std::size_t whole_bytes = 0;  ///< length of the valid prefix; 0: incomplete header
+    std::size_t valid_bytes = 0;  ///< length of the valid prefix; 0: incomplete header
 };
 
-/// Returns the log's id, or nullopt if the header is incomplete.
-inline tl::expected<std::optional<std::uint64_t>, log_damage> read_header(std::string_view log) {
-    const std::string_view magic = log.substr(0, log_magic.size());
-    if (magic != log_magic.substr(0, magic.size())) {
-        return tl::unexpected(log_damage{0, "not a Partita storage log (wrong magic)"});
-    }
-    if (log.size() < log_header_bytes) return std::nullopt;
+/// The error has the form `offset N: REASON`.
+inline result<log_contents> read_log(std::string_view log) {
+    const auto damaged = [](std::size_t offset, const std::string& reason) {
+        return fail(error_code::unavailable, "offset " + std::to_string(offset) + ": " + reason);
+    };
+    if (!log_magic.starts_with(log.substr(0, log_magic.size())))
+        return damaged(0, "not a Partita storage log (wrong magic)");
+    if (log.size() < log_header_bytes) return log_contents{};
     if (const std::uint64_t version = number_at(log, 8); version != log_version) {
-        return tl::unexpected(log_damage{8, "a storage log of version " + std::to_string(version) +
-                                                "; this program reads version " +
-                                                std::to_string(log_version)});
+        return damaged(8, "a storage log of version " + std::to_string(version) +
+                              "; this program reads version " + std::to_string(log_version));
     }
-    if (checksum_of(log.substr(0, 24), 0) != number_at(log, 24)) {
-        return tl::unexpected(log_damage{0, "a damaged header"});
-    }
-    return number_at(log, 16);
-}
+    if (checksum_of(log.substr(0, 24), 0) != number_at(log, 24))
+        return damaged(0, "a damaged header");
 
-inline tl::expected<log_contents, log_damage> read_log(std::string_view log) {
-    const auto id = read_header(log);
-    if (!id) return tl::unexpected(id.error());
-    log_contents contents;
-    if (!*id) return contents;
-    contents.id = **id;
-    contents.whole_bytes = log_header_bytes;
-    while (contents.whole_bytes < log.size()) {
-        const std::size_t offset = contents.whole_bytes;
+    log_contents contents{{}, number_at(log, 16), log_header_bytes};
+    while (contents.valid_bytes < log.size()) {
+        const std::size_t offset = contents.valid_bytes;
         auto body = body_at(log, contents.id, offset);
         if (!body && !is_followed(log, contents.id, offset)) break;
-        if (!body)
-            return tl::unexpected(log_damage{offset, "a damaged record before the end of the log"});
-        contents.whole_bytes += record_head_bytes + body->size();
+        if (!body) return damaged(offset, "a damaged record before the end of the log");
+        contents.valid_bytes += record_head_bytes + body->size();
         while (!body->empty()) {
-            if (take_change(*body, contents.entries)) continue;
-            return tl::unexpected(log_damage{offset, "a record of unknown form"});
+            if (!take_change(*body, contents.entries))
+                return damaged(offset, "a record of unknown form");
         }
     }
     return contents;

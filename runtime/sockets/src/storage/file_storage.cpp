@@ -19,15 +19,11 @@ namespace partita::detail {
 
 namespace {
 
-constexpr std::uint64_t rewrite_beyond_bytes = std::uint64_t{1} << 20;
+constexpr std::uint64_t compaction_bytes_min = std::uint64_t{1} << 20;
 
 constexpr const char* log_name = "storage.log";
 constexpr const char* new_log_name = "storage.log.new";
 constexpr const char* lock_name = "storage.lock";
-
-result<file_handle> open_directory(const std::filesystem::path& directory) {
-    return file_handle::open_at(AT_FDCWD, directory.c_str(), O_RDONLY | O_DIRECTORY, directory);
-}
 
 /// Also creates parents. Flushes each new entry so that it survives a crash.
 result<void> make_directory(const std::filesystem::path& directory) {
@@ -37,17 +33,13 @@ result<void> make_directory(const std::filesystem::path& directory) {
     auto parent = directory.parent_path();
     if (parent.empty()) parent = ".";
     if (auto status = make_directory(parent); !status) return status;
-    if (::mkdir(directory.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) < 0 && errno != EEXIST) {
-        const std::string reason = reason_of(errno);
-        return fail(error_code::unavailable,
-                    "cannot create the directory " + directory.string() + ": " + reason);
-    }
-    return open_directory(parent).and_then([](const file_handle& it) { return it.flush(); });
+    if (::mkdir(directory.c_str(), S_IRWXU | S_IRWXG | S_IRWXO) < 0 && errno != EEXIST)
+        return cannot_create_directory(directory);
+    return flush_directory(parent);
 }
 
 result<file_handle> lock_directory(const file_handle& directory) {
-    auto lock = file_handle::open_at(directory.number(), lock_name, O_RDWR | O_CREAT,
-                                     directory.path() + "/" + lock_name);
+    auto lock = directory.open_entry(lock_name, O_RDWR | O_CREAT);
     if (!lock) return lock;
     if (uninterrupted([&] { return ::flock(lock->number(), LOCK_EX | LOCK_NB); }) == 0) return lock;
     if (errno != EWOULDBLOCK) return lock->cannot("lock");
@@ -56,155 +48,112 @@ result<file_handle> lock_directory(const file_handle& directory) {
                                              " is locked");
 }
 
-result<std::uint64_t> random_number() {
-    std::uint64_t number = 0;
-    if (::getrandom(&number, sizeof number, 0) == sizeof number) return number;
-    return fail(error_code::unavailable, "cannot draw a random number: " + reason_of(errno));
-}
-
-/// Why a log was not replaced.
-struct replace_failure {
-    std::string text;
-    bool is_old_in_use = false;  ///< the old log is still usable
+/// One file in the format of file_log.hpp.
+struct log_file {
+    file_handle handle;
+    std::uint64_t id = 0;
+    std::uint64_t bytes = 0;
 };
 
-/// The log of a directory and its exclusive lock.
-class log_file {
+/// A locked directory and its current log.
+class log_directory {
    public:
     /// Loads the log into `entries`. Creates an empty log if there is none.
-    [[nodiscard]] static result<log_file> open(const std::string& directory, log_entries& entries);
+    [[nodiscard]] result<void> open(const std::string& path, log_entries& entries) {
+        if (auto status = make_directory(path); !status) return status;
+        auto directory = file_handle::open_directory(path);
+        if (!directory) return tl::unexpected(directory.error());
+        auto lock = lock_directory(*directory);
+        if (!lock) return tl::unexpected(lock.error());
+        directory_ = std::move(*directory);
+        lock_ = std::move(*lock);
+        ::unlinkat(directory_.number(), new_log_name, 0);  // left by an interrupted compaction
+        return load(entries);
+    }
 
-    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+    [[nodiscard]] std::uint64_t bytes() const { return log_.bytes; }
+
     /// Returns when the record is durable. After an error, the log must not be written again.
-    [[nodiscard]] result<void> append(std::string record);
-    /// Replaces the log with one that holds only this record.
-    [[nodiscard]] tl::expected<void, replace_failure> replace(std::string record);
+    [[nodiscard]] result<void> append(std::string record) {
+        seal(record, log_.id, log_.bytes);
+        auto status = log_.handle.write(record, log_.bytes);
+        if (status) status = log_.handle.flush_data();
+        if (status) {
+            log_.bytes += record.size();
+        } else if (const auto truncation = log_.handle.resize(log_.bytes); !truncation) {
+            // Without the truncation, the next open may read the record from the page cache.
+            status.error().message += "; " + truncation.error().message;
+        }
+        return status;
+    }
+
+    /// Writes and flushes a log with only this record, under a temporary name. After an error, the
+    /// current log is still usable.
+    [[nodiscard]] result<log_file> write_draft(std::string record) const {
+        std::uint64_t id = 0;
+        if (::getrandom(&id, sizeof id, 0) != sizeof id)
+            return fail(error_code::unavailable,
+                        "cannot draw a random number: " + reason_of(errno));
+        auto file = directory_.open_entry(new_log_name, O_RDWR | O_CREAT | O_TRUNC);
+        if (!record.empty()) seal(record, id, log_header_bytes);
+        auto status =
+            file.and_then([&](const file_handle& it) { return it.write(log_header(id), 0); });
+        if (status) status = file->write(record, log_header_bytes);
+        if (status) status = file->flush();
+        if (status) return log_file{std::move(*file), id, log_header_bytes + record.size()};
+        ::unlinkat(directory_.number(), new_log_name, 0);
+        return tl::unexpected(status.error());
+    }
+
+    /// Makes a draft the current log. After an error, neither may take more records: after a crash,
+    /// the name could refer to either.
+    [[nodiscard]] result<void> install(log_file draft) {
+        if (::renameat(directory_.number(), new_log_name, directory_.number(), log_name) < 0)
+            return draft.handle.cannot("rename");
+        if (auto status = directory_.flush(); !status) return status;
+        log_ = std::move(draft);
+        log_.handle.set_path(log_path());
+        return {};
+    }
 
    private:
-    [[nodiscard]] std::string path_of(const char* name) const {
-        return directory_.path() + "/" + name;
+    [[nodiscard]] std::string log_path() const { return directory_.path() + "/" + log_name; }
+
+    [[nodiscard]] result<void> start_empty() {
+        return write_draft({}).and_then([this](log_file it) { return install(std::move(it)); });
     }
-    [[nodiscard]] result<void> read(log_entries&);
-    [[nodiscard]] result<void> start_empty();
-    /// Writes and flushes the new log under its temporary name.
-    [[nodiscard]] result<log_file> written_new(std::string record) const;
+
+    [[nodiscard]] result<void> load(log_entries& entries) {
+        struct stat info {};
+        const std::string path = log_path();
+        if (::fstatat(directory_.number(), log_name, &info, 0) < 0) {
+            if (errno == ENOENT) return start_empty();
+            const std::string reason = reason_of(errno);
+            return fail(error_code::unavailable, "cannot inspect " + path + ": " + reason);
+        }
+        if (!S_ISREG(info.st_mode))
+            return fail(error_code::unavailable, path + " is not a regular file");
+        auto file = directory_.open_entry(log_name, O_RDWR);
+        if (!file) return tl::unexpected(file.error());
+        const auto data = file->read(static_cast<std::size_t>(info.st_size));
+        if (!data) return tl::unexpected(data.error());
+        auto contents = read_log(*data);
+        if (!contents) return fail(error_code::unavailable, path + ", " + contents.error().message);
+        if (contents->valid_bytes == 0) return start_empty();
+        log_ = {std::move(*file), contents->id, contents->valid_bytes};
+        entries = std::move(contents->entries);
+        if (log_.bytes != data->size()) {
+            if (auto status = log_.handle.resize(log_.bytes); !status) return status;
+        }
+        // A killed process may have left the bytes or the name in the kernel's memory only.
+        if (auto status = log_.handle.flush(); !status) return status;
+        return directory_.flush();
+    }
 
     file_handle directory_;
     file_handle lock_;
-    file_handle file_;
-    std::uint64_t id_ = 0;
-    std::uint64_t bytes_ = 0;
+    log_file log_;
 };
-
-result<log_file> log_file::open(const std::string& directory, log_entries& entries) {
-    if (auto status = make_directory(directory); !status) return tl::unexpected(status.error());
-    auto handle = open_directory(directory);
-    if (!handle) return tl::unexpected(handle.error());
-    auto lock = lock_directory(*handle);
-    if (!lock) return tl::unexpected(lock.error());
-    log_file log;
-    log.directory_ = std::move(*handle);
-    log.lock_ = std::move(*lock);
-    ::unlinkat(log.directory_.number(), new_log_name, 0);  // left by an interrupted replace()
-    if (auto status = log.read(entries); !status) return tl::unexpected(status.error());
-    return log;
-}
-
-result<void> log_file::read(log_entries& entries) {
-    struct stat info {};
-    const std::string path = path_of(log_name);
-    if (::fstatat(directory_.number(), log_name, &info, 0) < 0) {
-        if (errno == ENOENT) return start_empty();
-        const std::string reason = reason_of(errno);
-        return fail(error_code::unavailable, "cannot inspect " + path + ": " + reason);
-    }
-    if (!S_ISREG(info.st_mode))
-        return fail(error_code::unavailable, path + " is not a regular file");
-    auto file = file_handle::open_at(directory_.number(), log_name, O_RDWR, path);
-    if (!file) return tl::unexpected(file.error());
-    const auto bytes = file->read(static_cast<std::size_t>(info.st_size));
-    if (!bytes) return tl::unexpected(bytes.error());
-    auto contents = read_log(*bytes);
-    if (!contents) {
-        const log_damage& damage = contents.error();
-        return fail(error_code::unavailable,
-                    path + ", offset " + std::to_string(damage.offset) + ": " + damage.text);
-    }
-    if (contents->whole_bytes == 0) return start_empty();
-    file_ = std::move(*file);
-    id_ = contents->id;
-    bytes_ = contents->whole_bytes;
-    entries = std::move(contents->entries);
-    if (bytes_ != bytes->size()) {
-        if (auto truncation = file_.cut_to(bytes_); !truncation) return truncation;
-    }
-    // A process that was killed may have left the bytes or the name in the kernel's memory only.
-    if (auto status = file_.flush(); !status) return status;
-    return directory_.flush();
-}
-
-result<void> log_file::start_empty() {
-    if (auto status = replace({}); !status)
-        return fail(error_code::unavailable, status.error().text);
-    return {};
-}
-
-result<void> log_file::append(std::string record) {
-    seal(record, id_, bytes_);
-    auto status = file_.write(record, bytes_);
-    if (status) status = file_.flush_data();
-    if (status) {
-        bytes_ += record.size();
-        return status;
-    }
-    // Truncate, or the next open could read the record from the page cache although its flush
-    // failed.
-    if (auto truncation = file_.cut_to(bytes_); !truncation) {
-        return fail(error_code::unavailable,
-                    status.error().message + "; " + truncation.error().message);
-    }
-    return status;
-}
-
-result<log_file> log_file::written_new(std::string record) const {
-    const auto id = random_number();
-    if (!id) return tl::unexpected(id.error());
-    auto file = file_handle::open_at(directory_.number(), new_log_name, O_RDWR | O_CREAT | O_TRUNC,
-                                     path_of(new_log_name));
-    if (!file) return tl::unexpected(file.error());
-    log_file log;
-    log.file_ = std::move(*file);
-    log.id_ = *id;
-    log.bytes_ = log_header_bytes + record.size();
-    if (!record.empty()) seal(record, *id, log_header_bytes);
-    auto status = log.file_.write(log_header(*id), 0);
-    if (status) status = log.file_.write(record, log_header_bytes);
-    if (status) status = log.file_.flush();
-    if (!status) return tl::unexpected(status.error());
-    return log;
-}
-
-tl::expected<void, replace_failure> log_file::replace(std::string record) {
-    auto new_log = written_new(std::move(record));
-    if (!new_log) {
-        ::unlinkat(directory_.number(), new_log_name, 0);
-        return tl::unexpected(replace_failure{new_log.error().message, true});
-    }
-    // After a crash from here on, the name may refer to either log. Neither may take more records
-    // until the directory is flushed.
-    if (::renameat(directory_.number(), new_log_name, directory_.number(), log_name) < 0) {
-        return tl::unexpected(
-            replace_failure{new_log->file_.cannot("rename").value().message, false});
-    }
-    if (auto status = directory_.flush(); !status) {
-        return tl::unexpected(replace_failure{status.error().message, false});
-    }
-    file_ = std::move(new_log->file_);
-    file_.renamed(path_of(log_name));
-    id_ = new_log->id_;
-    bytes_ = new_log->bytes_;
-    return {};
-}
 
 std::uint64_t bytes_of(std::string_view key, std::string_view value) {
     return change_head_bytes + key.size() + value.size();
@@ -228,9 +177,7 @@ class file_storage final : public storage_port {
 
     result<void> open(const std::string& directory) {
         directory_ = directory;
-        auto log = log_file::open(directory, entries_);
-        if (!log) return tl::unexpected(log.error());
-        log_ = std::move(*log);
+        if (auto status = log_.emplace().open(directory, entries_); !status) return status;
         for (const auto& [key, value] : entries_) live_bytes_ += bytes_of(key, value);
         return {};
     }
@@ -253,9 +200,14 @@ class file_storage final : public storage_port {
         const std::lock_guard guard(mutex_);
         if (!failure_.empty()) throw storage_error("an earlier sync failed: " + failure_);
         if (!log_ || unsynced_.empty()) return;
-        if (auto status = log_->append(changes()); !status) throw_failure(status.error().message);
-        unsynced_.clear();
-        if (is_outgrown()) rewrite();
+        auto status = log_->append(changes());
+        if (status) {
+            unsynced_.clear();
+            status = compact();
+        }
+        if (status) return;
+        note_failure(status.error());
+        throw storage_error(failure_);
     }
 
     void write(const storage_batch& batch, envelope_ptr receipt, clock_port& clock) override {
@@ -325,28 +277,23 @@ class file_storage final : public storage_port {
     [[nodiscard]] std::optional<disk_error> write_all(const std::vector<queued_batch>& batches) {
         std::string record = unsealed_record();
         for (const queued_batch& batch : batches) {
-            for (const auto& [key, value] : batch.changes) {
-                append_change(record, value ? change_kind::put : change_kind::erase, key,
-                              value ? std::string_view(*value) : std::string_view());
-            }
+            for (const auto& [key, value] : batch.changes)
+                append_change(record, key, value ? &*value : nullptr);
         }
         const std::lock_guard log_guard(log_mutex_);
         if (!failure_.empty()) return disk_error::failed;
         const auto status = log_->append(std::move(record));
         const std::lock_guard guard(mutex_);
         if (!status) {
-            note_failure(status.error().message);
+            note_failure(status.error());
             const bool full = failure_.find(reason_of(ENOSPC)) != std::string::npos;
             return full ? disk_error::full : disk_error::failed;
         }
         for (const queued_batch& batch : batches) {
             for (const auto& [key, value] : batch.changes) value ? set(key, *value) : unset(key);
         }
-        try {
-            if (unsynced_.empty() && is_outgrown()) rewrite();
-        } catch (const storage_error&) {
-            // These batches are durable; later ones get the error.
-        }
+        // These batches are durable, so only later ones get an error of the compaction.
+        if (const auto compaction = compact(); !compaction) note_failure(compaction.error());
         return std::nullopt;
     }
 
@@ -375,43 +322,37 @@ class file_storage final : public storage_port {
         std::string record = unsealed_record();
         for (const std::string& key : unsynced_) {
             const auto it = entries_.find(key);
-            const bool exists = it != entries_.end();
-            append_change(record, exists ? change_kind::put : change_kind::erase, key,
-                          exists ? std::string_view(it->second) : std::string_view());
+            append_change(record, key, it != entries_.end() ? &it->second : nullptr);
         }
         return record;
     }
 
-    [[nodiscard]] bool is_outgrown() const {
-        return log_->bytes() > rewrite_beyond_ && live_bytes_ < log_->bytes() / 2;
-    }
-    void rewrite() {
+    /// Rewrites a large log that is mostly obsolete, unless there are unsynced changes. An error
+    /// makes the log unusable.
+    [[nodiscard]] result<void> compact() {
+        const std::uint64_t bytes = log_->bytes();
+        if (!unsynced_.empty() || bytes <= compaction_threshold_ || live_bytes_ >= bytes / 2)
+            return {};
         std::string record = unsealed_record();
         record.reserve(record.size() + live_bytes_);
-        for (const auto& [key, value] : entries_) {
-            append_change(record, change_kind::put, key, value);
-        }
-        const auto status = log_->replace(std::move(record));
-        if (!status && !status.error().is_old_in_use) throw_failure(status.error().text);
-        rewrite_beyond_ = status ? rewrite_beyond_bytes : log_->bytes() + log_->bytes() / 2;
+        for (const auto& [key, value] : entries_) append_change(record, key, &value);
+        auto draft = log_->write_draft(std::move(record));
+        compaction_threshold_ = draft ? compaction_bytes_min : bytes + bytes / 2;
+        return draft ? log_->install(std::move(*draft)) : result<void>();
     }
 
-    void note_failure(const std::string& reason) {
-        failure_ = reason;
-        if (on_failure_) on_failure_(reason);
-    }
-    [[noreturn]] void throw_failure(const std::string& reason) {
-        note_failure(reason);
-        throw storage_error(reason);
+    void note_failure(const error& cause) {
+        failure_ = cause.message;
+        if (on_failure_) on_failure_(failure_);
     }
 
-    std::mutex log_mutex_;  // guards log_, rewrite_beyond_, failure_; lock before mutex_
+    std::mutex log_mutex_;  // guards log_, compaction_threshold_, failure_; lock before mutex_
     mutable std::mutex mutex_;
     log_entries entries_;
     std::set<std::string, std::less<>> unsynced_;  // keys that differ from the log
     std::uint64_t live_bytes_ = 0;                 // size of a compacted log
-    std::optional<log_file> log_;                  // none: in memory only
-    std::uint64_t rewrite_beyond_ = rewrite_beyond_bytes;
+    std::optional<log_directory> log_;             // none: in memory only
+    std::uint64_t compaction_threshold_ = compaction_bytes_min;
     std::string failure_;
     std::string directory_;             // empty: in memory only
     std::unique_ptr<file_port> files_;  // null until first use
