@@ -163,6 +163,34 @@ TEST_F(a_node_on_sockets, survives_a_peer_that_disconnects_in_the_middle_of_a_fr
     EXPECT_TRUE(serves());
 }
 
+TEST_F(a_node_on_sockets, does_not_count_a_peer_that_disconnects_before_its_welcome) {
+    std::atomic<bool> has_proof{false};
+    std::atomic<bool> is_reset{false};
+    start([&](auto& options) {
+        // The node calls this after reading the proof and before writing the welcome.
+        options.passes = [&](node_id, node_id) {
+            has_proof = true;
+            return eventually([&] { return is_reset.load(); });
+        };
+    });
+    raw_socket peer(address());
+    raw_frames frames(peer);
+    detail::handshake side({.self = {"n7", 1, "", ""}, .cluster = "partita", .secret = ""}, {}, "",
+                           {});
+    frames.send(frame_kind::hello, side.start().body);
+    const auto [kind, challenge] = frames.receive().value();
+    frames.send(frame_kind::proof, side.on_frame(kind, challenge).send.value().body);
+    EXPECT_TRUE(eventually([&] { return has_proof.load(); }));
+    peer.reset();
+    is_reset = true;
+
+    EXPECT_TRUE(eventually([&] { return node_->count().refused == 1; })) << log.text();
+    node_->run([](node&) {});  // waits until the node has handled the proof
+    EXPECT_EQ(node_->count().accepted, 0U);
+    EXPECT_EQ(node_->count().connections, 0U);
+    node_.reset();  // its options refer to the flags
+}
+
 TEST_F(a_node_on_sockets, refuses_connections_beyond_its_limit_and_accepts_them_later) {
     start([](auto& options) { options.limits.connections_max = 8; });
     {

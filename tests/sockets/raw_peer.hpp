@@ -55,6 +55,12 @@ class raw_socket {
         }
         return true;
     }
+    /// Closes with a TCP reset, so that the peer's next write fails.
+    void reset() {
+        const linger at_once{.l_onoff = 1, .l_linger = 0};
+        setsockopt(descriptor_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+        ::close(std::exchange(descriptor_, -1));
+    }
     /// Blocks until the peer closes, and discards incoming data.
     void wait_for_close() const {
         std::array<std::byte, 4096> ignored{};

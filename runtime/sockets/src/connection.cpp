@@ -130,6 +130,7 @@ void connection::on_handshake_frame(const incoming_frame& frame) {
     notes.has_greeted = !dial_;
     const handshake_step step = handshake_.on_frame(frame.kind, frame.body);
     if (step.send) send_control(step.send->kind, step.send->body);
+    if (stage_ == stage::closed) return;  // the write failed
     if (step.outlived_by != 0 && shared_.gate != nullptr)
         shared_.gate->outlived_by(step.outlived_by);
     if (step.failed) {
