@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cerrno>
+#include <stdexcept>
 #include <string>
 #include <system_error>
 
@@ -19,11 +20,12 @@ auto uninterrupted(Call call) {
 /// Describes a value of errno.
 inline std::string reason_of(int code) { return std::generic_category().message(code); }
 
-/// Returns an unpredictable integer or array of bytes.
+/// Returns an unpredictable integer or array of bytes. Throws rather than return a weak nonce.
 template <typename Value>
 Value secure_random() {
     Value value{};
-    RAND_bytes(reinterpret_cast<unsigned char*>(&value), sizeof value);
+    if (RAND_bytes(reinterpret_cast<unsigned char*>(&value), sizeof value) != 1)
+        throw std::runtime_error("OpenSSL cannot generate random bytes");
     return value;
 }
 
