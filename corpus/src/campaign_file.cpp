@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <memory>
-#include <tuple>
 
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 
-#include "content.hpp"
 #include "opening.hpp"
 #include "rows.hpp"
 
@@ -51,10 +49,10 @@ constexpr const char* tables = R"(
 
 // ---- writing -----------------------------------------------------------------------------------
 
-result<void> insert_all(const store::database& file, const campaign_results& results) {
-    auto status = file.execute(tables);
-    const auto insert = [&](const std::string& clause, store::query_parameters values) {
-        if (status) status = file.query("INSERT INTO " + clause, values);
+void insert_all(const store::database& file, const campaign_results& results) {
+    file.execute(tables);
+    const auto insert = [&](const std::string& clause, const store::query_parameters& values) {
+        file.change("INSERT INTO " + clause, values);
     };
     insert("campaign VALUES (?, ?)", {results.campaign, results.program});
     for (const campaign_search& search : results.searches)
@@ -69,23 +67,22 @@ result<void> insert_all(const store::database& file, const campaign_results& res
             insert("campaign_found VALUES (?, ?)", {unit.number, id});
     }
     for (const counterexample& finding : results.found) {
-        if (status) status = store::check_storable(finding, file);
-        if (status) status = store::put_row(file, finding);
+        store::check_storable(finding, file);
+        store::put_row(file, finding);
     }
-    return status;
 }
 
-result<std::string> serialize(const store::database& file) {
+std::string serialize(const store::database& file) {
     sqlite3_int64 size = 0;
     const std::unique_ptr<unsigned char, void (*)(void*)> bytes(
         sqlite3_serialize(file.handle(), "main", &size, 0), &sqlite3_free);
-    if (bytes == nullptr) return file.failure(SQLITE_NOMEM);
+    if (bytes == nullptr) file.refuse(SQLITE_NOMEM);
     return std::string(reinterpret_cast<const char*>(bytes.get()), static_cast<std::size_t>(size));
 }
 
 // ---- reading -----------------------------------------------------------------------------------
 
-campaign_unit read_unit(store::query_row row) {
+campaign_unit read_unit(const store::cursor& row) {
     campaign_unit unit;
     unit.number = row.number(0);
     unit.command = row.text(1);
@@ -101,110 +98,83 @@ campaign_unit read_unit(store::query_row row) {
     return unit;
 }
 
-bool contains_id(const std::vector<counterexample>& found, const std::string& id) {
-    const auto it = std::lower_bound(
-        found.begin(), found.end(), id,
-        [](const counterexample& each, const std::string& key) { return each.id < key; });
-    return it != found.end() && it->id == id;
-}
-
 /// Checks that the units match the included shards.
-result<void> check_units(const store::database& file, const campaign_results& results) {
+void check_units(const store::database& file, const campaign_results& results) {
     constexpr std::uint64_t units_max = 100'000'000;
     std::uint64_t total = 0;
     for (const campaign_search& each : results.searches) total += std::min(each.units, units_max);
-    if (total > units_max) return file.failure(error_code::bad_input, "damaged: too many units");
+    if (total > units_max) file.refuse(error_code::bad_input, "damaged: too many units");
     std::vector<std::uint64_t> expected;
     for (const campaign_shard& each :
          results.shards.empty() ? std::vector{campaign_shard{}} : results.shards) {
         if (each.count == 0 || each.number == 0 || each.number > each.count)
-            return file.failure(error_code::bad_input, "damaged: invalid shard " + to_text(each));
+            file.refuse(error_code::bad_input, "damaged: invalid shard " + to_text(each));
         const auto units = units_of(each, total);
         expected.insert(expected.end(), units.begin(), units.end());
     }
     std::sort(expected.begin(), expected.end());
-    const bool matches = std::equal(
-        expected.begin(), expected.end(), results.units.begin(), results.units.end(),
-        [](std::uint64_t number, const campaign_unit& unit) { return unit.number == number; });
-    if (matches) return {};
-    return file.failure(error_code::bad_input,
-                        "damaged: has " + counted(results.units.size(), "unit") +
-                            " of work, expected " + std::to_string(expected.size()));
+    if (std::ranges::equal(expected, results.units, {}, {}, &campaign_unit::number)) return;
+    file.refuse(error_code::bad_input, "damaged: has " + counted(results.units.size(), "unit") +
+                                           " of work, expected " + std::to_string(expected.size()));
 }
 
 /// Records that unit `number` found the counterexample `id`. Fails if either is missing.
-result<void> link_finding(const store::database& file, std::uint64_t number, const std::string& id,
-                          campaign_results& results) {
-    const auto unit = std::lower_bound(
-        results.units.begin(), results.units.end(), number,
-        [](const campaign_unit& each, std::uint64_t key) { return each.number < key; });
-    if (unit == results.units.end() || unit->number != number || !contains_id(results.found, id)) {
-        return file.failure(error_code::bad_input,
-                            "lacks counterexample " + escaped(id) + ", which '" +
-                                (unit == results.units.end() ? "" : unit->command) + "' found");
+void link_finding(const store::database& file, std::uint64_t number, const std::string& id,
+                  campaign_results& results) {
+    const auto unit = std::ranges::lower_bound(results.units, number, {}, &campaign_unit::number);
+    if (unit == results.units.end() || unit->number != number ||
+        !std::ranges::binary_search(results.found, id, {}, &counterexample::id)) {
+        file.refuse(error_code::bad_input, "lacks counterexample " + escaped(id) + ", which '" +
+                                               (unit == results.units.end() ? "" : unit->command) +
+                                               "' found");
     }
     unit->found.push_back(id);
-    return {};
 }
 
-result<campaign_results> read_all(const store::database& file) {
-    const auto table_count = file.integer(
-        "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'campaign'");
-    if (!table_count) return tl::unexpected(table_count.error());
-    if (*table_count == 0) {
-        return file.failure(error_code::bad_input,
-                            "a corpus without campaign results (use corpus merge)");
-    }
-    campaign_results results;
-    result<void> status;
-    const auto select = [&](const std::string& sql, auto& values, const auto& read) {
-        if (status) status = file.select(sql, {}, values, read);
+campaign_results read_all(const store::database& file) {
+    if (file.integer(
+            "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name = 'campaign'") == 0)
+        file.refuse(error_code::bad_input, "a corpus without campaign results (use corpus merge)");
+    const auto select = [&](const std::string& columns, const std::string& table) {
+        return store::cursor(file, "SELECT " + columns + " FROM " + table + " ORDER BY number");
     };
-    std::vector<std::pair<std::string, std::string>> identity;
-    select("SELECT id, program FROM campaign", identity,
-           [](auto row) { return std::pair(row.text(0), row.text(1)); });
-    select("SELECT line, units FROM campaign_searches ORDER BY number", results.searches,
-           [](auto row) {
-               return campaign_search{row.text(0), row.number(1)};
-           });
-    select("SELECT number, count FROM campaign_shards ORDER BY number", results.shards,
-           [](auto row) {
-               return campaign_shard{row.number(0), row.number(1)};
-           });
-    select(
-        "SELECT number, command, trials, failing, inconclusive, digest, end, note "
-        "FROM campaign_units ORDER BY number",
-        results.units, read_unit);
-    select(store::select_rows("ORDER BY id"), results.found,
-           [&](auto row) { return store::read_row(row, file); });
-    if (!status) return tl::unexpected(status.error());
-    if (identity.size() != 1) return file.failure(error_code::bad_input, "damaged: no campaign");
-    std::tie(results.campaign, results.program) = identity.front();
-    status = check_units(file, results).and_then([&] {
-        return file.query(
-            "SELECT unit, counterexample FROM campaign_found ORDER BY 1, 2", {},
-            [&](auto row) { return link_finding(file, row.number(0), row.text(1), results); });
-    });
-    return status.map([&] { return std::move(results); });
+    campaign_results results;
+    results.campaign = file.text("SELECT id FROM campaign");
+    results.program = file.text("SELECT program FROM campaign");
+    for (auto row = select("line, units", "campaign_searches"); row.next();)
+        results.searches.push_back({row.text(0), row.number(1)});
+    for (auto row = select("number, count", "campaign_shards"); row.next();)
+        results.shards.push_back({row.number(0), row.number(1)});
+    const char* columns = "number, command, trials, failing, inconclusive, digest, end, note";
+    for (auto row = select(columns, "campaign_units"); row.next();)
+        results.units.push_back(read_unit(row));
+    for (store::cursor row(file, store::select_rows("ORDER BY id")); row.next();)
+        results.found.push_back(store::read_row(row, file));
+    if (file.integer("SELECT count(*) FROM campaign") != 1)
+        file.refuse(error_code::bad_input, "damaged: no campaign");
+    check_units(file, results);
+    store::cursor link(file, "SELECT unit, counterexample FROM campaign_found ORDER BY 1, 2");
+    while (link.next()) link_finding(file, link.number(0), link.text(1), results);
+    return results;
 }
 
 }  // namespace
 
-std::string content_digest(std::string_view bytes) { return store::sha256_hex(bytes); }
-
 result<std::string> to_corpus_bytes(const campaign_results& results) {
-    auto file = store::database::open(":memory:", SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
-                                      "the results of a campaign");
-    if (!file) return tl::unexpected(file.error());
-    return store::migrate(*file, store::corpus_migrations())
-        .and_then([&] { return file->execute("BEGIN"); })
-        .and_then([&] { return insert_all(*file, results); })
-        .and_then([&] { return file->execute("COMMIT"); })
-        .and_then([&] { return serialize(*file); });
+    return store::as_result([&] {
+        const store::database file(":memory:", SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE,
+                                   "the results of a campaign");
+        store::migrate(file, store::corpus_migrations());
+        file.execute("BEGIN");
+        insert_all(file, results);
+        file.execute("COMMIT");
+        return serialize(file);
+    });
 }
 
 result<campaign_results> read_campaign_results(const std::filesystem::path& path) {
-    return store::open_corpus_file({.path = path}).and_then(read_all);
+    return store::as_result(
+        [&] { return read_all(store::value_or_throw(store::open_corpus_file({.path = path}))); });
 }
 
 }  // namespace partita

@@ -1,6 +1,7 @@
 #include <partita/corpus/campaign_results.hpp>
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include "rows.hpp"
@@ -11,40 +12,38 @@ namespace {
 /// Abbreviates a digest for messages.
 std::string short_digest(const std::string& digest) { return digest.substr(0, 12); }
 
-tl::unexpected<error> refuse(const named_results& input, const std::string& reason) {
-    return fail(error_code::conflict, input.name + ": " + reason);
+[[noreturn]] void refuse(const named_results& input, const std::string& reason) {
+    throw error{error_code::conflict, input.name + ": " + reason};
 }
 
-result<void> check_compatible(const named_results& first, const named_results& other) {
+void check_compatible(const named_results& first, const named_results& other) {
     if (other.results.campaign != first.results.campaign) {
-        return refuse(other, "from a different campaign (" + short_digest(other.results.campaign) +
-                                 ") than " + first.name + " (" +
-                                 short_digest(first.results.campaign) + ")");
+        refuse(other, "from a different campaign (" + short_digest(other.results.campaign) +
+                          ") than " + first.name + " (" + short_digest(first.results.campaign) +
+                          ")");
     }
     if (other.results.program != first.results.program) {
-        return refuse(other, "written by a different program (" + other.results.program +
-                                 ") than " + first.name + " (" + first.results.program + ")");
+        refuse(other, "written by a different program (" + other.results.program + ") than " +
+                          first.name + " (" + first.results.program + ")");
     }
     const auto& shards = first.results.shards;
     const auto& others = other.results.shards;
     if (!shards.empty() && !others.empty() && shards[0].count != others[0].count) {
-        return refuse(other, "shard " + to_text(others[0]) + " overlaps " + first.name +
-                                 ", which is shard " + to_text(shards[0]));
+        refuse(other, "shard " + to_text(others[0]) + " overlaps " + first.name +
+                          ", which is shard " + to_text(shards[0]));
     }
-    return {};
 }
 
 /// Adds units. Fails if a duplicate has a different result.
-result<void> add_units(const named_results& input, std::map<std::uint64_t, campaign_unit>& units) {
+void add_units(const named_results& input, std::map<std::uint64_t, campaign_unit>& units) {
     for (const campaign_unit& each : input.results.units) {
         const auto [entry, is_new] = units.emplace(each.number, each);
         if (!is_new && entry->second != each) {
-            return refuse(input, "'" + each.command +
-                                     "' has a different result in an earlier file: the application "
-                                     "is nondeterministic");
+            refuse(input, "'" + each.command +
+                              "' has a different result in an earlier file: the application "
+                              "is nondeterministic");
         }
     }
-    return {};
 }
 
 void add_findings(const std::vector<counterexample>& findings,
@@ -88,24 +87,15 @@ std::vector<std::uint64_t> units_of(const campaign_shard& shard, std::uint64_t u
 }
 
 std::string_view to_text(unit_end end) {
-    switch (end) {
-        case unit_end::complete:
-            return "complete";
-        case unit_end::cut_short:
-            return "cut short";
-        case unit_end::nondeterministic:
-            return "nondeterministic";
-    }
-    return "";
+    constexpr std::array names{"complete", "cut short", "nondeterministic"};
+    return names.at(static_cast<std::size_t>(end));
 }
 
 void add_unit(campaign_results& results, campaign_unit unit,
               const std::vector<counterexample>& found) {
     for (const counterexample& each : found) {
         unit.found.push_back(each.id);
-        const auto it = std::lower_bound(
-            results.found.begin(), results.found.end(), each.id,
-            [](const counterexample& one, const std::string& id) { return one.id < id; });
+        const auto it = std::ranges::lower_bound(results.found, each.id, {}, &counterexample::id);
         if (it == results.found.end() || it->id != each.id) {
             results.found.insert(it, each);
         } else {
@@ -135,23 +125,20 @@ result<campaign_results> merged(std::vector<named_results> inputs) {
         return !each.results.shards.empty();
     });
     const named_results& first = sharded == inputs.end() ? inputs.front() : *sharded;
-    std::map<std::uint64_t, campaign_unit> units;
-    std::map<std::string, counterexample> found;
-    for (const named_results& each : inputs) {
-        if (const auto status = check_compatible(first, each); !status)
-            return tl::unexpected(status.error());
-        if (const auto status = add_units(each, units); !status)
-            return tl::unexpected(status.error());
-        add_findings(each.results.found, found);
-    }
-    campaign_results total;
-    total.shards = joined_shards(inputs);
-    total.campaign = first.results.campaign;
-    total.program = first.results.program;
-    total.searches = first.results.searches;
-    total.units = values_of(std::move(units));
-    total.found = values_of(std::move(found));
-    return total;
+    return detail::store::as_result([&] {
+        std::map<std::uint64_t, campaign_unit> units;
+        std::map<std::string, counterexample> found;
+        for (const named_results& each : inputs) {
+            check_compatible(first, each);
+            add_units(each, units);
+            add_findings(each.results.found, found);
+        }
+        campaign_results total = first.results;
+        total.shards = joined_shards(inputs);
+        total.units = values_of(std::move(units));
+        total.found = values_of(std::move(found));
+        return total;
+    });
 }
 
 }  // namespace partita

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -10,16 +11,34 @@ namespace partita::detail::store {
 
 inline constexpr std::size_t id_length = 64;
 
-/// Returns the SHA-256 (FIPS 180-4) of `bytes` as 64 hexadecimal digits. Throws std::runtime_error
-/// if OpenSSL lacks SHA-256.
-[[nodiscard]] std::string sha256_hex(std::string_view bytes);
+/// A field of a counterexample apart from its schedule: a header line of the text form, and a
+/// column.
+struct stored_field {
+    std::string_view key;
+    std::string_view expectation{};  ///< empty if any text is valid
+};
 
-/// Returns bad_input for a mismatched id (both ids are named), a verdict of `holds`, or a malformed
-/// signature.
-[[nodiscard]] result<void> check_content(const counterexample&);
+/// In the order of the header.
+inline constexpr std::array<stored_field, 12> stored_fields{
+    {{"id", "64 hexadecimal digits"},
+     {"property"},
+     {"kind"},
+     {"explanation"},
+     {"verdict", "violated or inconclusive"},
+     {"trace_hash", "16 hexadecimal digits"},
+     {"signature", "16 hexadecimal digits"},
+     {"status", "open, reproduces, fixed or stale"},
+     {"strategy"},
+     {"seed"},
+     {"build"},
+     {"found_at"}}};
 
-/// Inverses of to_text. Return false for an unknown name.
-[[nodiscard]] bool parse_status(std::string_view text, counterexample_status&);
-[[nodiscard]] bool parse_verdict(std::string_view text, verdict&);
+[[nodiscard]] std::string field_value(std::string_view key, const counterexample&);
+/// Inverts field_value(). Returns false for a text that is no verdict, status or trace hash.
+[[nodiscard]] bool set_field(std::string_view key, const std::string& text, counterexample&);
+
+/// Describes a mismatched id, a verdict of `holds` or a malformed signature; empty if there is
+/// none.
+[[nodiscard]] std::string content_problem(const counterexample&);
 
 }  // namespace partita::detail::store

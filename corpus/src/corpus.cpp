@@ -15,25 +15,21 @@ struct corpus::connection {
     access mode = access::read;
     corpus_options options;
 
-    [[nodiscard]] result<void> check_writable() const {
-        if (mode == access::write) return {};
-        return file.failure(error_code::unavailable, "was opened for reading only");
-    }
-
-    /// Runs `body` in a write transaction.
-    [[nodiscard]] result<void> change(const std::function<result<void>()>& body) const {
-        return check_writable().and_then(
-            [&] { return store::transact(file, store::lock_mode::immediate, body); });
+    void check_writable() const {
+        if (mode != access::write)
+            file.refuse(error_code::unavailable, "was opened for reading only");
     }
 
     /// Runs one statement that must change the row whose id is the first parameter.
     [[nodiscard]] result<void> change_row(std::string_view sql,
-                                          store::query_parameters parameters) const {
-        return change([&]() -> result<void> {
-            auto status = file.query(sql, parameters);
-            if (!status || sqlite3_changes(file.handle()) != 0) return status;
-            const auto id = std::get<std::string_view>(*parameters.begin());
-            return file.failure(error_code::not_found, "no counterexample " + escaped(id));
+                                          const store::query_parameters& parameters) const {
+        return store::as_result([&] {
+            check_writable();
+            const store::transaction change(file, store::lock_mode::immediate);
+            const auto id = std::get<std::string_view>(parameters.front());
+            if (file.change(sql, parameters) == 0)
+                file.refuse(error_code::not_found, "no counterexample " + escaped(id));
+            change.commit();
         });
     }
 };
@@ -53,47 +49,41 @@ result<corpus> corpus::open(const std::filesystem::path& path, access mode,
 }
 
 result<bool> corpus::add(const counterexample& finding) {
-    const store::database& file = connection_->file;
-    bool is_new = false;
-    const auto insert = [&] {
-        return store::find_row(file, finding.id).and_then([&](const auto& entry) {
-            is_new = !entry;
-            return is_new ? store::put_row(file, finding) : result<void>();
-        });
-    };
-    return store::check_storable(finding, file)
-        .and_then([&] { return connection_->change(insert); })
-        .map([&] { return is_new; });
+    return store::as_result([&] {
+        const store::database& file = connection_->file;
+        store::check_storable(finding, file);
+        connection_->check_writable();
+        const store::transaction change(file, store::lock_mode::immediate);
+        const bool is_new = !store::find_row(file, finding.id);
+        if (is_new) store::put_row(file, finding);
+        change.commit();
+        return is_new;
+    });
 }
 
 result<std::vector<counterexample>> corpus::list(std::vector<error>* damaged) const {
-    std::vector<counterexample> entries;
-    const auto visit = [&](store::query_row row) -> result<void> {
-        auto entry = store::read_row(row, connection_->file);
-        if (entry) {
-            entries.push_back(std::move(*entry));
-        } else if (damaged != nullptr) {
-            damaged->push_back(std::move(entry.error()));
-        } else {
-            return tl::unexpected(entry.error());
+    return store::as_result([&] {
+        std::vector<counterexample> entries;
+        for (store::cursor row(connection_->file, store::select_rows("ORDER BY id")); row.next();) {
+            try {
+                entries.push_back(store::read_row(row, connection_->file));
+            } catch (const error& damage) {
+                if (damaged == nullptr) throw;
+                damaged->push_back(damage);
+            }
         }
-        return {};
-    };
-    return connection_->file.query(store::select_rows("ORDER BY id"), {}, visit).map([&] {
-        return std::move(entries);
+        return entries;
     });
 }
 
 result<counterexample> corpus::find(std::string_view prefix) const {
-    const store::database& file = connection_->file;
-    counterexample entry;
-    const auto read = [&] {
-        return store::resolve_prefix(file, prefix)
-            .and_then([&](const std::string& id) { return store::find_row(file, id); })
-            .map([&](const auto& row) { entry = row.value_or(counterexample{}); });
-    };
-    // One snapshot: between the two queries another process might remove the row.
-    return store::transact(file, store::lock_mode::deferred, read).map([&] { return entry; });
+    return store::as_result([&] {
+        const store::database& file = connection_->file;
+        // Without it, another process might remove the row between the two queries.
+        const store::transaction snapshot(file, store::lock_mode::deferred);
+        return store::find_row(file, store::resolve_prefix(file, prefix))
+            .value_or(counterexample{});
+    });
 }
 
 result<void> corpus::remove(std::string_view id) {
@@ -111,18 +101,23 @@ result<void> corpus::set_trace_hash(std::string_view id, std::uint64_t hash) {
 }
 
 result<std::size_t> corpus::merge(const std::filesystem::path& other) {
-    const auto source = connection_->check_writable().and_then([&] {
-        return store::open_corpus_file(
-            {.path = other, .busy_timeout = connection_->options.busy_timeout});
+    return store::as_result([&] {
+        connection_->check_writable();
+        const store::database& file = connection_->file;
+        const store::database source = store::value_or_throw(store::open_corpus_file(
+            {.path = other, .busy_timeout = connection_->options.busy_timeout}));
+        const store::transaction change(file, store::lock_mode::immediate);
+        std::size_t new_rows = 0;
+        for (store::cursor row(source, store::select_rows("ORDER BY id")); row.next();) {
+            const counterexample entry = store::read_row(row, source);
+            const std::optional<counterexample> current = store::find_row(file, entry.id);
+            if (!current) ++new_rows;
+            const counterexample winner = current ? store::merged(*current, entry) : entry;
+            if (winner != current) store::put_row(file, winner);
+        }
+        change.commit();
+        return new_rows;
     });
-    if (!source) return tl::unexpected(source.error());
-    std::size_t new_rows = 0;
-    const auto copy = [&] {
-        return store::merge_rows(connection_->file, *source).map([&](auto count) {
-            new_rows = count;
-        });
-    };
-    return connection_->change(copy).map([&] { return new_rows; });
 }
 
 }  // namespace partita

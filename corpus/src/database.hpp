@@ -1,8 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
-#include <initializer_list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,59 +11,73 @@
 
 #include <partita/text/result.hpp>
 
+/// The functions of this namespace throw `error`. Public functions call them within as_result().
 namespace partita::detail::store {
 
-/// The current row of a query. Columns count from 0.
-struct query_row {
-    sqlite3_stmt* statement = nullptr;
+/// Returns the value of `body()`, or the error that it throws.
+template <typename Body>
+[[nodiscard]] auto as_result(const Body& body) -> result<decltype(body())> {
+    try {
+        return result<void>().map(body);  // also accepts a body without a value
+    } catch (const error& failure) {
+        return tl::unexpected(failure);
+    }
+}
 
-    [[nodiscard]] std::string text(int column) const;
-    [[nodiscard]] std::uint64_t number(int column) const;
-};
+/// The inverse of as_result().
+template <typename T>
+[[nodiscard]] T value_or_throw(result<T> value) {
+    if (!value) throw error(value.error());
+    return std::move(*value);
+}
 
 /// The values of `?1`, `?2` and so on.
-using query_parameters = std::initializer_list<std::variant<std::string_view, std::uint64_t>>;
-using row_visitor = std::function<result<void>(query_row)>;
+using query_parameters = std::vector<std::variant<std::string_view, std::uint64_t>>;
 
 /// Owns a connection to one SQLite file. `name` identifies the file in errors.
 class database {
    public:
     /// Opens with the flags of sqlite3_open_v2. Reads no more than the first page's header, and
     /// writes nothing.
-    [[nodiscard]] static result<database> open(const std::string& file, int flags,
-                                               std::string name);
+    database(const std::string& file, int flags, std::string name);
 
     /// Runs statements and discards any rows.
-    [[nodiscard]] result<void> execute(const std::string& statements) const;
-    /// Runs one statement and passes each row to `visit`, up to the first error.
-    [[nodiscard]] result<void> query(std::string_view sql, query_parameters,
-                                     const row_visitor& visit = {}) const;
-    /// Appends `read(row)`, a T or a result<T>, to `values` for each row.
-    template <typename T, typename Read>
-    [[nodiscard]] result<void> select(std::string_view sql, query_parameters parameters,
-                                      std::vector<T>& values, const Read& read) const {
-        return query(sql, parameters, [&](query_row row) {
-            return result<T>(read(row)).map([&](T&& value) { values.push_back(std::move(value)); });
-        });
-    }
+    void execute(const std::string& statements) const;
+    /// Like execute(), but returns SQLite's result code.
+    [[nodiscard]] int try_execute(const std::string& statements) const;
+    /// Runs one statement and returns the number of rows that it changed.
+    int change(std::string_view sql, const query_parameters&) const;
     /// The first column of a query's first row, or 0 or empty if there is none.
-    [[nodiscard]] result<std::int64_t> integer(std::string_view sql) const;
-    [[nodiscard]] result<std::string> text(std::string_view sql) const;
+    [[nodiscard]] std::int64_t integer(std::string_view sql) const;
+    [[nodiscard]] std::string text(std::string_view sql) const;
 
+    /// Whether the path no longer names the file that is open.
+    [[nodiscard]] bool has_moved() const;
     [[nodiscard]] sqlite3* handle() const { return handle_.get(); }
-    /// Returns an error prefixed with the file name.
-    [[nodiscard]] tl::unexpected<error> failure(error_code, std::string_view reason) const;
-    /// Converts a SQLite result code to an error.
-    [[nodiscard]] tl::unexpected<error> failure(int code) const;
+
+    /// Throws an error that begins with the file name.
+    [[noreturn]] void refuse(error_code, const std::string& reason) const;
+    /// The same for any extended result code of SQLite, including future ones.
+    [[noreturn]] void refuse(int code) const;
 
    private:
-    struct closer {
-        void operator()(sqlite3* handle) const { sqlite3_close_v2(handle); }
-    };
-    database(sqlite3* handle, std::string name) : handle_(handle), name_(std::move(name)) {}
-
-    std::unique_ptr<sqlite3, closer> handle_;
+    std::unique_ptr<sqlite3, int (*)(sqlite3*)> handle_{nullptr, sqlite3_close_v2};
     std::string name_;
+};
+
+/// Iterates over the rows of one statement. Columns count from 0.
+class cursor {
+   public:
+    cursor(const database&, std::string_view sql, const query_parameters& = {});
+
+    /// Moves to the first or next row. Returns false after the last.
+    bool next();
+    [[nodiscard]] std::string text(int column) const;
+    [[nodiscard]] std::uint64_t number(int column) const;
+
+   private:
+    const database& file_;
+    std::unique_ptr<sqlite3_stmt, int (*)(sqlite3_stmt*)> statement_{nullptr, sqlite3_finalize};
 };
 
 /// `immediate` takes the write lock at once; `exclusive` also blocks readers (outside WAL). Both
@@ -73,11 +85,15 @@ class database {
 /// because writes would be lost. `deferred` reads one snapshot.
 enum class lock_mode { deferred, immediate, exclusive };
 
-/// Runs `body` in a transaction. Commits if it succeeds and rolls back otherwise.
-[[nodiscard]] result<void> transact(const database&, lock_mode,
-                                    const std::function<result<void>()>& body);
+/// Rolls back on destruction, unless it was committed.
+class transaction {
+   public:
+    transaction(const database&, lock_mode);
+    void commit() const { file_.execute("COMMIT"); }
 
-/// Whether the path no longer names the file that is open.
-[[nodiscard]] bool has_moved(const database&);
+   private:
+    const database& file_;
+    std::unique_ptr<sqlite3, void (*)(sqlite3*)> rollback_;
+};
 
 }  // namespace partita::detail::store

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,24 +14,22 @@ namespace partita::detail::store {
 [[nodiscard]] std::string select_rows(std::string_view clauses);
 /// Reads the current row of a select_rows statement. Validates all fields, including the id against
 /// the content; bad_input names the file and the row.
-[[nodiscard]] result<counterexample> read_row(query_row, const database&);
+[[nodiscard]] counterexample read_row(const cursor&, const database&);
 /// The row with this id, if there is one.
-[[nodiscard]] result<std::optional<counterexample>> find_row(const database&, std::string_view id);
+[[nodiscard]] std::optional<counterexample> find_row(const database&, std::string_view id);
 
-/// Returns bad_input if the row could not be read back: a wrong id, a verdict of `holds`, or a
+/// Throws bad_input if the row could not be read back: a wrong id, a verdict of `holds`, or a
 /// schedule that exceeds the bounds.
-[[nodiscard]] result<void> check_storable(const counterexample&, const database&);
+void check_storable(const counterexample&, const database&);
 /// Inserts or replaces a row. Requires: check_storable.
-[[nodiscard]] result<void> put_row(const database&, const counterexample&);
+void put_row(const database&, const counterexample&);
 
 /// Returns the unique id that begins with `prefix` (4 to 64 hexadecimal digits of either case).
 /// Errors: bad_input, not_found, or conflict with unique prefixes of the first candidates.
-[[nodiscard]] result<std::string> resolve_prefix(const database&, std::string_view prefix);
+[[nodiscard]] std::string resolve_prefix(const database&, std::string_view prefix);
 
 /// Merges two entries with equal ids. Commutative, associative and idempotent: the metadata and the
 /// status are each the minimum under a total order.
 [[nodiscard]] counterexample merged(const counterexample&, const counterexample&);
-/// Merges `source` into `target` and returns the number of new rows. Requires: a transaction.
-[[nodiscard]] result<std::size_t> merge_rows(const database& target, const database& source);
 
 }  // namespace partita::detail::store

@@ -280,11 +280,12 @@ TEST(durability, a_full_disk_keeps_the_added_entries) {
     const scratch_directory scratch;
     auto file = detail::store::open_corpus_file({.path = scratch / "a", .write = true});
     ASSERT_TRUE(file);
-    ASSERT_TRUE(file->execute("PRAGMA max_page_count = 12"));
+    file->execute("PRAGMA max_page_count = 12");
     std::vector<std::string> added;
     std::string refusal = "ok";
     for (std::uint64_t ordinal = 1; refusal == "ok" && ordinal < 100; ++ordinal) {
-        refusal = message_of(detail::store::put_row(*file, finding(ordinal)));
+        refusal = message_of(
+            detail::store::as_result([&] { detail::store::put_row(*file, finding(ordinal)); }));
         if (refusal == "ok") {
             added.push_back(finding(ordinal).id);
         }

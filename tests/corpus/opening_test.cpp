@@ -86,7 +86,7 @@ TEST(opening, marks_the_file_as_a_corpus_and_makes_it_durable) {
     EXPECT_EQ(file->integer("PRAGMA application_id"), 0x50727474);
     EXPECT_EQ(file->integer("PRAGMA user_version"), corpus_schema_version);
     EXPECT_EQ(file->text("PRAGMA journal_mode"), "wal");
-    EXPECT_GE(*file->integer("PRAGMA synchronous"), 2) << "FULL at least";
+    EXPECT_GE(file->integer("PRAGMA synchronous"), 2) << "FULL at least";
     EXPECT_EQ(file->integer("PRAGMA foreign_keys"), 1);
     EXPECT_EQ(file->integer("PRAGMA busy_timeout"), 5'000);
 }
