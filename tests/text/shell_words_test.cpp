@@ -34,6 +34,10 @@ TEST(shell_words, are_split_as_by_a_shell_without_expansion) {
     EXPECT_EQ(read("a \\\n  b\\ c\nd"), (all_lines{{1, {"a", "b c"}}, {3, {"d"}}}));
 }
 
+TEST(shell_words, of_a_continued_line_have_the_number_of_the_first_word) {
+    EXPECT_EQ(read("'' \\\n a"), (all_lines{{1, {"", "a"}}}));
+}
+
 TEST(shell_words, that_are_unterminated_are_reported_with_their_line) {
     EXPECT_EQ(refusal("a\nb 'c\nd'"), "c:2: expected a closing ' on this line");
     EXPECT_EQ(refusal("a \"b"), "c:1: expected a closing \" on this line");

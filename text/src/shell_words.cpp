@@ -1,114 +1,74 @@
 #include <partita/text/shell_words.hpp>
 
+#include <algorithm>
 #include <optional>
+#include <utility>
 
 namespace partita {
 namespace {
 
-class word_reader {
-   public:
-    word_reader(std::string_view text, std::string_view source) : text_(text), source_(source) {}
+char take_character(std::string_view& text) {
+    const char character = text.front();
+    text.remove_prefix(1);
+    return character;
+}
 
-    result<std::vector<word_line>> read() {
-        while (offset_ < text_.size()) {
-            if (const char* const message = take()) {
-                return fail(error_code::bad_input,
-                            std::string(source_) + ":" + std::to_string(line_) + ": " + message);
-            }
-        }
-        end_line();
-        return std::move(lines_);
+/// Consumes a quoted string after its opening quote. Returns nullopt unless it ends on this line.
+std::optional<std::string> take_quoted(std::string_view& text, char quote) {
+    std::string content;
+    while (!text.empty() && text.front() != '\n' && text.front() != '\0') {
+        const bool is_escape =
+            quote == '"' && (text.starts_with("\\\"") || text.starts_with("\\\\"));
+        const char character = take_character(text);
+        if (character == quote) return content;
+        content += is_escape ? take_character(text) : character;
     }
-
-   private:
-    /// Consumes a character, an escape or a quoted string. Returns an error message or null.
-    const char* take() {
-        const char character = text_[offset_++];
-        switch (character) {
-            case '\n':
-                end_line();
-                ++line_;
-                return nullptr;
-            case ' ':
-            case '\t':
-            case '\r':
-                end_word();
-                return nullptr;
-            case '#':
-                if (word_) break;
-                offset_ = std::min(text_.find('\n', offset_), text_.size());
-                return nullptr;
-            case '\'':
-            case '"':
-                return take_quoted(character);
-            case '\\':
-                return take_escaped();
-            case '\0':
-                return "expected text, found a null byte";
-            default:
-                break;
-        }
-        add(character);
-        return nullptr;
-    }
-
-    const char* take_quoted(char quote) {
-        if (!word_) word_.emplace();  // '' is a word, too
-        while (offset_ < text_.size() && text_[offset_] != '\n' && text_[offset_] != '\0') {
-            const char character = text_[offset_++];
-            if (character == quote) return nullptr;
-            const bool escapes = quote == '"' && character == '\\' && offset_ < text_.size() &&
-                                 (text_[offset_] == '"' || text_[offset_] == '\\');
-            add(escapes ? text_[offset_++] : character);
-        }
-        return quote == '"' ? "expected a closing \" on this line"
-                            : "expected a closing ' on this line";
-    }
-
-    const char* take_escaped() {
-        if (offset_ < text_.size() && text_[offset_] == '\r') ++offset_;
-        if (offset_ == text_.size()) return "expected a character after the backslash";
-        if (text_[offset_] == '\0') return "expected text, found a null byte";
-        const char character = text_[offset_++];
-        if (character != '\n') {
-            add(character);
-            return nullptr;
-        }
-        ++line_;
-        return nullptr;
-    }
-
-    void add(char character) {
-        if (!word_) word_.emplace();
-        *word_ += character;
-        if (first_line_ == 0) first_line_ = line_;
-    }
-    void end_word() {
-        if (word_) words_.push_back(std::move(*word_));
-        word_.reset();
-    }
-    void end_line() {
-        end_word();
-        if (!words_.empty())
-            lines_.push_back({first_line_ == 0 ? line_ : first_line_, std::move(words_)});
-        words_.clear();
-        first_line_ = 0;
-    }
-
-    std::string_view text_;
-    std::string_view source_;
-    std::size_t offset_ = 0;
-    std::size_t line_ = 1;
-    std::size_t first_line_ = 0;  ///< line of the first word; 0 if none yet
-    std::optional<std::string> word_;
-    std::vector<std::string> words_;
-    std::vector<word_line> lines_;
-};
+    return std::nullopt;
+}
 
 }  // namespace
 
 result<std::vector<word_line>> shell_words(std::string_view text, std::string_view source) {
-    return word_reader(text, source).read();
+    std::vector<word_line> lines;
+    std::size_t number = 1;
+    bool in_line = false;  // lines.back() is unfinished
+    bool in_word = false;  // and so is its last word
+    const auto current_word = [&]() -> std::string& {
+        if (!std::exchange(in_line, true)) lines.push_back({number, {}});
+        if (!std::exchange(in_word, true)) lines.back().words.emplace_back();
+        return lines.back().words.back();
+    };
+    const auto expected = [&](const std::string& expectation) {
+        return fail(error_code::bad_input, std::string(source) + ":" + std::to_string(number) +
+                                               ": expected " + expectation);
+    };
+    while (!text.empty()) {
+        char character = take_character(text);
+        const bool is_escaped = character == '\\';
+        if (is_escaped) {
+            if (text.starts_with('\r')) text.remove_prefix(1);
+            if (text.empty()) return expected("a character after the backslash");
+            character = take_character(text);
+        }
+        if (character == '\0') return expected("text, found a null byte");
+        if (character == '\n') ++number;
+        if (is_escaped) {
+            if (character != '\n') current_word() += character;
+        } else if (character == '\n') {
+            in_line = in_word = false;
+        } else if (character == ' ' || character == '\t' || character == '\r') {
+            in_word = false;
+        } else if (character == '#' && !in_word) {
+            text.remove_prefix(std::min(text.find('\n'), text.size()));
+        } else if (character == '\'' || character == '"') {
+            const auto content = take_quoted(text, character);
+            if (!content) return expected(std::string("a closing ") + character + " on this line");
+            current_word() += *content;
+        } else {
+            current_word() += character;
+        }
+    }
+    return lines;
 }
 
 }  // namespace partita
