@@ -3,6 +3,7 @@
 
 #include <partita/schedules/codec.hpp>
 
+#include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
 
@@ -58,10 +59,8 @@ std::string plain_word(std::string_view text) {
 // ---- writing, in the order of the keys ---------------------------------------------------------
 
 std::string json_of(const std::vector<std::string>& words) {
-    std::vector<std::string> texts;
-    texts.reserve(words.size());
-    for (const auto& word : words) texts.push_back(json_word(word));
-    return json_texts(texts);
+    const auto json_string = [](const std::string& word) { return json_quoted(json_word(word)); };
+    return "[" + joined_names(words, json_string, ",") + "]";
 }
 
 std::string json_of(const command& input) {
@@ -169,9 +168,8 @@ step read_step(const json_reader& json) {
 deviation read_deviation(const json_reader& json) {
     json.expect_keys({"action", "arguments", "site"});
     const std::string site = read_word(json["site"]);
-    if (const auto status = detail::check_label(site); !status) {
-        json["site"].refuse(status.error().message);
-    }
+    const std::string problem = detail::label_problem(site);
+    if (!problem.empty()) json["site"].refuse(problem);
     return {read_word(json["action"]), site_label(site), read_words(json["arguments"])};
 }
 

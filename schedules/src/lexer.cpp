@@ -66,8 +66,7 @@ class line_lexer {
     word read_ordinal() {
         word token{word_kind::ordinal, {}, offset_ + 1};
         while (!at_word_end()) token.text += line_[offset_++];
-        if (const auto number = parse_ordinal(token.text); !number)
-            throw syntax_error{token.column, number.error().message};
+        if (!ordinal_of(token.text)) throw syntax_error{token.column, ordinal_problem(token.text)};
         return token;
     }
 

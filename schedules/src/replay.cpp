@@ -49,8 +49,7 @@ class repair {
         return copy;
     }
 
-    /// The deviations, as indexes into the stored ones, whose site the trial of applied() did not
-    /// meet.
+    /// Returns the indexes of the stored deviations whose site the trial of applied() did not meet.
     [[nodiscard]] std::vector<std::size_t> missing(const trial_report& report) const {
         std::vector<std::size_t> missing;
         std::size_t position = 0;
@@ -66,12 +65,9 @@ class repair {
     /// `sites` (the smaller in a tie), and removing it.
     [[nodiscard]] std::vector<repair> edited(std::size_t index, const label_list& sites) const {
         std::vector<repair> repairs;
-        if (auto place = nearest(index, sites)) {
-            repairs.push_back(*this);
-            repairs.back().edited_[index]->site = std::move(*place);
-        }
-        repairs.push_back(*this);
-        repairs.back().edited_[index].reset();
+        if (auto site = nearest(index, sites))
+            repairs.emplace_back(*this).edited_[index]->site = *site;
+        repairs.emplace_back(*this).edited_[index].reset();
         return repairs;
     }
 
@@ -97,7 +93,12 @@ class repair {
             if (words == target) names.insert(name);
         }
         std::vector<repair> repairs;
-        for (const std::string& name : names) repairs.push_back(with_name(*old_name, name));
+        for (const std::string& name : names) {
+            for (auto& each : repairs.emplace_back(*this).edited_) {
+                if (each)
+                    each->site = site_label(with_names(each->site.text(), {{*old_name, name}}));
+            }
+        }
         return repairs;
     }
 
@@ -178,17 +179,6 @@ class repair {
         return edited_[index] && detail::parts_of(edited_[index]->site.text()).stem !=
                                      detail::parts_of(stored_->deviations[index].site.text()).stem;
     }
-    [[nodiscard]] repair with_name(const std::string& old_name, const std::string& new_name) const {
-        repair copy = *this;
-        for (auto& each : copy.edited_) {
-            if (!each) continue;
-            std::string label;
-            for (const std::string& word : detail::label_words(each->site.text()))
-                label += (word == old_name ? new_name : word) + " ";
-            each->site = site_label(label);
-        }
-        return copy;
-    }
     [[nodiscard]] bool has_deviation_at(std::string_view label) const {
         return std::ranges::any_of(
             edited_, [&](const auto& each) { return each && each->site.text() == label; });
@@ -196,20 +186,14 @@ class repair {
     [[nodiscard]] std::optional<site_label> nearest(std::size_t index,
                                                     const label_list& sites) const {
         const auto target = detail::parts_of(edited_[index]->site.text());
-        std::optional<std::string_view> best;
-        std::pair<std::uint64_t, std::uint64_t> best_rank{UINT64_MAX, 0};  // distance, ordinal
+        std::map<std::pair<std::uint64_t, std::uint64_t>, std::string_view> labels;  // by distance
         for (const std::string_view label : sites) {
-            const auto parts = detail::parts_of(label);
-            if (parts.stem != target.stem || parts.ordinal == 0 || has_deviation_at(label))
-                continue;
-            const std::pair rank{
-                std::max(parts.ordinal, target.ordinal) - std::min(parts.ordinal, target.ordinal),
-                parts.ordinal};
-            if (best && rank >= best_rank) continue;
-            best = label;
-            best_rank = rank;
+            const auto [stem, ordinal] = detail::parts_of(label);
+            if (stem != target.stem || ordinal == 0 || has_deviation_at(label)) continue;
+            const auto [low, high] = std::minmax(ordinal, target.ordinal);
+            labels.emplace(std::pair(high - low, ordinal), label);
         }
-        return best ? std::optional(site_label(*best)) : std::nullopt;
+        return labels.empty() ? std::nullopt : std::optional(site_label(labels.begin()->second));
     }
     [[nodiscard]] std::string edit_text(std::size_t index) const {
         const deviation& original = stored_->deviations[index];
@@ -218,15 +202,14 @@ class repair {
             return "took " + to_text(original) + " to be about " + edited_[index]->site.text() +
                    " (another name)";
         }
-        const bool same_arguments = edited_[index]->arguments == original.arguments;
-        const std::string ordinal =
-            "#" + std::to_string(detail::parts_of(edited_[index]->site.text()).ordinal);
-        return "moved " + to_text(original) + " to " +
-               (same_arguments ? ordinal : to_text(*edited_[index])) +
-               (is_neighbour_
-                    ? " (no failure as stored)"
-                    : " (no " + ordinal_text(detail::parts_of(original.site.text()).ordinal) +
-                          " one any more)");
+        const std::string target =
+            edited_[index]->arguments == original.arguments
+                ? "#" + std::to_string(detail::parts_of(edited_[index]->site.text()).ordinal)
+                : to_text(*edited_[index]);
+        const std::string text = "moved " + to_text(original) + " to " + target;
+        if (is_neighbour_) return text + " (no failure as stored)";
+        return text + " (no " + ordinal_text(detail::parts_of(original.site.text()).ordinal) +
+               " one any more)";
     }
 
     const schedule* stored_;
@@ -246,18 +229,24 @@ class repair_search {
     replay_outcome run() {
         const repair root(stored_);
         const trial_report first = run_trial(stored_);
-        missing_ = root.missing(first);
+        const std::vector<std::size_t> missing = root.missing(first);
         const bool is_changed = options_.trace_hash != 0 && options_.trace_hash != first.trace_hash;
         if (expected_ && is_changed) neighbours_left_ = options_.neighbours_max;
         // A repair must not hide a violation that the schedule shows as it is written.
         if (!expected_ && first.verdict == verdict::violated) expected_ = first.violation;
         candidates_.insert(to_text(stored_));
-        if (!missing_.empty() || first.verdict == verdict::holds) expand(root, first, 0);
+        if (!missing.empty() || first.verdict == verdict::holds) expand(root, first, 0);
         search();
         if (best_)
             return {replay_fit::repaired, best_->applied(), best_->edits(), best_report_, trials_};
-        if (!missing_.empty()) return stale(first);
-        return {replay_fit::exact, stored_, {}, first, trials_, neighbours_};
+        if (missing.empty()) return {replay_fit::exact, stored_, {}, first, trials_, neighbours_};
+        std::vector<std::string> edits;
+        for (const std::size_t index : missing)
+            edits.push_back("no repair for " + to_text(stored_.deviations[index]) +
+                            " (site not met)");
+        if (!frontier_.empty())
+            edits.push_back("gave up after " + std::to_string(trials_) + " trials");
+        return {replay_fit::stale, stored_, std::move(edits), first, trials_};
     }
 
    private:
@@ -323,45 +312,25 @@ class repair_search {
         return report.violation && same_failure(*report.violation, *expected_);
     }
 
-    [[nodiscard]] replay_outcome stale(const trial_report& first) const {
-        std::vector<std::string> edits;
-        for (const std::size_t index : missing_) {
-            edits.push_back("no repair for " + to_text(stored_.deviations[index]) +
-                            " (site not met)");
-        }
-        if (!frontier_.empty()) {
-            edits.push_back("gave up after " + std::to_string(trials_) + " trials");
-        }
-        return {replay_fit::stale, stored_, std::move(edits), first, trials_};
-    }
-
     const schedule& stored_;
     std::optional<violation> expected_;
     runner& runner_;
     replay_options options_;
-    std::vector<std::size_t> missing_;
     std::map<priority, repair> frontier_;
     std::set<std::string> candidates_;  ///< texts: no schedule is tried twice
     std::optional<repair> best_;
     trial_report best_report_;
     std::size_t sequence_ = 0;
     std::size_t neighbours_left_ = 0;
-    std::size_t neighbours_ = 0;  ///< that met all their sites without the failure
+    std::size_t neighbours_ = 0;  ///< those that met all their sites but did not fail
     std::size_t trials_ = 0;
 };
 
 }  // namespace
 
 std::string_view to_text(replay_fit fit) {
-    switch (fit) {
-        case replay_fit::exact:
-            return "exact";
-        case replay_fit::repaired:
-            return "repaired";
-        case replay_fit::stale:
-            return "stale";
-    }
-    return "stale";
+    constexpr std::array names{"exact", "repaired", "stale"};
+    return names.at(static_cast<std::size_t>(fit));
 }
 
 replay_outcome replay(const schedule& original, const std::optional<violation>& expected,

@@ -1,8 +1,8 @@
 #include <partita/schedules/runner.hpp>
 
 #include <algorithm>
+#include <array>
 #include <optional>
-#include <stdexcept>
 
 namespace partita {
 
@@ -18,15 +18,8 @@ schedule with_named_events(schedule input, const trial_report& report) {
 }
 
 std::string_view to_text(verdict value) {
-    switch (value) {
-        case verdict::holds:
-            return "holds";
-        case verdict::violated:
-            return "violated";
-        case verdict::inconclusive:
-            return "inconclusive";
-    }
-    return "inconclusive";
+    constexpr std::array names{"holds", "violated", "inconclusive"};
+    return names.at(static_cast<std::size_t>(value));
 }
 
 bool same_failure(const violation& left, const violation& right) {

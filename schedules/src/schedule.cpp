@@ -37,11 +37,9 @@ const std::string& command::choice(std::size_t index,
 
 schedule canonical(schedule input) {
     auto& deviations = input.deviations;
-    std::sort(deviations.begin(), deviations.end(),
-              [](const deviation& left, const deviation& right) {
-                  return std::tie(left.site, left.action, left.arguments) <
-                         std::tie(right.site, right.action, right.arguments);
-              });
+    std::ranges::sort(deviations, {}, [](const deviation& it) {
+        return std::tie(it.site, it.action, it.arguments);
+    });
     deviations.erase(std::unique(deviations.begin(), deviations.end()), deviations.end());
     return input;
 }

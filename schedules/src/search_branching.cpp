@@ -1,7 +1,6 @@
 #include "search_branching.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 
 #include <partita/text/number.hpp>
@@ -10,22 +9,22 @@ namespace partita::detail {
 
 // ---- batches -----------------------------------------------------------------------------------
 
-trial_batch::trial_batch(runner& trials, const schedule& base, wanted contents)
+trial_batch::trial_batch(runner& trials, const schedule& base, recorder& record, wanted contents)
     : trials_(trials),
+      recorder_(record),
       sets_(std::max<std::size_t>(1, trials.batch_size())),
       requests_(sets_.size(), trial_request{&base, {}, contents}) {}
 
-void trial_batch::run(const recorder& record, const runner::sink& callback) {
+void trial_batch::run(const runner::sink& callback) {
     struct abandoned {};
     for (std::size_t index = 0; index < size_; ++index) requests_[index].decisions = sets_[index];
     try {
         trials_.run({requests_.data(), size_}, [&](std::size_t index, const trial_report& report) {
-            const bool is_late = record.stopped();
+            if (recorder_.stopped()) throw abandoned{};  // a batch of slow trials could take hours
             callback(index, report);
-            if (is_late) throw abandoned{};
         });
     } catch (const abandoned&) {
-        // A batch of slow trials could take hours.
+        recorder_.cut_by_stop();
     }
     size_ = 0;
 }
@@ -40,7 +39,7 @@ branching_search::branching_search(runner& trials, const schedule& base, recorde
       rule_(std::move(rule)),
       decisions_max_(decisions_max),
       part_(part),
-      batch_(trials, base, wanted::offers) {}
+      batch_(trials, base, record, wanted::offers) {}
 
 void branching_search::add(std::span<const decision> offers, std::span<const std::uint32_t> memory,
                            bool is_postponed) {
@@ -58,7 +57,7 @@ void branching_search::add(std::span<const decision> offers, std::span<const std
             if (fits(each)) offers_.push_back(recorder_.decisions().number_of(each));
         if (offers_.empty()) continue;
         push(is_postponed ? postponed_ : levels_, deviations_ + (deviates ? 1 : 0), memory);
-        if (is_postponed) recorder_.sums.uncontested += offers_.size();
+        if (is_postponed) recorder_.summary.uncontested += offers_.size();
     }
 }
 
@@ -88,12 +87,12 @@ void branching_search::run(const trial_report& baseline) {
         const auto next = std::ranges::find_if(levels_, &level::sets);
         const auto deviations = static_cast<std::uint32_t>(next - levels_.begin());
         if (recorder_.is_cut_by_stop()) return;
-        if (postponed_.empty()) recorder_.sums.uncontested = 0;
+        if (postponed_.empty()) recorder_.summary.uncontested = 0;
         if (next == levels_.end()) return recorder_.complete(std::max(deviations, 1U) - 1, 0);
         const std::uint64_t sets = next->sets / (deviations == part_decisions ? part_.count : 1);
         recorder_.complete(deviations - 1, sets);
         if (deviations == decisions_max_)
-            recorder_.expect(recorder_.sums.trials + recorder_.sums.deviations_next);
+            recorder_.expect(recorder_.summary.trials + recorder_.summary.deviations_next);
         recorder_.attempt([&] { run_level(deviations); });
     }
 }
@@ -124,23 +123,22 @@ void branching_search::extend(const branch& parent, std::uint32_t offer) {
     set.push_back(recorder_.decisions()[parent.offers[offer]]);
     const bool is_reduced = symmetry_ && symmetry_filter::applies_to(set);
     if (is_reduced && !symmetry_->is_new(set)) {
-        ++recorder_.sums.symmetric;
+        ++recorder_.summary.symmetric;
         return batch_.drop();
     }
     const auto samples = is_reduced ? symmetry_->samples_of(set) : std::vector<decision_set>{};
     pending_.push_back({&parent, offer});
-    if (batch_.full(recorder_.trials_left())) run_batch();
+    if (batch_.full()) run_batch();
     for (const decision_set& each : samples) {
         batch_.add() = each;
         pending_.push_back({&parent, offer, true});
-        if (batch_.full(recorder_.trials_left())) run_batch();
+        if (batch_.full()) run_batch();
     }
 }
 
 void branching_search::run_batch() {
-    if (batch_.size() == 0) return;
-    batch_.run(recorder_, [this](std::size_t index, const trial_report& report) {
-        if (recorder_.stopped()) return recorder_.cut_by_stop();
+    if (pending_.empty()) return;
+    batch_.run([this](std::size_t index, const trial_report& report) {
         take(pending_[index], batch_[index], report);
     });
     pending_.clear();
@@ -162,7 +160,7 @@ void branching_search::take(const pending& trial, const decision_set& set,
                             const trial_report& report) {
     if (!trial.is_sample) require_met(set, report);
     if (symmetry_ && symmetry_filter::applies_to(set) && !symmetry_->agrees(set, report)) {
-        recorder_.sums.asymmetry = asymmetry_message(trials_.describe({&base_, set}));
+        recorder_.summary.asymmetry = asymmetry_message(trials_.describe({&base_, set}));
         return recorder_.stop();
     }
     if (trial.is_sample) return;

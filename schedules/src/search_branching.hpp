@@ -20,27 +20,26 @@ void require_met(const decision_set&, const trial_report&);
 /// the first few none of them allocates.
 class trial_batch {
    public:
-    /// Every request asks for `contents`. The schedule must outlive the batch.
-    trial_batch(runner&, const schedule& base, wanted contents);
+    /// Every request asks for `contents`. The other arguments must outlive the batch.
+    trial_batch(runner&, const schedule& base, recorder&, wanted contents);
 
     /// Returns the next set, which still has its old contents. Requires: not full.
     [[nodiscard]] decision_set& add() { return sets_[size_++]; }
     /// Removes the last set.
     void drop() { --size_; }
 
-    [[nodiscard]] std::size_t size() const { return size_; }
-    /// Whether the batch has reached the runner's batch size or `trials_left`.
-    [[nodiscard]] bool full(std::uint64_t trials_left) const {
-        return size_ >= sets_.size() || size_ >= trials_left;
+    /// Whether the batch has reached the runner's batch size or the search's bound on trials.
+    [[nodiscard]] bool full() const {
+        return size_ >= sets_.size() || size_ >= recorder_.trials_left();
     }
     [[nodiscard]] const decision_set& operator[](std::size_t index) const { return sets_[index]; }
 
-    /// Runs the sets and empties the batch. Once the search has stopped, `callback` receives one
-    /// more report, and the remaining sets do not run.
-    void run(const recorder&, const runner::sink& callback);
+    /// Runs the sets and empties the batch. If the search stops, the remaining sets do not run.
+    void run(const runner::sink& callback);
 
    private:
     runner& trials_;
+    recorder& recorder_;
     std::vector<decision_set> sets_;
     std::vector<trial_request> requests_;
     std::size_t size_ = 0;
@@ -50,7 +49,7 @@ class trial_batch {
 struct branch {
     std::vector<decision_number> decisions;
     std::vector<decision_number> offers;
-    std::vector<std::uint32_t> memory;  ///< for the branch_rule
+    std::vector<std::uint32_t> memory;  ///< state that the branch_rule passes to the extensions
 };
 
 /// The position of a trial in the search tree.
@@ -74,10 +73,10 @@ class branching_search {
 
     /// Enables symmetry reduction.
     void reduce_by(symmetry_filter filter) { symmetry_.emplace(std::move(filter)); }
-    /// Runs all sets but the empty one, whose report is given.
+    /// Runs all sets but the empty one, whose report is `baseline`.
     void run(const trial_report& baseline);
 
-    /// Extends the current trial by each of these. `is_postponed`: only after resume_postponed().
+    /// Queues the current trial plus each offer. Postponed offers run after resume_postponed().
     void add(std::span<const decision> offers, std::span<const std::uint32_t> memory,
              bool is_postponed = false);
     void resume_postponed();
@@ -91,7 +90,7 @@ class branching_search {
     struct pending {
         const branch* parent = nullptr;
         std::uint32_t offer = 0;  ///< which of its offers was taken
-        bool is_sample = false;   ///< only to compare; see symmetry_filter
+        bool is_sample = false;   ///< only for comparison; see symmetry_filter
     };
     void push(std::vector<level>&, std::size_t deviations, std::span<const std::uint32_t> memory);
     void run_level(std::size_t deviations);
@@ -108,10 +107,10 @@ class branching_search {
     std::uint64_t distributed_ = 0;            ///< sets distributed among the parts so far
     std::optional<symmetry_filter> symmetry_;  ///< none: all nodes differ
     trial_batch batch_;
-    std::vector<level> levels_;  ///< by deviations, as is the next
-    std::vector<level> postponed_;
+    std::vector<level> levels_;     ///< by number of deviations
+    std::vector<level> postponed_;  ///< likewise
     std::deque<branch> parents_;    ///< of the batch
-    std::vector<pending> pending_;  ///< by place in the batch
+    std::vector<pending> pending_;  ///< by index in the batch
     // State of the current trial.
     std::vector<decision_number> decisions_;
     std::size_t deviations_ = 0;

@@ -15,7 +15,7 @@ namespace {
 /// Reduction, POPL 2022). A branch remembers the messages whose wait is still open.
 class dynamic_rule {
    public:
-    /// `contested`: the nodes at which waits are tried, until a trial contests another one.
+    /// Tries waits only at the `contested` nodes, until a trial contests another node.
     dynamic_rule(detail::decision_interner& decisions, std::uint64_t contested)
         : decisions_(decisions), contested_(contested) {}
 
@@ -43,7 +43,7 @@ class dynamic_rule {
         }
         search.add(offers_, open_);
         search.add(postponed_, open_, true);
-        // Of two revisits only the earlier one leaves the other open: their pair is tried once.
+        // A revisit leaves only later revisits open, so that each pair is tried once.
         for (auto each = revisits_.rbegin(); each != revisits_.rend(); ++each) {
             open_.push_back(number_of(**each));
             search.add({&(*each)->decision, 1}, open_);
@@ -109,13 +109,13 @@ certificate exhaust_dynamic(runner& trials, const schedule& base, const exhaust_
         if (options.alike.size() > 1) {
             detail::symmetry_filter filter(trials, options.alike);
             record.attempt(
-                [&] { record.sums.asymmetry = filter.difference(trials, base, *baseline); });
-            if (!record.sums.asymmetry.empty()) return record.finish();
+                [&] { record.summary.asymmetry = filter.difference(trials, base, *baseline); });
+            if (!record.summary.asymmetry.empty()) return record.finish();
             search.reduce_by(std::move(filter));
         }
         search.run(*baseline);
         if (options.part.count > 1)
-            record.attempt([&] { keep_minimal(trials, base, record.sums); });
+            record.attempt([&] { keep_minimal(trials, base, record.summary); });
     }
     certificate summary = record.finish();
     summary.schedules = summary.trials;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
-#include <stdexcept>
 #include <utility>
 
 #include <partita/text/hash.hpp>
@@ -15,6 +14,17 @@ namespace {
 /// The key of an edge in minimal_sets::children_.
 std::uint64_t edge_of(std::uint32_t parent, decision_number number) {
     return (std::uint64_t{parent} << 32) | number;
+}
+
+/// Copies a failing trial without the large fields that only branching needs.
+failing_trial compact_trial(const decision_set& decisions, const trial_report& report) {
+    failing_trial trial{decisions, {}};
+    trial.report.verdict = report.verdict;
+    trial.report.violation = report.violation;
+    trial.report.trace_hash = report.trace_hash;
+    trial.report.met = report.met;
+    trial.report.occurred = report.occurred;
+    return trial;
 }
 
 }  // namespace
@@ -59,59 +69,49 @@ bool minimal_sets::has_subset_of(std::span<const decision_number> numbers, node 
 
 // ---- the certificate ---------------------------------------------------------------------------
 
-failing_trial compact_trial(const decision_set& decisions, const trial_report& report) {
-    failing_trial trial{decisions, {}};
-    trial.report.verdict = report.verdict;
-    trial.report.violation = report.violation;
-    trial.report.trace_hash = report.trace_hash;
-    trial.report.met = report.met;
-    trial.report.occurred = report.occurred;
-    return trial;
-}
-
 recorder::recorder(const exhaust_options& options, const progress_function& on_progress,
                    const failing_function& on_failure)
     : options_(options),
       on_progress_(on_progress),
-      failing_(on_failure),
+      on_failure_(on_failure),
       stopped_(options.trials_max == 0) {}
 
 void recorder::count(const decision_set& decisions, const trial_report& report) {
     if (report.vain) {
-        ++sums.vain;
+        ++summary.vain;
         return;
     }
-    ++sums.trials;
+    ++summary.trials;
     traces_.push_digest(report.trace_hash);
-    sums.digest = mix_bits(sums.digest ^ report.trace_hash);
+    summary.digest = mix_bits(summary.digest ^ report.trace_hash);
     const std::size_t size = deviations_of(decisions);
     if (size < options_.decisions_max) {
-        sums.commuting += report.commuting;
-        sums.unobservable += report.unobservable;
+        summary.commuting += report.commuting;
+        summary.unobservable += report.unobservable;
     }
-    if (size >= sums.by_decisions.size()) {
-        sums.by_decisions.resize(size + 1);
-        sums.failing_by_decisions.resize(size + 1);
-        sums.minimal_by_decisions.resize(size + 1);
+    if (size >= summary.by_decisions.size()) {
+        summary.by_decisions.resize(size + 1);
+        summary.failing_by_decisions.resize(size + 1);
+        summary.minimal_by_decisions.resize(size + 1);
     }
-    ++sums.by_decisions[size];
+    ++summary.by_decisions[size];
     if (size != 0) record_tried(decisions.back());
-    sums.virtual_time_max = std::max(sums.virtual_time_max, report.virtual_time);
-    sums.overlapping_max = std::max(sums.overlapping_max, report.overlapping);
-    sums.lost += report.lost ? 1 : 0;
-    sums.passed += report.verdict == verdict::holds ? 1 : 0;
-    sums.inconclusive += report.verdict == verdict::inconclusive ? 1 : 0;
+    summary.virtual_time_max = std::max(summary.virtual_time_max, report.virtual_time);
+    summary.overlapping_max = std::max(summary.overlapping_max, report.overlapping);
+    summary.lost += report.lost ? 1 : 0;
+    summary.passed += report.verdict == verdict::holds ? 1 : 0;
+    summary.inconclusive += report.verdict == verdict::inconclusive ? 1 : 0;
     for (std::uint64_t bits = report.occurred; bits != 0; bits &= bits - 1) {
-        ++sums.occurred[static_cast<std::size_t>(std::countr_zero(bits))];
+        ++summary.occurred[static_cast<std::size_t>(std::countr_zero(bits))];
     }
     if (report.verdict == verdict::violated) {
-        ++sums.failed;
-        ++sums.failing;
-        ++sums.failing_by_decisions[size];
-        if (failing_) failing_(compact_trial(decisions, report));
+        ++summary.failed;
+        ++summary.failing;
+        ++summary.failing_by_decisions[size];
+        if (on_failure_) on_failure_(compact_trial(decisions, report));
         stopped_ = options_.stop_at_first;
     }
-    stopped_ = stopped_ || sums.trials == options_.trials_max;
+    stopped_ = stopped_ || summary.trials == options_.trials_max;
 }
 
 void recorder::record(const decision_set& decisions, const trial_report& report) {
@@ -126,16 +126,22 @@ void recorder::record(const decision_set& decisions, const trial_report& report)
 
 void recorder::keep_if_minimal(const decision_set& decisions, const trial_report& report) {
     if (!is_minimal(decisions)) return;
-    ++sums.minimal;
-    ++sums.minimal_by_decisions[deviations_of(decisions)];
-    if (sums.minimal_failing.size() < options_.failing_kept_max) {
-        sums.minimal_failing.push_back(compact_trial(decisions, report));
+    ++summary.minimal;
+    ++summary.minimal_by_decisions[deviations_of(decisions)];
+    if (summary.minimal_failing.size() < options_.failing_kept_max) {
+        summary.minimal_failing.push_back(compact_trial(decisions, report));
     }
 }
 
-void recorder::keep_minimal(std::vector<failing_trial>& failures) {
-    std::ranges::stable_sort(failures, {}, [](const auto& it) { return it.decisions.size(); });
-    for (const failing_trial& each : failures) keep_if_minimal(each.decisions, each.report);
+void recorder::record_unordered(const decision_set& decisions, const trial_report& report) {
+    count(decisions, report);
+    if (report.verdict == verdict::violated) unordered_.push_back(compact_trial(decisions, report));
+}
+
+std::vector<failing_trial> recorder::take_unordered() {
+    std::ranges::stable_sort(unordered_, {}, [](const auto& it) { return it.decisions.size(); });
+    for (const failing_trial& each : unordered_) keep_if_minimal(each.decisions, each.report);
+    return std::exchange(unordered_, {});
 }
 
 bool recorder::is_minimal(const decision_set& decisions) {
@@ -153,29 +159,30 @@ void recorder::record_tried(const decision& last) {
     if (number >= is_tried_.size()) is_tried_.resize(number + 1);
     if (is_tried_[number]) return;
     is_tried_[number] = true;
-    sums.tried.push_back(last);
+    summary.tried.push_back(last);
 }
 
 void recorder::report_progress() const {
-    if (!on_progress_ || sums.by_decisions.empty()) return;
+    if (!on_progress_ || summary.by_decisions.empty()) return;
     const std::uint64_t total = std::min(trials_expected_, options_.trials_max);
-    const auto decisions = static_cast<std::uint32_t>(sums.by_decisions.size() - 1);
-    const bool is_next = decisions > sums.deviations_completed;
-    on_progress_({sums.trials, total == UINT64_MAX ? std::nullopt : std::optional(total),
-                  sums.failed, decisions, sums.deviations_completed, sums.deviations_next,
-                  is_next ? sums.by_decisions.back() : 0});
+    const auto decisions = static_cast<std::uint32_t>(summary.by_decisions.size() - 1);
+    const bool is_next = decisions > summary.deviations_completed;
+    on_progress_({summary.trials, total == UINT64_MAX ? std::nullopt : std::optional(total),
+                  summary.failed, decisions, summary.deviations_completed, summary.deviations_next,
+                  is_next ? summary.by_decisions.back() : 0});
 }
 
 void recorder::complete(std::uint32_t deviations, std::uint64_t next) {
-    if (offered_ != 0 && deviations < sums.by_decisions.size() &&
-        sums.by_decisions[deviations] != 0)
-        yield_ = static_cast<double>(sums.by_decisions[deviations]) / static_cast<double>(offered_);
+    if (offered_ != 0 && deviations < summary.by_decisions.size() &&
+        summary.by_decisions[deviations] != 0)
+        yield_ =
+            static_cast<double>(summary.by_decisions[deviations]) / static_cast<double>(offered_);
     offered_ = next;
-    sums.deviations_completed = deviations;
-    sums.deviations_next = estimate(next);
+    summary.deviations_completed = deviations;
+    summary.deviations_next = estimate(next);
 }
 
-/// A wait leads to a schedule for each event that it passes; reductions leave some out.
+/// Offers and schedules differ: a wait gives one schedule per event, and reductions skip some.
 std::uint64_t recorder::estimate(std::uint64_t offers) const {
     constexpr double estimate_max = 1e19;
     return static_cast<std::uint64_t>(
@@ -192,28 +199,28 @@ void recorder::attempt(const std::function<void()>& part) {
 }
 
 certificate recorder::finish() {
-    sums.executions = count_distinct(std::exchange(traces_, {}));
-    sums.complete = !cut_by_stop_ && !cut_by_decisions_;
-    sums.stopped = cut_by_stop_;
-    if (sums.deviations_completed >= options_.decisions_max) {
-        sums.deviations_completed = options_.decisions_max;
-        sums.deviations_next = estimate(sets_skipped_);
+    summary.executions = count_distinct(std::exchange(traces_, {}));
+    summary.complete = !cut_by_stop_ && !cut_by_decisions_;
+    summary.stopped = cut_by_stop_;
+    if (summary.deviations_completed >= options_.decisions_max) {
+        summary.deviations_completed = options_.decisions_max;
+        summary.deviations_next = estimate(sets_skipped_);
     }
-    sums.bound = cut_by_stop_ ? stop_reason() : "";
+    summary.bound = cut_by_stop_ ? stop_reason() : "";
     if (cut_by_decisions_) {
-        sums.bound += sums.bound.empty() ? "" : ", ";
-        sums.bound += "at most " + counted(options_.decisions_max, "deviation") + " a schedule";
+        summary.bound += summary.bound.empty() ? "" : ", ";
+        summary.bound += "at most " + counted(options_.decisions_max, "deviation") + " a schedule";
     }
-    return std::exchange(sums, {});
+    return std::exchange(summary, {});
 }
 
 std::string recorder::stop_reason() const {
     if (interrupted_by_ != nullptr) {
         return "stopped: " + std::string(interrupted_by_) + " after " +
-               counted(sums.trials, "trial");
+               counted(summary.trials, "trial");
     }
-    if (options_.stop_at_first && sums.failed > 0) return "stopped at the first failing trial";
-    return "stopped after " + counted(sums.trials, "trial");
+    if (options_.stop_at_first && summary.failed > 0) return "stopped at the first failing trial";
+    return "stopped after " + counted(summary.trials, "trial");
 }
 
 std::optional<trial_report> run_undisturbed(runner& trials, const schedule& base,

@@ -26,9 +26,9 @@ using decision_number = std::uint32_t;
 /// Numbers decisions, so that frontiers and indexes need 4 bytes per decision instead of 16.
 class decision_interner {
    public:
-    /// The number of a decision; a new one when it was not seen before.
+    /// Returns the number of a decision, and assigns one if the decision is new.
     [[nodiscard]] decision_number number_of(const decision& choice);
-    /// Requires: `number` was handed out.
+    /// Requires: number_of() has returned `number`.
     [[nodiscard]] const decision& operator[](decision_number number) const {
         return decisions_[number];
     }
@@ -42,7 +42,7 @@ class decision_interner {
 /// Superset Queries, CD-ARES 2013). The cost of a query depends on its overlap with the trie, not
 /// on the number of sets.
 ///
-/// Invariant: no set in it is a subset of another, given that sets come by increasing size.
+/// Invariant: no set in it is a subset of another, because sets are added by increasing size.
 class minimal_sets {
    public:
     /// Adds the set and returns true, unless it contains a stored set.
@@ -69,16 +69,16 @@ class recorder {
     /// only used for minimality checks. Requires: not stopped(), and no earlier trial had more
     /// decisions.
     void record(const decision_set&, const trial_report&);
-    /// The steps of record(). count() accepts trials in any order of size.
-    void count(const decision_set&, const trial_report&);
-    /// Sorts the failures of an unordered search by size, and keeps the minimal ones.
-    void keep_minimal(std::vector<failing_trial>&);
+    /// Like record(), for trials in any order of size. Keeps all failures and reports no progress.
+    void record_unordered(const decision_set&, const trial_report&);
+    /// Finds the minimal ones among those failures. Returns all of them, smallest first.
+    std::vector<failing_trial> take_unordered();
     /// Call last: the progress function may throw `interrupted`.
     void report_progress() const;
 
     /// No more trials may be run.
     [[nodiscard]] bool stopped() const { return stopped_; }
-    [[nodiscard]] std::uint64_t trials_left() const { return options_.trials_max - sums.trials; }
+    [[nodiscard]] std::uint64_t trials_left() const { return options_.trials_max - summary.trials; }
 
     void stop() { stopped_ = true; }
     /// The search stopped before it had tried everything.
@@ -105,10 +105,11 @@ class recorder {
 
     [[nodiscard]] decision_interner& decisions() { return decisions_; }
 
-    certificate sums;
+    certificate summary;
 
    private:
     [[nodiscard]] std::uint64_t estimate(std::uint64_t offers) const;
+    void count(const decision_set&, const trial_report&);
     void keep_if_minimal(const decision_set&, const trial_report&);
     void record_tried(const decision&);
     [[nodiscard]] bool is_minimal(const decision_set&);
@@ -116,17 +117,18 @@ class recorder {
 
     const exhaust_options& options_;
     const progress_function& on_progress_;
-    const failing_function& failing_;
+    const failing_function& on_failure_;
     spill_queue traces_;
     decision_interner decisions_;
     minimal_sets minimal_;
+    std::vector<failing_trial> unordered_;
     std::vector<decision_number> numbers_;  ///< scratch of is_minimal
     std::uint64_t trials_expected_ = UINT64_MAX;
     bool stopped_ = false;
     const char* interrupted_by_ = nullptr;
     std::uint64_t sets_skipped_ = 0;
     std::uint64_t offered_ = 0;   ///< sets of the current level when it began
-    double yield_ = 1;            ///< schedules for each of these, in the last level
+    double yield_ = 1;            ///< schedules per such set in the previous level
     std::vector<bool> is_tried_;  ///< by decision_number
     bool cut_by_stop_ = false;
     bool cut_by_decisions_ = false;
@@ -134,9 +136,6 @@ class recorder {
 
 /// The number of decisions at which a search splits into parts; see search_part.
 inline constexpr std::size_t part_decisions = 2;
-
-/// Copies a failing trial without the large fields that only branching needs.
-[[nodiscard]] failing_trial compact_trial(const decision_set&, const trial_report&);
 
 /// Runs `base` and collects its offers. Returns nullopt if the search has stopped.
 [[nodiscard]] std::optional<trial_report> run_undisturbed(runner&, const schedule& base, recorder&);

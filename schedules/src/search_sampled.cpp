@@ -18,16 +18,22 @@ std::string roughly(double count) {
     if (count < 100) return std::to_string(std::llround(count));
     char text[32];
     std::snprintf(text, sizeof text, "%.1e", count);
-    constexpr double most_in_full = 1e15;
-    return count < most_in_full ? grouped(static_cast<std::uint64_t>(std::stod(text))) : text;
+    constexpr double grouped_max = 1e15;
+    return count < grouped_max ? grouped(static_cast<std::uint64_t>(std::stod(text))) : text;
 }
+
+/// The part of a trial's report that later walks need.
+struct tree_node {
+    std::vector<decision> offers;
+    bool vain = false;
+};
 
 /// A random path down the tree of executions. The product of the branching factors, summed over all
 /// depths, is an unbiased estimate of the tree size (Knuth, Estimating the Efficiency of Backtrack
 /// Programs, 1975).
 struct walk {
     std::size_t number = 0;
-    decision_set taken;
+    decision_set decisions;
     std::vector<decision> offers;  ///< possible next steps; empty at a leaf
     double width = 1;
     double size = 1;
@@ -35,7 +41,7 @@ struct walk {
     void take(std::uint64_t bits) {
         width *= static_cast<double>(offers.size());
         size += width;
-        taken.push_back(offers[bits % offers.size()]);
+        decisions.push_back(offers[bits % offers.size()]);
     }
 };
 
@@ -82,19 +88,23 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
         return summary;
     }
 
-    detail::trial_batch batch(trials, base, wanted::offers);
+    detail::trial_batch batch(trials, base, record, wanted::offers);
     std::vector<double> sizes;
-    std::vector<failing_trial> failures;
     std::vector<walk> walks;
-    digest_table<std::vector<decision>> offers;  // of each set that was run
-    digest_table<bool> vain;
+    digest_table<tree_node> nodes;  // by the digest of their decisions
+    const auto take = [&](std::size_t index, const trial_report& report) {
+        detail::require_met(batch[index], report);
+        *nodes.find(digest_of(batch[index])) = {report.offers, report.vain};
+        record.record_unordered(batch[index], report);
+        record.report_progress();
+    };
     std::uint64_t steps = 0;
     // Few enough that most walks finish. Independent of the runner's batch size.
     const auto walks_max = std::clamp<std::uint64_t>(options.trials_max / 100, 1, 512);
     while (!record.stopped() && steps < options.trials_max) {
         std::erase_if(walks, [&](const walk& each) {
             const bool ended =
-                each.offers.empty() || deviations_of(each.taken) >= options.decisions_max;
+                each.offers.empty() || deviations_of(each.decisions) >= options.decisions_max;
             if (ended) sizes[each.number] = each.size;
             return ended;
         });
@@ -105,31 +115,19 @@ certificate exhaust_sampled(runner& trials, const schedule& base, const exhaust_
         std::vector<decision_set> new_sets;
         for (walk& each : walks) {
             each.take(mix_bits(++steps));
-            if (offers.insert(digest_of(each.taken)).fresh) new_sets.push_back(each.taken);
+            if (nodes.insert(digest_of(each.decisions)).fresh) new_sets.push_back(each.decisions);
         }
         for (auto next = new_sets.begin(); next != new_sets.end() && !record.stopped();) {
-            while (next != new_sets.end() && !batch.full(record.trials_left()))
-                batch.add() = *next++;
-            const auto take = [&](std::size_t index, const trial_report& report) {
-                if (record.stopped()) return;
-                const decision_set& set = batch[index];
-                detail::require_met(set, report);
-                *offers.find(digest_of(set)) = report.offers;
-                if (report.vain) vain.insert(digest_of(set));
-                record.count(set, report);
-                if (report.verdict == verdict::violated)
-                    failures.push_back(detail::compact_trial(set, report));
-                record.report_progress();
-            };
-            record.attempt([&] { batch.run(record, take); });
+            while (next != new_sets.end() && !batch.full()) batch.add() = *next++;
+            record.attempt([&] { batch.run(take); });
         }
         for (walk& each : walks) {
-            each.offers = *offers.find(digest_of(each.taken));
-            if (vain.find(digest_of(each.taken)) != nullptr) each.size -= each.width;
+            const tree_node& node = *nodes.find(digest_of(each.decisions));
+            each.offers = node.offers;
+            if (node.vain) each.size -= each.width;
         }
     }
-    record.keep_minimal(failures);
-    for (const failing_trial& each : failures) {
+    for (const failing_trial& each : record.take_unordered()) {
         if (on_failure) on_failure(each);
     }
     record.cut_by_stop();

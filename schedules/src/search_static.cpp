@@ -1,8 +1,6 @@
 #include <algorithm>
 #include <map>
 #include <numeric>
-#include <optional>
-#include <stdexcept>
 
 #include <partita/schedules/search.hpp>
 
@@ -116,26 +114,24 @@ class powerset_walk {
     std::vector<std::size_t> chosen_;  ///< positions in site_list::decisions, ascending
 };
 
-/// Runs every subset but the empty one. `total`: how many trials there may be.
+/// Runs every subset but the empty one.
 void run_all(runner& trials, const schedule& base, recorder& record, powerset_walk walk,
-             std::uint64_t total, wanted answer) {
-    detail::trial_batch batch(trials, base, answer);
+             wanted contents) {
+    detail::trial_batch batch(trials, base, record, contents);
     const auto take = [&](std::size_t index, const trial_report& report) {
-        if (record.stopped()) return record.cut_by_stop();
         record.record(batch[index], report);
     };
-    record.expect(total);
     bool more = walk.advance();
     while (more && !record.stopped()) {
         walk.copy_to(batch.add());
         more = walk.advance();
-        if (more && !batch.full(record.trials_left())) continue;
-        record.attempt([&] { batch.run(record, take); });
+        if (more && !batch.full()) continue;
+        record.attempt([&] { batch.run(take); });
     }
     if (more) record.cut_by_stop();
 }
 
-// ---- one trial for all subsets that are equal to it --------------------------------------------
+// ---- one trial for each class of equal subsets -------------------------------------------------
 
 /// Branches only on decisions of the undisturbed run, and counts the subsets that each trial
 /// represents. A trial that met the decisions P also represents P plus any decisions at sites that
@@ -143,7 +139,7 @@ void run_all(runner& trials, const schedule& base, recorder& record, powerset_wa
 class powerset_rule {
    public:
     /// The list must outlive the rule. Requires: the interner has not numbered anything yet, so
-    /// that a decision's number is its place in the list.
+    /// that a decision's number is its index in the list.
     powerset_rule(const site_list& list, detail::decision_interner& decisions, std::size_t size_max)
         : list_(list), decisions_(decisions), size_max_(std::min(size_max, list.sites())) {
         for (const decision& choice : list.decisions) (void)decisions.number_of(choice);
@@ -224,12 +220,12 @@ class powerset_rule {
     std::vector<std::size_t> classes_;     ///< the numbers of alternatives that sites have
     std::vector<std::uint32_t> sites_in_;  ///< by class
     std::vector<std::size_t> class_of_;    ///< by site
-    /// How many trials had each verdict, by sites not met of each class, then decisions.
+    /// Trials per verdict. Key: the unmet sites of each class, then the number of decisions.
     std::map<std::vector<std::uint32_t>, std::array<std::uint64_t, 3>> tallies_;
     std::vector<std::uint32_t> key_;  ///< scratch
 };
 
-/// Replaces counts of trials by counts of the subsets they stand for.
+/// Replaces counts of trials by counts of the subsets that they represent.
 void count_subsets(certificate& summary, const powerset_rule& rule) {
     summary.by_decisions = rule.subsets();
     summary.failing_by_decisions = rule.subsets({verdict::violated});
@@ -284,7 +280,8 @@ certificate exhaust_static(runner& trials, const schedule& base, const exhaust_o
         summary = record.finish();
         count_subsets(summary, rule);
     } else {
-        run_all(trials, base, record, powerset_walk(list, options.decisions_max), total_of(sizes),
+        record.expect(total_of(sizes));
+        run_all(trials, base, record, powerset_walk(list, options.decisions_max),
                 has_waits ? wanted::offers : wanted::verdict);
         summary = record.finish();
     }

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <compare>
 #include <deque>
-#include <iterator>
 #include <map>
 #include <set>
 #include <utility>
@@ -61,20 +60,6 @@ std::set<traced_type> traced_types(const std::vector<sent_message>& messages,
     return types;
 }
 
-std::set<decision> omissions_of(const std::vector<sent_message>& messages) {
-    std::set<decision> all;
-    for (const sent_message& each : messages) all.insert(each.omission);
-    return all;
-}
-
-template <typename Set>
-Set difference(const Set& first, const Set& second) {
-    Set rest;
-    std::set_difference(first.begin(), first.end(), second.begin(), second.end(),
-                        std::inserter(rest, rest.end()));
-    return rest;
-}
-
 /// An entry of the worklist.
 struct worklist_entry {
     std::vector<sent_message> messages;
@@ -83,13 +68,27 @@ struct worklist_entry {
     std::set<decision> new_messages;  ///< absent from the parent trace
 };
 
-// ---- what to omit ------------------------------------------------------------------------------
+/// Queues a trial that has new types, unless a queued trace has the same ones.
+void add_work(std::deque<worklist_entry>& worklist, const worklist_entry& parent,
+              const decision_set& omissions, std::vector<sent_message> messages) {
+    auto types = traced_types(messages, omissions);
+    for (const traced_type& each : traced_types(parent.messages, parent.omissions))
+        types.erase(each);
+    if (types.empty() || std::ranges::count(worklist, types, &worklist_entry::new_types) != 0)
+        return;
+    std::set<decision> new_messages;
+    for (const sent_message& each : messages) new_messages.insert(each.omission);
+    for (const sent_message& each : parent.messages) new_messages.erase(each.omission);
+    worklist.push_back({std::move(messages), omissions, std::move(types), std::move(new_messages)});
+}
+
+// ---- omission sets -----------------------------------------------------------------------------
 
 /// Enumerates the omission sets of one trace, as one flag per message.
 class candidate_walk {
    public:
-    /// `first`: every set of foreground messages; otherwise the omissions that the trace came from,
-    /// and these with all its new foreground messages.
+    /// The `first` trace gives every set of foreground messages. A later trace gives two: the
+    /// omissions that produced it, and those plus all its new foreground messages.
     candidate_walk(const worklist_entry& trace, bool first)
         : first_(first), omitted_(trace.messages.size()) {
         const std::set<decision> base(trace.omissions.begin(), trace.omissions.end());
@@ -123,7 +122,7 @@ class candidate_walk {
     void set(std::size_t index, bool omitted) {
         if (omitted_[index] == omitted) return;
         omitted_[index] = omitted;
-        remaining_[type_of_[index]] += omitted ? UINT32_MAX : 1;  // modulo 2^32: one less, one more
+        remaining_[type_of_[index]] += omitted ? UINT32_MAX : 1;  // UINT32_MAX wraps around to -1
     }
     void count_up() {
         for (std::size_t index = foreground_.size(); index-- > 0;) {
@@ -155,27 +154,27 @@ struct faulty_range {
 /// omission, or to the end if it sends no later foreground message.
 decision_set with_background(const std::vector<sent_message>& messages,
                              const std::vector<bool>& omitted) {
-    std::map<std::string, faulty_range> stretches;
+    std::map<std::string, faulty_range> ranges;
     for (std::size_t index = 0; index < messages.size(); ++index) {
         if (omitted[index]) {
-            faulty_range& stretch = stretches[messages[index].source];
-            stretch = {std::min(stretch.first, index), index, false};
-        } else if (!messages[index].background && stretches.contains(messages[index].source)) {
-            stretches[messages[index].source].recovers = true;
+            faulty_range& range = ranges[messages[index].source];
+            range = {std::min(range.first, index), index, false};
+        } else if (!messages[index].background && ranges.contains(messages[index].source)) {
+            ranges[messages[index].source].recovers = true;
         }
     }
     decision_set omissions;
     for (std::size_t index = 0; index < messages.size(); ++index) {
-        const auto match = stretches.find(messages[index].source);
-        const bool in_stretch = messages[index].background && match != stretches.end() &&
-                                match->second.first <= index &&
-                                (index <= match->second.last || !match->second.recovers);
-        if (omitted[index] || in_stretch) omissions.push_back(messages[index].omission);
+        const auto match = ranges.find(messages[index].source);
+        const bool in_range = messages[index].background && match != ranges.end() &&
+                              match->second.first <= index &&
+                              (index <= match->second.last || !match->second.recovers);
+        if (omitted[index] || in_range) omissions.push_back(messages[index].omission);
     }
     return omissions;
 }
 
-// ---- what need not be run ----------------------------------------------------------------------
+// ---- pruning -----------------------------------------------------------------------------------
 
 /// A protocol's rules for the types of one trace, with types as numbers.
 class protocol_rules {
@@ -251,113 +250,43 @@ class protocol_rules {
 
 // ---- the search --------------------------------------------------------------------------------
 
-class worklist_search {
-   public:
-    worklist_search(runner& trials, const schedule& base, const worklist_protocol& protocol,
-                    const worklist_options& options, const progress_function& on_progress,
-                    const failing_function& on_failure)
-        : trials_(trials),
-          base_(base),
-          protocol_(protocol),
-          options_(options),
-          bounds_{.trials_max = options.trials_max, .stop_at_first = options.stop_at_first},
-          recorder_(bounds_, on_progress, on_failure) {}
-
-    certificate run() {
-        if (!is_stopped()) {
-            recorder_.attempt([this] {
-                undisturbed_ = trials_.run_one({&base_, {}, wanted::sites});
-                worklist_.push_back(
-                    {messages_in(undisturbed_.sites, protocol_.background), {}, {}, {}});
-            });
-        }
-        bool is_cut = is_stopped();
-        for (bool first = true; !worklist_.empty() && !is_cut; first = false) {
-            const worklist_entry next = std::move(worklist_.front());
-            worklist_.pop_front();
-            recorder_.attempt([&] { is_cut = !expand(next, first); });
-            is_cut = is_cut || recorder_.is_cut_by_stop();
-        }
-        if (is_cut) recorder_.cut_by_stop();
-        return finish();
-    }
-
-   private:
-    /// False: a bound cut it short.
-    bool expand(const worklist_entry& trace, bool first) {
-        std::set<protocol_rules::schedule_class> classes;
+/// Returns false if a bound ended the search.
+bool run_worklist(runner& trials, const schedule& base, const worklist_protocol& protocol,
+                  const worklist_options& options, detail::recorder& record) {
+    const auto is_stopped = [&] {
+        return record.stopped() || record.summary.schedules >= options.sets_max;
+    };
+    if (is_stopped()) return false;
+    const trial_report undisturbed = trials.run_one({&base, {}, wanted::sites});
+    std::deque<worklist_entry> worklist(1);
+    worklist.front().messages = messages_in(undisturbed.sites, protocol.background);
+    for (bool first = true; !worklist.empty(); first = false) {
+        const worklist_entry trace = std::move(worklist.front());
+        worklist.pop_front();
         candidate_walk walk(trace, first);
-        const protocol_rules rules(protocol_, options_.original_causality, walk.type_numbers());
+        const protocol_rules rules(protocol, options.original_causality, walk.type_numbers());
+        std::set<protocol_rules::schedule_class> classes;
+        const auto is_new_class = [&] {
+            auto flags = rules.class_of(walk.remaining());
+            return flags.empty() || classes.insert(std::move(flags)).second;
+        };
         for (; walk.at_set(); walk.advance()) {
             if (is_stopped()) return false;
-            ++recorder_.sums.schedules;
-            if (is_wanted(rules, walk.remaining(), classes)) {
-                try_set(trace, with_background(trace.messages, walk.omitted()));
-            } else {
-                ++recorder_.sums.pruned;
+            ++record.summary.schedules;
+            if (!rules.is_possible(walk.remaining()) || (options.pruning && !is_new_class())) {
+                ++record.summary.pruned;
+                continue;
             }
+            const decision_set omissions = with_background(trace.messages, walk.omitted());
+            const trial_report report =
+                omissions.empty() ? undisturbed : trials.run_one({&base, omissions, wanted::sites});
+            record.record_unordered(omissions, report);
+            add_work(worklist, trace, omissions, messages_in(report.sites, protocol.background));
+            record.report_progress();
         }
-        return true;
     }
-
-    /// Whether the set is possible and the first of its class, which is explored from now on.
-    [[nodiscard]] bool is_wanted(const protocol_rules& rules,
-                                 const std::vector<std::uint32_t>& remaining,
-                                 std::set<protocol_rules::schedule_class>& classes) const {
-        if (!rules.is_possible(remaining)) return false;
-        auto flags = rules.class_of(remaining);
-        return !options_.pruning || flags.empty() || classes.insert(std::move(flags)).second;
-    }
-
-    void try_set(const worklist_entry& trace, const decision_set& omissions) {
-        const trial_report report =
-            omissions.empty() ? undisturbed_ : trials_.run_one({&base_, omissions, wanted::sites});
-        recorder_.count(omissions, report);
-        if (report.verdict == verdict::violated) {
-            failed_.push_back(detail::compact_trial(omissions, report));
-        }
-        add_work(trace, omissions, messages_in(report.sites, protocol_.background));
-        recorder_.report_progress();
-    }
-
-    /// Queues a trial that has new types, unless a queued trace has the same ones.
-    void add_work(const worklist_entry& parent, const decision_set& omissions,
-                  std::vector<sent_message> messages) {
-        auto types = difference(traced_types(messages, omissions),
-                                traced_types(parent.messages, parent.omissions));
-        const bool waits = std::ranges::count(worklist_, types, &worklist_entry::new_types) != 0;
-        if (types.empty() || waits) return;
-        auto new_messages = difference(omissions_of(messages), omissions_of(parent.messages));
-        worklist_.push_back(
-            {std::move(messages), omissions, std::move(types), std::move(new_messages)});
-    }
-
-    [[nodiscard]] bool is_stopped() const {
-        return recorder_.stopped() || recorder_.sums.schedules >= options_.sets_max;
-    }
-
-    /// Trials are not ordered by size, so minimality is only known at the end.
-    certificate finish() {
-        recorder_.keep_minimal(failed_);
-        const bool by_trials = recorder_.stopped();
-        certificate summary = recorder_.finish();
-        if (!summary.complete && !by_trials) {
-            summary.bound =
-                "stopped after considering " + counted(summary.schedules, "omission set");
-        }
-        return summary;
-    }
-
-    runner& trials_;
-    const schedule& base_;
-    const worklist_protocol& protocol_;
-    const worklist_options& options_;
-    exhaust_options bounds_;
-    detail::recorder recorder_;
-    trial_report undisturbed_;
-    std::deque<worklist_entry> worklist_;
-    std::vector<failing_trial> failed_;
-};
+    return true;
+}
 
 }  // namespace
 
@@ -365,7 +294,17 @@ certificate exhaust_worklist(runner& trials, const schedule& base,
                              const worklist_protocol& protocol, const worklist_options& options,
                              const progress_function& on_progress,
                              const failing_function& on_failure) {
-    return worklist_search(trials, base, protocol, options, on_progress, on_failure).run();
+    const exhaust_options bounds{.trials_max = options.trials_max,
+                                 .stop_at_first = options.stop_at_first};
+    detail::recorder record(bounds, on_progress, on_failure);
+    record.attempt([&] {
+        if (!run_worklist(trials, base, protocol, options, record)) record.cut_by_stop();
+    });
+    record.take_unordered();
+    certificate summary = record.finish();
+    if (!summary.complete && !record.stopped())
+        summary.bound = "stopped after considering " + counted(summary.schedules, "omission set");
+    return summary;
 }
 
 }  // namespace partita

@@ -1,7 +1,6 @@
 #include <partita/schedules/shrink.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <map>
 #include <set>
@@ -14,7 +13,7 @@
 namespace partita {
 namespace {
 
-// ---- what a shrink removes ---------------------------------------------------------------------
+// ---- elements ----------------------------------------------------------------------------------
 
 /// The index of a part of a schedule: steps first, then deviations.
 using element = std::size_t;
@@ -68,7 +67,7 @@ elements difference(const elements& all, const elements& subset) {
     return rest;
 }
 
-// ---- what it makes shorter ---------------------------------------------------------------------
+// ---- numbers -----------------------------------------------------------------------------------
 
 /// A word of a schedule that may hold a number: an argument of an element, or the duration of a
 /// wait.
@@ -131,18 +130,14 @@ std::optional<quantity> quantity_of(std::string_view word) {
         const auto time = parse_duration(word);
         return time ? quantity_of(partita::to_text(*time)) : std::nullopt;
     }
-    quantity value;
-    value.negative = word.starts_with('-');
-    const auto digits = word.substr(value.negative ? 1 : 0);
-    const auto* const end = digits.data() + digits.size();
-    const auto [stop, code] = std::from_chars(digits.data(), end, value.count);
-    const bool leading_zero = digits.starts_with('0') && stop != digits.data() + 1;
-    if (code != std::errc{} || leading_zero) return std::nullopt;
-    if (stop != end) {
-        value.unit = unit_named({stop, static_cast<std::size_t>(end - stop)}, duration_units);
-        if (!value.unit || value.negative) return std::nullopt;
-    }
-    return value;
+    const bool negative = word.starts_with('-');
+    word.remove_prefix(negative ? 1 : 0);
+    const std::string_view digits = word.substr(0, word.find_first_not_of("0123456789"));
+    const auto count = parse_number(digits);
+    const auto unit = unit_named(word.substr(digits.size()), duration_units);
+    if (!count || std::to_string(*count) != digits) return std::nullopt;
+    if (digits != word && (!unit || negative)) return std::nullopt;
+    return quantity{negative, *count, unit};
 }
 
 std::string text_of(const quantity& value) {
@@ -151,27 +146,20 @@ std::string text_of(const quantity& value) {
     return value.unit ? text.append(duration_units[*value.unit].name) : text;
 }
 
-/// The two single steps towards zero; both return nullopt at zero. Halving truncates and keeps the
-/// unit, except that 1 moves to the next finer unit: 3s, 1s, 500ms. Both strictly reduce the
-/// magnitude, so shrinking terminates.
-std::optional<quantity> halved(const quantity& value) {
-    if (value.count == 0) return std::nullopt;
-    auto half = value;
+// The two single steps. Both strictly reduce the magnitude, so shrinking terminates. They require a
+// count above 0.
+
+/// Truncates and keeps the unit, except that 1 moves to the next finer unit: 3s, 1s, 500ms.
+quantity halved(quantity value) {
     if (value.count == 1 && value.unit.value_or(0) > 0) {
-        half.unit = *value.unit - 1;
-        half.count = duration_units[*value.unit].size / duration_units[*half.unit].size / 2;
-    } else {
-        half.count /= 2;
+        const std::size_t finer = --*value.unit;
+        value.count = duration_units[finer + 1].size / duration_units[finer].size;
     }
-    return half;
+    value.count /= 2;
+    return value;
 }
 
-std::optional<quantity> one_less(const quantity& value) {
-    if (value.count == 0) return std::nullopt;
-    auto less = value;
-    --less.count;
-    return less;
-}
+quantity one_less(const quantity& value) { return {value.negative, value.count - 1, value.unit}; }
 
 // ---- the shrink --------------------------------------------------------------------------------
 
@@ -211,8 +199,8 @@ class shrinker {
         return runner_.run_one({&candidate, {}, wanted::sites});
     }
 
-    /// Whether the candidate fails in the same way; if so it is now the smallest. False without a
-    /// trial when it was tried before, and when there are no trials left (then stopped_ is set).
+    /// Runs the candidate, and adopts it as the smallest if it fails in the same way. Returns false
+    /// without a trial if it was tried before, or if no trials are left, which sets stopped_.
     bool attempt(schedule candidate) {
         auto text = to_text(candidate);
         if (tried_.contains(text)) return false;
@@ -260,7 +248,7 @@ class shrinker {
         } while (!unmet.empty() && attempt(without(smallest_, unmet)));
     }
 
-    /// ddmin over the elements of one kind, the others staying as they are.
+    /// Runs ddmin over the elements of one kind, and keeps all others.
     void remove(element_kind kind) {
         const auto base = smallest_;
         const auto all = elements_of(base, kind);
@@ -310,9 +298,9 @@ class shrinker {
 
     /// Tries a smaller number. If it is known to fail and was later rounded up, restores it without
     /// a trial, because the larger number is not minimal.
-    bool attempt_at(word_position position, const std::optional<quantity>& smaller) {
-        if (!smaller || is_ambiguous(position, *smaller)) return false;
-        schedule candidate = with_word(smallest_, position, text_of(*smaller));
+    bool attempt_at(word_position position, const quantity& smaller) {
+        if (is_ambiguous(position, smaller)) return false;
+        schedule candidate = with_word(smallest_, position, text_of(smaller));
         const auto match = failing_.find(to_text(candidate));
         if (match == failing_.end()) return attempt(std::move(candidate));
         smallest_ = std::move(candidate);
@@ -336,16 +324,18 @@ class shrinker {
                });
     }
 
+    /// Returns nullopt unless the word is a number other than 0.
     [[nodiscard]] std::optional<quantity> quantity_at(word_position position) const {
-        return quantity_of(word_at(smallest_, position));
+        const auto value = quantity_of(word_at(smallest_, position));
+        return value && value->count != 0 ? value : std::nullopt;
     }
 
     void shorten_to_minimum(word_position position) {
         auto minimum = quantity_at(position);
-        if (!minimum || minimum->count == 0) return;
+        if (!minimum) return;
         const std::uint64_t current = std::exchange(minimum->count, 0);
         while (minimum->count < current && is_ambiguous(position, *minimum)) ++minimum->count;
-        if (minimum->count < current) attempt_at(position, minimum);
+        if (minimum->count < current) attempt_at(position, *minimum);
     }
 
     /// Tries a few round durations, because failure is often not monotone in the duration.
@@ -369,18 +359,17 @@ class shrinker {
 
     bool shorten_once(word_position position) {
         const auto current = quantity_at(position);
-        if (!current || current->count == 0) return false;
+        if (!current) return false;
         const auto half = halved(*current);
         if (attempt_at(position, half)) return true;
         if (!attempt_at(position, one_less(*current))) return false;
-        bisect(position, half->count);
+        bisect(position, one_less(*current), half.count);
         return true;
     }
 
     /// Binary search for the smallest failing count above `passing`, assuming monotonicity. The
     /// single steps that follow verify the result.
-    void bisect(word_position position, std::uint64_t passing) {
-        auto middle = *quantity_at(position);
+    void bisect(word_position position, quantity middle, std::uint64_t passing) {
         auto failing = middle.count;
         while (failing > passing && failing - passing > 1 && !stopped_) {
             middle.count = passing + (failing - passing) / 2;
@@ -388,8 +377,8 @@ class shrinker {
         }
     }
 
-    /// Tries every single step from the smallest schedule. When none keeps the failure and none was
-    /// refused, this has proved that the schedule is 1-minimal.
+    /// Tries every single step from the smallest schedule. If all were tried and none keeps the
+    /// failure, the schedule is 1-minimal.
     bool take_single_step() {
         stopped_ = false;
         return remove_one() || move_one_to_foreground() || join_waits() || weaken_once() ||

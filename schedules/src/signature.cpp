@@ -16,7 +16,7 @@ namespace partita {
 namespace detail {
 namespace {
 
-/// The words of one fault, without ordinals and durations; nodes still under their own names.
+/// The words of one fault, without ordinals and durations; nodes have their original names.
 using fault_words = std::vector<std::string>;
 
 /// The number of orders of similar faults to compare before breaking ties by input order.
@@ -37,14 +37,12 @@ std::string alias_of(std::size_t index) {
     return index < 26 ? letters : alias_of(index / 26 - 1) + letters;
 }
 
-bool has_groups(const fault_words& fault) {
-    return std::find(fault.begin(), fault.end(), "{") != fault.end();
-}
+bool has_groups(const fault_words& fault) { return std::ranges::count(fault, "{") != 0; }
 
 /// Assigns letters to nodes.
 class node_aliases {
    public:
-    /// The line of a fault; its new nodes get the next letters.
+    /// Formats a fault, and assigns the next letters to its new nodes.
     std::string add(const fault_words& fault) {
         return joined_names(
             arranged(fault), [this](const auto& word) { return anonymize(word); }, " ");
@@ -56,7 +54,7 @@ class node_aliases {
         if (!has_groups(fault)) return fault;
         const auto first = std::find(fault.begin(), fault.end(), "{");
         std::vector<std::vector<std::string>> groups;
-        fault_words suffix;  // what follows them
+        fault_words suffix;  // the words after the groups
         for (auto word = first; word != fault.end(); ++word) {
             if (*word == "{") {
                 groups.emplace_back();
@@ -66,19 +64,15 @@ class node_aliases {
                 suffix.push_back(*word);
             }
         }
-        const auto place_of = [&](const std::string& node) {
+        const auto sort_key = [&](const std::string& node) {  // nodes without a letter come last
             const auto match = aliases_.find(node);
             return std::pair(match == aliases_.end() ? "~" : match->second, node);
         };
-        const auto comes_first = [&](const std::string& one, const std::string& other) {
-            return place_of(one) < place_of(other);
-        };
-        for (auto& each : groups) std::sort(each.begin(), each.end(), comes_first);
+        for (auto& each : groups) std::ranges::sort(each, {}, sort_key);
         if (std::find(fault.begin(), first, "partition") != first) {
             std::sort(groups.begin(), groups.end(), [&](const auto& one, const auto& other) {
                 if (one.size() != other.size()) return one.size() < other.size();
-                return std::lexicographical_compare(one.begin(), one.end(), other.begin(),
-                                                    other.end(), comes_first);
+                return std::ranges::lexicographical_compare(one, other, {}, sort_key, sort_key);
             });
         }
         fault_words words(fault.begin(), first);

@@ -36,40 +36,28 @@ std::optional<std::uint64_t> ordinal_of(std::string_view word) {
     return parse_number(word.substr(1));
 }
 
-result<std::uint64_t> parse_ordinal(std::string_view word) {
-    if (const auto number = ordinal_of(word)) return *number;
-    const auto digits = word.empty() ? word : word.substr(1);
-    const bool numeric = word.size() > 1 && word[0] == '#' &&
-                         digits.find_first_not_of("0123456789") == std::string_view::npos;
-    if (!numeric)
-        return fail(error_code::bad_input, "expected an ordinal such as #1, found " + shown(word));
-    if (digits.find_first_not_of('0') == std::string_view::npos)
-        return fail(error_code::bad_input, "ordinals count from #1, found " + shown(word));
-    return fail(error_code::bad_input,
-                digits[0] == '0' ? "expected an ordinal without leading zeros, found " + shown(word)
-                                 : "expected an ordinal of at most 2^64 - 1, found " + shown(word));
+std::string ordinal_problem(std::string_view word) {
+    if (ordinal_of(word)) return {};
+    if (word.size() < 2 || word.find_first_not_of("0123456789", 1) != std::string_view::npos)
+        return "expected an ordinal such as #1, found " + shown(word);
+    if (word.find_first_not_of('0', 1) == std::string_view::npos)
+        return "ordinals count from #1, found " + shown(word);
+    if (word[1] == '0') return "expected an ordinal without leading zeros, found " + shown(word);
+    return "expected an ordinal of at most 2^64 - 1, found " + shown(word);
 }
 
 label_parts parts_of(std::string_view label) {
-    const auto blank = label.rfind(' ');
-    const auto last = blank == std::string_view::npos ? label : label.substr(blank + 1);
-    const auto stem = blank == std::string_view::npos ? std::string_view{} : label.substr(0, blank);
-    return {stem, ordinal_of(last).value_or(0)};
+    const std::size_t last = label.rfind(' ') + 1;  // npos + 1 is 0
+    return {label.substr(0, last == 0 ? 0 : last - 1), ordinal_of(label.substr(last)).value_or(0)};
 }
 
-result<void> check_label(std::string_view text) {
+std::string label_problem(std::string_view text) {
     const auto words = label_words(text);
-    if (words.empty() || !words.back().starts_with('#')) {
-        return fail(error_code::bad_input,
-                    "expected a site that ends in an ordinal such as #1, found " + shown(text));
-    }
-    if (auto number = parse_ordinal(words.back()); !number)
-        return tl::unexpected(std::move(number.error()));
-    if (site_label(text).text() != text) {
-        return fail(error_code::bad_input,
-                    "expected a site with one blank between two words, found " + shown(text));
-    }
-    return {};
+    if (words.empty() || !words.back().starts_with('#'))
+        return "expected a site that ends in an ordinal such as #1, found " + shown(text);
+    if (!ordinal_of(words.back())) return ordinal_problem(words.back());
+    if (site_label(text).text() == text) return {};
+    return "expected a site with one blank between two words, found " + shown(text);
 }
 
 }  // namespace detail

@@ -6,8 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include <partita/text/result.hpp>
-
 namespace partita::detail {
 
 /// Blanks separate words: spaces and tabs, in labels as in the text form.
@@ -23,17 +21,17 @@ namespace partita::detail {
 /// The number of an ordinal word: `#` and 1 to 2^64 - 1, without leading zeros.
 [[nodiscard]] std::optional<std::uint64_t> ordinal_of(std::string_view word);
 
-/// Like ordinal_of(), but returns an error for an invalid word.
-[[nodiscard]] result<std::uint64_t> parse_ordinal(std::string_view word);
+/// Returns an error message for an invalid ordinal, or an empty string. Requires: a leading `#`.
+[[nodiscard]] std::string ordinal_problem(std::string_view word);
 
 /// A label split into its event and its ordinal.
 struct label_parts {
     std::string_view stem;      ///< without the blank before the ordinal
-    std::uint64_t ordinal = 0;  ///< 0 when the last word is no ordinal
+    std::uint64_t ordinal = 0;  ///< 0 if the last word is not an ordinal
 };
 [[nodiscard]] label_parts parts_of(std::string_view label);
 
-/// Returns an error unless `text` is a canonical site label.
-[[nodiscard]] result<void> check_label(std::string_view text);
+/// Returns an error message unless `text` is a canonical site label, or an empty string.
+[[nodiscard]] std::string label_problem(std::string_view text);
 
 }  // namespace partita::detail

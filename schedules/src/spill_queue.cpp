@@ -42,9 +42,8 @@ void spill_queue::push(std::uint32_t number) {
     back_.push_back(number);
     if (back_.size() < block_size) return;
     if (!file_) file_ = unnamed_file();
-    constexpr long bytes = block_size * sizeof(std::uint32_t);
-    require_file(std::fseek(file_.get(), blocks_written_++ * bytes, SEEK_SET) == 0 &&
-                 std::fwrite(back_.data(), bytes, 1, file_.get()) == 1);
+    require_file(std::fseek(file_.get(), blocks_written_++ * block_bytes, SEEK_SET) == 0 &&
+                 std::fwrite(back_.data(), block_bytes, 1, file_.get()) == 1);
     back_.clear();
 }
 
@@ -56,10 +55,9 @@ std::uint32_t spill_queue::pop() {
         back_.clear();
         blocks_read_ = blocks_written_ = 0;
     } else {
-        constexpr long bytes = block_size * sizeof(std::uint32_t);
         front_.resize(block_size);
-        require_file(std::fseek(file_.get(), blocks_read_++ * bytes, SEEK_SET) == 0 &&
-                     std::fread(front_.data(), bytes, 1, file_.get()) == 1);
+        require_file(std::fseek(file_.get(), blocks_read_++ * block_bytes, SEEK_SET) == 0 &&
+                     std::fread(front_.data(), block_bytes, 1, file_.get()) == 1);
     }
     position_ = 1;
     return front_.front();

@@ -8,8 +8,8 @@
 
 namespace partita::detail {
 
-/// A queue of numbers in constant memory. What does not fit is in an unnamed file in the directory
-/// for temporary files. All functions throw std::system_error when that file fails.
+/// A queue of numbers in constant memory, which spills to an unnamed temporary file. All functions
+/// throw std::system_error if that file fails.
 class spill_queue {
    public:
     [[nodiscard]] std::uint64_t size() const { return size_; }
@@ -24,6 +24,7 @@ class spill_queue {
 
    private:
     static constexpr std::size_t block_size = 8'192;  // numbers
+    static constexpr long block_bytes = block_size * sizeof(std::uint32_t);
 
     std::vector<std::uint32_t> front_;
     std::size_t position_ = 0;  // in front_
@@ -34,7 +35,7 @@ class spill_queue {
     std::uint64_t size_ = 0;
 };
 
-/// How many of these digests differ. Requires: all have the same lowest `bits_equal` bits.
+/// Counts the distinct digests. Requires: all have the same lowest `bits_equal` bits.
 [[nodiscard]] std::uint64_t count_distinct(spill_queue digests, unsigned bits_equal = 0);
 
 }  // namespace partita::detail

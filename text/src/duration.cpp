@@ -15,13 +15,10 @@ constexpr auto nanoseconds_max =
 
 /// Splits a leading quantity such as `1500ms` into number and unit.
 std::pair<std::string_view, std::string_view> number_and_unit(std::string_view text) {
-    const auto is_letter = [](char byte) {
-        return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z');
-    };
+    constexpr std::string_view letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     const std::string_view digits = text.substr(0, text.find_first_not_of("0123456789."));
     text.remove_prefix(digits.size());
-    const auto letters = std::find_if_not(text.begin(), text.end(), is_letter) - text.begin();
-    return {digits, text.substr(0, static_cast<std::size_t>(letters))};
+    return {digits, text.substr(0, text.find_first_not_of(letters))};
 }
 
 /// Returns `digits` (such as `1.5`) times `size`, if that is an integer of at most `maximum`.
@@ -44,8 +41,7 @@ std::optional<std::uint64_t> scaled(std::string_view digits, std::uint64_t size,
 }  // namespace
 
 std::optional<std::size_t> unit_named(std::string_view name, std::span<const quantity_unit> units) {
-    const auto match = std::find_if(units.begin(), units.end(),
-                                    [&](const quantity_unit& each) { return each.name == name; });
+    const auto match = std::ranges::find(units, name, &quantity_unit::name);
     if (match == units.end()) return std::nullopt;
     return static_cast<std::size_t>(match - units.begin());
 }

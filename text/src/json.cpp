@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <functional>
 #include <optional>
 
 #include <nlohmann/json.hpp>
@@ -163,8 +162,8 @@ class json_builder final : public nlohmann::json_sax<nlohmann::json> {
     std::vector<json_value*> open_;  // stable: a parent does not grow while its child is open
 };
 
-/// A value as an error message shows it.
-std::string found(const json_value& value) {
+/// Formats a value for an error message.
+std::string error_text(const json_value& value) {
     if (const auto* const text = std::get_if<std::string>(&value.is)) return shown(*text);
     if (const auto* const digits = std::get_if<json_digits>(&value.is)) return shown(digits->text);
     if (const auto* const flag = std::get_if<bool>(&value.is)) return *flag ? "true" : "false";
@@ -205,9 +204,9 @@ void json_reader::refuse(const std::string& message, error_code code) const {
 }
 
 void json_reader::expected(const std::string& expectation) const {
-    const bool is_odd_number = std::holds_alternative<json_digits>(value_->is);
-    refuse("expected " + (is_odd_number ? "a 64-bit integer" : expectation) + ", found " +
-           found(*value_));
+    const bool is_other_number = std::holds_alternative<json_digits>(value_->is);
+    refuse("expected " + (is_other_number ? "a 64-bit integer" : expectation) + ", found " +
+           error_text(*value_));
 }
 
 bool json_reader::is_null() const { return std::holds_alternative<std::monostate>(value_->is); }
@@ -246,8 +245,7 @@ std::vector<std::pair<std::string_view, json_reader>> json_reader::members() con
 }
 
 bool json_reader::has(std::string_view key) const {
-    const auto& all = object();
-    return std::any_of(all.begin(), all.end(), [&](const auto& each) { return each.key == key; });
+    return std::ranges::count(object(), key, &json_member::key) != 0;
 }
 
 json_reader json_reader::operator[](std::string_view key) const {
@@ -265,10 +263,8 @@ void json_reader::expect_keys(std::initializer_list<std::string_view> required,
                               std::initializer_list<std::string_view> optional) const {
     for (const std::string_view key : required) (void)(*this)[key];
     for (const json_member& each : object()) {
-        const bool is_known =
-            std::find(required.begin(), required.end(), each.key) != required.end() ||
-            std::find(optional.begin(), optional.end(), each.key) != optional.end();
-        if (!is_known) refuse("the key " + shown(each.key) + " is unknown");
+        if (std::ranges::count(required, each.key) + std::ranges::count(optional, each.key) == 0)
+            refuse("the key " + shown(each.key) + " is unknown");
     }
 }
 

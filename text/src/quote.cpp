@@ -36,13 +36,13 @@ std::string with_escapes(std::string_view bytes, bool (*is_allowed)(char32_t)) {
     return text;
 }
 
-bool stands_in_quotes(char32_t code) {
+bool is_literal_in_quotes(char32_t code) {
     return code >= 0x20 && code != 0x7f && code != '"' && code != '\\';
 }
 
 /// False for control, line separator, bidirectional and zero-width characters ("Trojan Source",
 /// Boucher and Anderson, 2021), and for the backslash.
-bool shows_as_itself(char32_t code) {
+bool is_visible(char32_t code) {
     const bool control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
     const bool invisible = (code >= 0x200b && code <= 0x200f) || code == 0xfeff;
     const bool directional =
@@ -50,24 +50,19 @@ bool shows_as_itself(char32_t code) {
     return !control && !invisible && !directional && code != '\\';
 }
 
-bool is_plain_in_shell(char character) {
-    const bool is_letter =
-        (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z');
-    return is_letter || is_digit(character) ||
-           std::string_view("-_=./:,+@%").find(character) != std::string_view::npos;
-}
-
 std::string shell_word(const std::string& word) {
-    if (!word.empty() && std::all_of(word.begin(), word.end(), is_plain_in_shell)) return word;
+    constexpr std::string_view plain =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=./:,+@%";
+    if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) return word;
     std::string text = "'";
-    for (const char character : word) character == '\'' ? text += "'\\''" : text += character;
+    for (const char character : word) text += character == '\'' ? "'\\''" : std::string{character};
     return text + "'";
 }
 
 }  // namespace
 
 std::string in_quotes(std::string_view word) {
-    return '"' + with_escapes(word, stands_in_quotes) + '"';
+    return '"' + with_escapes(word, is_literal_in_quotes) + '"';
 }
 
 std::string shown(std::string_view word) {
@@ -83,7 +78,7 @@ std::string shown(std::string_view word) {
 }
 
 std::string escaped(std::string_view bytes) {
-    std::string text = with_escapes(bytes, shows_as_itself);
+    std::string text = with_escapes(bytes, is_visible);
     if (text.ends_with(' ')) text.replace(text.size() - 1, 1, hex_escape(' '));
     if (text.starts_with(' ')) text.replace(0, 1, hex_escape(' '));
     return text;
@@ -111,8 +106,8 @@ std::size_t take_escape(std::string_view text, std::string& bytes) {
         bytes += escape_meanings[index];
         return 2;
     }
-    const auto byte = text[1] == 'x' && text.size() >= 4 ? parse_hex(text.substr(2, 2))
-                                                         : std::optional<std::uint64_t>();
+    const auto byte =
+        text[1] == 'x' && text.size() >= 4 ? parse_hex(text.substr(2, 2)) : std::nullopt;
     if (!byte) return 0;
     bytes += static_cast<char>(*byte);
     return 4;

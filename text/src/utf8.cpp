@@ -6,7 +6,7 @@ namespace partita {
 namespace {
 
 /// Returns the sequence length for a lead byte, or 0 if it is invalid.
-std::size_t size_by(unsigned char first) {
+std::size_t sequence_size(unsigned char first) {
     if (first < 0x80) return 1;
     if (first < 0xc2 || first > 0xf4) return 0;
     return first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
@@ -20,7 +20,7 @@ bool is_surrogate(char32_t code) { return code >= 0xd800 && code <= 0xdfff; }
 utf8_letter first_letter(std::string_view text) {
     if (text.empty()) return {};
     const auto first = static_cast<unsigned char>(text.front());
-    const std::size_t size = size_by(first);
+    const std::size_t size = sequence_size(first);
     if (size <= 1) return {size == 1 ? first : char32_t{0}, size};
     if (text.size() < size) return {};
     char32_t code = first & (0x7fU >> size);
@@ -44,19 +44,10 @@ bool is_utf8(std::string_view text) {
 }
 
 void append_utf8(std::string& text, char32_t code) {
-    const auto put = [&](char32_t byte) { text += static_cast<char>(byte); };
-    if (code < 0x80) return put(code);
-    if (code < 0x800) {
-        put(0xc0U | code >> 6U);
-    } else if (code < 0x10000) {
-        put(0xe0U | code >> 12U);
-        put(0x80U | (code >> 6U & 0x3fU));
-    } else {
-        put(0xf0U | code >> 18U);
-        put(0x80U | (code >> 12U & 0x3fU));
-        put(0x80U | (code >> 6U & 0x3fU));
-    }
-    put(0x80U | (code & 0x3fU));
+    constexpr std::array<char32_t, 4> lead_bits{0, 0xc0, 0xe0, 0xf0};
+    std::size_t remaining = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
+    text += static_cast<char>(lead_bits[remaining] | code >> 6 * remaining);
+    while (remaining-- > 0) text += static_cast<char>(0x80U | (code >> 6 * remaining & 0x3fU));
 }
 
 }  // namespace partita
