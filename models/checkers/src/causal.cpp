@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "registers.hpp"
@@ -9,12 +10,16 @@
 namespace partita::detail {
 namespace {
 
-/// Returns the writer's last write among the first `count` events of its chain, or none.
-std::uint32_t last_write(const register_view& view, const register_view::writer& writer,
-                         std::uint32_t count) {
-    const auto end = std::ranges::partition_point(
-        writer.writes, [&](std::uint32_t write) { return view.events[write].position < count; });
-    return end == writer.writes.begin() ? none : *(end - 1);
+/// Returns the last write of `writer` that `clock` includes; none if there is none, or if `read`
+/// returned its value. Takes one step.
+std::uint32_t rival_write(const register_view& view, const register_view::writer& writer,
+                          const register_event& read, const std::uint32_t* clock,
+                          step_meter& meter) {
+    meter.spend();
+    const auto end = std::ranges::partition_point(writer.writes, [&](std::uint32_t it) {
+        return view.events[it].position < clock[writer.chain];
+    });
+    return end == writer.writes.begin() || end[-1] == read.source ? none : end[-1];
 }
 
 /// A vector clock for each event: the number of events per chain in its causal past, including
@@ -67,30 +72,21 @@ check_outcome overwritten_read(const register_view& view, std::uint32_t read, st
                     {operation(read), operation(newer), operation(source)}, meter);
 }
 
-/// Checks that no write in the causal past of `read` overwrote the value that it returned.
-check_outcome check_read(const register_view& view, const causal_clocks& clocks, std::uint32_t read,
-                         step_meter& meter) {
-    const register_event& event = view.events[read];
-    for (const register_view::writer& writer : view.writers[event.key]) {
-        meter.spend();
-        const std::uint32_t visible_write = last_write(view, writer, clocks[read][writer.chain]);
-        if (visible_write == none || visible_write == event.source) continue;
-        if (event.source == none)
-            return initial_read(view, read, visible_write, causal_edges(view), meter);
-        const register_event& source = view.events[event.source];
-        if (clocks[visible_write][source.chain] > source.position) {
-            return overwritten_read(view, read, visible_write, meter);
-        }
-    }
-    return holds(meter);
-}
-
+/// Checks that no write in the causal past of a read overwrote the value that it returned.
 check_outcome check_weak(const register_view& view, const causal_clocks& clocks,
                          step_meter& meter) {
-    for (std::uint32_t event = 0; event < view.events.size(); ++event) {
-        if (view.events[event].write) continue;
-        check_outcome outcome = check_read(view, clocks, event, meter);
-        if (outcome.verdict == verdict::violated) return outcome;
+    for (std::uint32_t read = 0; read < view.events.size(); ++read) {
+        const register_event& event = view.events[read];
+        if (event.write) continue;
+        for (const register_view::writer& writer : view.writers[event.key]) {
+            const std::uint32_t rival = rival_write(view, writer, event, clocks[read], meter);
+            if (rival == none) continue;
+            if (event.source == none)
+                return initial_read(view, read, rival, causal_edges(view), meter);
+            const register_event& source = view.events[event.source];
+            if (clocks[rival][source.chain] > source.position)
+                return overwritten_read(view, read, rival, meter);
+        }
         if (meter.spent()) return bound_exceeded(meter);
     }
     return holds(meter);
@@ -103,11 +99,8 @@ check_outcome check_convergence(const register_view& view, const causal_clocks& 
         const register_event& event = view.events[number];
         if (event.source == none) continue;
         for (const register_view::writer& writer : view.writers[event.key]) {
-            meter.spend();
-            const std::uint32_t visible_write =
-                last_write(view, writer, clocks[number][writer.chain]);
-            if (visible_write == none || visible_write == event.source) continue;
-            edges.push_back({visible_write, event.source, overwritten, number});
+            const std::uint32_t rival = rival_write(view, writer, event, clocks[number], meter);
+            if (rival != none) edges.push_back({rival, event.source, overwritten, number});
         }
     }
     if (!meter.reserve(edges.size() * 2 * sizeof(graph_edge))) return bound_exceeded(meter);
@@ -116,13 +109,13 @@ check_outcome check_convergence(const register_view& view, const causal_clocks& 
         meter);
 }
 
-/// Causal memory for one process, after Bouajjani et al. (POPL 2017, section 5): the least relation
-/// that has the causal order, is transitive, and puts a write before the one whose value the
-/// process read when the former had already happened before that read. The process' operations can
-/// be explained unless that relation has a cycle, or a write before a read of the initial value.
+/// Checks causal memory for one process (Bouajjani et al., POPL 2017, section 5). Extends the
+/// causal order: if a write precedes a read of the process, it also precedes the write that the
+/// read returned. The check fails if the transitive closure has a cycle, or puts a write before a
+/// read of the initial value.
 ///
-/// What happened before the k-th own operation is downward closed, so it is a clock: for each chain
-/// a number of events. New orders between writes make clocks grow, until nothing changes.
+/// The past of each operation of the process is a vector clock. New orders between writes make the
+/// clocks grow, up to a fixed point.
 class process_memory {
    public:
     process_memory(const register_view& view, const causal_clocks& clocks,
@@ -137,20 +130,15 @@ class process_memory {
     check_outcome check() {
         for (bool changed = true; changed;) {
             changed = observe();
-            if (initial_after_write_ != none) {
-                return initial_read(view_, initial_read_, initial_after_write_, all_edges(),
-                                    meter_);
-            }
+            if (violation_) return *violation_;
             changed = propagate() || changed;
             if (meter_.spent()) return bound_exceeded(meter_);
         }
-        const std::size_t operation = view_.events[own_.front()].operation;
-        const std::string process = std::to_string((*view_.history)[operation].process);
-        return check_acyclic(
-            view_, all_edges(),
-            {"no order of writes for a process",
-             "No order of the writes explains what process " + process + " read. "},
-            meter_);
+        const auto process = (*view_.history)[view_.events[own_.front()].operation].process;
+        const std::string preface =
+            "No order of the writes explains what process " + std::to_string(process) + " read. ";
+        return check_acyclic(view_, all_edges(), {"no order of writes for a process", preface},
+                             meter_);
     }
 
    private:
@@ -170,7 +158,7 @@ class process_memory {
         for (; own < own_.size() && !meter_.spent(); ++own) {
             if (own > 0) changed = merge_clock(past(own), past(own - 1)) || changed;
             if (!view_.events[own_[own]].write) changed = order_writes(own) || changed;
-            if (initial_after_write_ != none) return true;
+            if (violation_) return true;
         }
         return changed;
     }
@@ -179,20 +167,15 @@ class process_memory {
         const register_event& read = view_.events[own_[own]];
         bool changed = false;
         for (const register_view::writer& writer : view_.writers[read.key]) {
-            meter_.spend();
-            const std::uint32_t visible_write = last_write(view_, writer, past(own)[writer.chain]);
-            if (visible_write == none || visible_write == read.source) continue;
+            const std::uint32_t rival = rival_write(view_, writer, read, past(own), meter_);
+            if (rival == none) continue;
             if (read.source == none) {
-                initial_after_write_ = visible_write;
-                initial_read_ = own_[own];
+                violation_ = initial_read(view_, own_[own], rival, all_edges(), meter_);
                 return true;
             }
             predecessor& newest = predecessors_[{read.source, writer.chain}];
-            if (newest.write != none &&
-                view_.events[newest.write].position >= view_.events[visible_write].position) {
-                continue;
-            }
-            newest = {visible_write, own_[own]};
+            if (newest.write != none && newest.write >= rival) continue;  // a chain's events ascend
+            newest = {rival, own_[own]};
             changed = true;
         }
         return changed;
@@ -250,8 +233,7 @@ class process_memory {
     std::vector<std::uint32_t> past_;  // a clock for each own operation
     /// By the later write and the chain of the earlier.
     std::map<std::pair<std::uint32_t, std::uint32_t>, predecessor> predecessors_;
-    std::uint32_t initial_after_write_ = none;
-    std::uint32_t initial_read_ = none;
+    std::optional<check_outcome> violation_;
 };
 
 check_outcome check_memory(const register_view& view, const causal_clocks& clocks,
@@ -287,11 +269,9 @@ namespace partita {
 
 result<check_outcome> check_causal(const client_history& operations, causal_level level,
                                    const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    const auto view = detail::view_registers(operations, meter);
-    if (!view) return tl::unexpected(view.error());
-    return view->impossible_read ? *view->impossible_read
-                                 : detail::check_level(*view, level, meter);
+    return detail::check_registers(operations, bounds, [&](const auto& view, auto& meter) {
+        return detail::check_level(view, level, meter);
+    });
 }
 
 }  // namespace partita

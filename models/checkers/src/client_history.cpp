@@ -1,6 +1,7 @@
 #include <partita/checkers/client_history.hpp>
 
 #include <algorithm>
+#include <array>
 #include <string_view>
 
 #include <partita/text/json.hpp>
@@ -25,15 +26,8 @@ std::string key_text(const history_value& key) {
 }  // namespace
 
 std::string_view to_text(response_kind kind) {
-    switch (kind) {
-        case response_kind::ok:
-            return "ok";
-        case response_kind::fail:
-            return "fail";
-        case response_kind::unknown:
-            return "unknown";
-    }
-    return "unknown";
+    constexpr std::array names{"ok", "fail", "unknown"};
+    return names.at(static_cast<std::size_t>(kind));
 }
 
 std::strong_ordering operator<=>(const history_value& left, const history_value& right) {
@@ -52,12 +46,8 @@ std::string to_text(const history_value& value) {
     if (const auto* flag = std::get_if<bool>(&value.is)) return *flag ? "true" : "false";
     if (const auto* number = value.number()) return std::to_string(*number);
     if (const auto* text = value.text()) return json_quoted(*text);
-    if (const auto* list = value.list()) {
-        return "[" +
-               joined_names(
-                   *list, [](const history_value& each) { return to_text(each); }, ",") +
-               "]";
-    }
+    const auto element_text = [](const history_value& it) { return to_text(it); };
+    if (const auto* list = value.list()) return "[" + joined_names(*list, element_text, ",") + "]";
     return "null";
 }
 

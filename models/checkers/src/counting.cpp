@@ -21,7 +21,6 @@ struct element_facts {
     std::size_t add = absent;  ///< the first that did not fail
     std::size_t failed_add = absent;
     std::uint64_t invoked = client_operation::never;
-    std::uint64_t acknowledged = client_operation::never;
     std::uint64_t confirmed = client_operation::never;  ///< first acknowledged or read
     std::size_t confirmed_by = absent;
     std::vector<std::size_t> reads;  ///< that returned it, in invocation order
@@ -34,6 +33,10 @@ class set_checker {
 
     void add(std::size_t index) {
         const client_operation& operation = history_[index];
+        if (!is_add(operation)) {
+            if (operation.outcome == response_kind::ok) reads_.push_back(index);
+            return;
+        }
         element_facts& facts = facts_of(operation.argument);
         if (operation.outcome == response_kind::fail) {
             facts.failed_add = index;
@@ -42,10 +45,9 @@ class set_checker {
         if (facts.add == absent) facts.add = index;
         facts.invoked = std::min(facts.invoked, operation.invoked);
         if (operation.outcome != response_kind::ok) return;
-        facts.acknowledged = std::min(facts.acknowledged, operation.responded);
+        acknowledged_ = std::min(acknowledged_, operation.responded);
         confirm(facts, index);
     }
-    void read(std::size_t index) { reads_.push_back(index); }
 
     check_outcome check() {
         std::ranges::stable_sort(reads_, {}, [&](std::size_t it) { return history_[it].invoked; });
@@ -60,11 +62,9 @@ class set_checker {
         return holds(meter_);
     }
 
-    [[nodiscard]] bool any_acknowledged() const {
-        return acknowledged_before(client_operation::never);
-    }
+    [[nodiscard]] bool any_acknowledged() const { return acknowledged_ != client_operation::never; }
     [[nodiscard]] bool any_read_afterwards() const {
-        return !reads_.empty() && acknowledged_before(history_[reads_.back()].invoked);
+        return !reads_.empty() && acknowledged_ < history_[reads_.back()].invoked;
     }
 
    private:
@@ -79,10 +79,6 @@ class set_checker {
         if (history_[index].responded >= facts.confirmed) return;
         facts.confirmed = history_[index].responded;
         facts.confirmed_by = index;
-    }
-    [[nodiscard]] bool acknowledged_before(std::uint64_t time) const {
-        return std::ranges::any_of(
-            facts_, [&](const element_facts& facts) { return facts.acknowledged < time; });
     }
 
     check_outcome check_read(std::size_t read) {
@@ -114,13 +110,13 @@ class set_checker {
     check_outcome check_element(std::uint32_t number) {
         const element_facts& facts = facts_[number];
         if (facts.confirmed == client_operation::never || reads_.empty()) return holds(meter_);
-        std::uint64_t seen_until = facts.confirmed;
+        std::uint64_t present_until = facts.confirmed;
         for (const std::size_t read : facts.reads) {
-            seen_until = std::max(seen_until, history_[read].responded);
+            present_until = std::max(present_until, history_[read].responded);
         }
         if (!meter_.spend(1 + facts.reads.size())) return bound_exceeded(meter_);
-        if (history_[reads_.back()].invoked > seen_until) {
-            const std::size_t read = *first_invoked_after(reads_, seen_until);
+        if (history_[reads_.back()].invoked > present_until) {
+            const std::size_t read = *first_invoked_after(reads_, present_until);
             const std::size_t last_hit = facts.reads.empty() ? absent : facts.reads.back();
             return violated("lost element",
                             missing_text(number, read) + ", and no later read returned it",
@@ -161,6 +157,7 @@ class set_checker {
     value_numbers elements_;
     std::vector<element_facts> facts_;  // by element
     read_list reads_;
+    std::uint64_t acknowledged_ = client_operation::never;  // the first acknowledgement of an add
 };
 
 std::string set_operation_error(const client_operation& operation) {
@@ -214,7 +211,12 @@ class counter_checker {
         : history_(history), level_(level), meter_(meter) {}
 
     /// Returns false if the sums overflow.
-    bool add(const client_operation& operation) {
+    bool add(std::size_t index) {
+        const client_operation& operation = history_[index];
+        if (operation.function == "read") {
+            if (operation.outcome == response_kind::ok) reads_.push_back(index);
+            return true;
+        }
         const std::int64_t amount = *operation.argument.number();
         using limits = std::numeric_limits<std::int64_t>;
         if (amount == limits::min()) return false;
@@ -233,7 +235,6 @@ class counter_checker {
         }
         return true;
     }
-    void read(std::size_t index) { reads_.push_back(index); }
 
     check_outcome check() {
         invoked_.finish();
@@ -339,18 +340,13 @@ namespace partita {
 
 result<check_outcome> check_set(const client_history& operations, freshness level,
                                 const check_bounds& bounds) {
-    const auto status = detail::validate(operations, detail::set_operation_error);
+    using namespace detail;
+    const auto status = validate(operations, set_operation_error);
     if (!status) return tl::unexpected(status.error());
-    detail::step_meter meter(bounds);
-    std::map<history_value, detail::set_checker> sets;
+    step_meter meter(bounds);
+    std::map<history_value, set_checker> sets;
     for (std::size_t index = 0; index < operations.size(); ++index) {
-        const client_operation& operation = operations[index];
-        auto& set = sets.try_emplace(operation.key, operations, level, meter).first->second;
-        if (detail::is_add(operation)) {
-            set.add(index);
-        } else if (operation.outcome == response_kind::ok) {
-            set.read(index);
-        }
+        sets.try_emplace(operations[index].key, operations, level, meter).first->second.add(index);
     }
     bool acknowledged = false;
     bool was_read = false;
@@ -360,57 +356,54 @@ result<check_outcome> check_set(const client_history& operations, freshness leve
         acknowledged = acknowledged || set.any_acknowledged();
         was_read = was_read || set.any_read_afterwards();
     }
-    return acknowledged && !was_read ? detail::never_read(meter) : detail::holds(meter);
+    return acknowledged && !was_read ? never_read(meter) : holds(meter);
 }
 
 result<check_outcome> check_unique_ids(const client_history& operations,
                                        const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    detail::value_numbers identifiers;
+    using namespace detail;
+    step_meter meter(bounds);
+    value_numbers identifiers;
     std::vector<std::size_t> first_use;  // operation index, by identifier
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
         if (operation.function != "generate") {
-            return detail::bad_input(operations, index,
-                                     detail::unknown_function(operation, "generate"));
+            return bad_input(operations, index, unknown_function(operation, "generate"));
         }
         if (operation.outcome != response_kind::ok) continue;
         if (operation.result.nothing()) {
-            return detail::bad_input(operations, index, "generate returned no identifier");
+            return bad_input(operations, index, "generate returned no identifier");
         }
-        if (!meter.spend()) return detail::bound_exceeded(meter);
+        if (!meter.spend()) return bound_exceeded(meter);
         const std::uint32_t number = identifiers(operation.result);
         if (number == first_use.size()) {
             first_use.push_back(index);
             continue;
         }
-        detail::quoter quote(operations);
+        quoter quote(operations);
         std::string text = quote(index) + " returned an identifier that ";
         text += quote(first_use[number]) + " had returned";
-        return detail::violated("duplicate identifier", text, {index, first_use[number]}, meter);
+        return violated("duplicate identifier", text, {index, first_use[number]}, meter);
     }
-    return detail::holds(meter);
+    return holds(meter);
 }
 
 result<check_outcome> check_counter(const client_history& operations, const counter_rules& rules,
                                     const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    std::map<history_value, detail::counter_checker> counters;
+    using namespace detail;
+    step_meter meter(bounds);
+    std::map<history_value, counter_checker> counters;
     for (std::size_t index = 0; index < operations.size(); ++index) {
         const client_operation& operation = operations[index];
-        const std::string reason = detail::counter_operation_error(operation, rules.grows_only);
-        if (!reason.empty()) return detail::bad_input(operations, index, reason);
+        const std::string reason = counter_operation_error(operation, rules.grows_only);
+        if (!reason.empty()) return bad_input(operations, index, reason);
         if (operation.outcome == response_kind::fail) continue;
         auto& counter =
             counters.try_emplace(operation.key, operations, rules.freshness, meter).first->second;
-        if (operation.function == "add" && !counter.add(operation)) {
-            return detail::bad_input(operations, index, "the sum of all adds does not fit 64 bits");
-        }
-        if (operation.function == "read" && operation.outcome == response_kind::ok) {
-            counter.read(index);
-        }
+        if (!counter.add(index))
+            return bad_input(operations, index, "the sum of all adds does not fit 64 bits");
     }
-    check_outcome overall = detail::holds(meter);
+    check_outcome overall = holds(meter);
     for (auto& [key, counter] : counters) {
         check_outcome outcome = counter.check();
         if (outcome.verdict == verdict::violated || outcome.kind == "step bound") return outcome;

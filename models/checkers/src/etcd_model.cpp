@@ -104,7 +104,7 @@ bool apply_transaction(etcd_state& store, const history_value& transaction,
     return matches;
 }
 
-bool is_etcd_request(const client_operation& operation) {
+std::string request_error(const client_operation& operation) {
     const std::string type = request_type(operation.argument);
     const history_value& body = member(operation.argument, {type});
     const auto requests = list_member(body, "operationsonsuccess");
@@ -112,9 +112,10 @@ bool is_etcd_request(const client_operation& operation) {
         !requests.empty() && std::ranges::none_of(requests, [](const auto& it) {
             return member(it, {"put", "delete", "range"}).nothing();
         });
-    return (type == "txn" && has_requests) ||
-           (type == "range" && !member(body, {"start", "end"}).nothing()) || type == "leasegrant" ||
-           type == "leaserevoke" || type == "defragment" || type == "compact";
+    const bool is_valid = (type == "txn" && has_requests) ||
+                          (type == "range" && !member(body, {"start", "end"}).nothing()) ||
+                          is_among(type, {"leasegrant", "leaserevoke", "defragment", "compact"});
+    return is_valid ? "" : wrong_argument(operation, "a request of etcd's robustness tests");
 }
 
 /// Whether the response of a transaction shows that it created a revision.
@@ -225,7 +226,7 @@ struct etcd_model {
         const history_value& request = member(operation.argument, {type});
         const history_value& response = member(operation.result, {type});
         const std::int64_t lease = number_member(request, "leaseid");
-        // Without a response or an effect, it can be left out.
+        // A request with neither a response nor an effect need not be part of the order.
         if (!has_response && !conditions_hold(before, request) &&
             std::ranges::all_of(list_member(request, "operationsonfailure"), [](const auto& it) {
                 return request_type(it) == "rangeoperation";
@@ -254,8 +255,7 @@ struct etcd_model {
     }
 
     [[nodiscard]] bool read_only(const client_operation& operation) const {
-        const std::string type = request_type(operation.argument);
-        return type == "range" || type == "defragment" || type == "compact";
+        return is_among(request_type(operation.argument), {"range", "defragment", "compact"});
     }
 
     [[nodiscard]] std::uint64_t hash(const state& store) const {
@@ -270,11 +270,8 @@ struct etcd_model {
 
 result<check_outcome> check_etcd(kept_order order, const client_history& history,
                                  const check_bounds& bounds, const search_options& options) {
-    const auto status = validate(history, [](const client_operation& it) {
-        return is_etcd_request(it) ? ""
-                                   : wrong_argument(it, "a request of etcd's robustness tests");
-    });
-    if (!status) return tl::unexpected(status.error());
+    if (auto status = validate(history, request_error); !status)
+        return tl::unexpected(status.error());
     // The index uses later responses, so an explanation about a prefix needs a search without it.
     constexpr std::uint64_t step_cost = 10;  // relative to other models: a step copies the store
     const auto search = [&](const revision_index* index) {

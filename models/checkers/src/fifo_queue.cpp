@@ -15,7 +15,7 @@ class fifo_queue {
     fifo_queue(const client_history& history, step_meter& meter)
         : history_(history), meter_(meter), quote_(history) {}
 
-    /// False: the value was enqueued before.
+    /// Returns false if the value was enqueued before.
     bool add(std::size_t index) {
         if (history_[index].function == "dequeue") {
             dequeues_.push_back(index);
@@ -96,9 +96,9 @@ class fifo_queue {
         return std::nullopt;
     }
 
-    /// Each becomes an element that enters and leaves at a point where the queue can be empty.
+    /// Turns each into an element that enters and leaves at a point where the queue can be empty.
     std::optional<check_outcome> place_empty_dequeues() {
-        std::vector<element> chain;  // those that stay longer than all before them
+        std::vector<element> chain;  // the elements that stay longer than all earlier ones
         for (const element& each : elements_) {
             if (chain.empty() || each.present_until() > chain.back().present_until())
                 chain.push_back(each);
@@ -137,7 +137,7 @@ class fifo_queue {
         return order;
     }
 
-    /// Repeatedly takes an element that no other must precede, as enqueued or as dequeued.
+    /// Repeatedly takes an element whose enqueue and dequeue need not follow those of another.
     std::optional<check_outcome> linearize(linearization_points& points) {
         auto enqueue_ends = descending_by([](const element& it) { return it.present_from(); });
         auto dequeue_ends = descending_by([](const element& it) { return it.dequeue.end; });

@@ -14,11 +14,7 @@ namespace {
 
 constexpr std::size_t candidates_max = 4'096;  // initial values per key
 
-bool is_model(const history_checker& checker, plain_names models) {
-    return std::ranges::find(models, checker.model) != models.end();
-}
-
-/// It ends before all operations of the file begin.
+/// Returns an operation that ends before all operations of the file begin.
 client_operation initial_operation(std::string function, history_value key,
                                    history_value argument) {
     client_operation operation;
@@ -52,7 +48,7 @@ void visit_values(const history_checker& checker, const client_operation& operat
         for (const history_value& each : *value.list()) visit(key, each, false);
     };
     const std::string& function = operation.function;
-    if (is_model(checker, {"list-append", "rw-register"})) {
+    if (is_among(checker.model, {"list-append", "rw-register"})) {
         const history_values* const micros = micro_operations_of(operation);
         for (std::size_t index = 0; micros != nullptr && index < micros->size(); ++index) {
             const auto micro = parse_micro_operation((*micros)[index]);
@@ -65,7 +61,7 @@ void visit_values(const history_checker& checker, const client_operation& operat
             observe(operation.key, operation.argument, false);
     } else if (is_query(function)) {
         observe(operation.key, operation.result,
-                function == "drain" || is_model(checker, {"set", "set-full", "broadcast"}));
+                function == "drain" || is_among(checker.model, {"set", "set-full", "broadcast"}));
     } else if (function != "add" || operation.result != history_value{false}) {
         visit(operation.key, operation.argument, true);
     } else {
@@ -82,7 +78,7 @@ struct observed_value {
 /// By key and in order of appearance: the values that are observed before a write of them begins.
 std::map<history_value, std::vector<observed_value>> unexplained_values(
     const history_checker& checker, const client_history& history) {
-    const bool writes_once = is_model(checker, {"list-append", "rw-register"});
+    const bool writes_once = is_among(checker.model, {"list-append", "rw-register"});
     std::map<history_value, std::map<history_value, std::uint64_t>> first_write;
     for (const client_operation& each : history) {
         visit_values(checker, each, [&](const auto& key, const auto& value, bool is_written) {
@@ -111,7 +107,7 @@ client_history missing_writes(const history_checker& checker, client_history& hi
     std::string function = "enqueue";
     if (checker.model == "stack") function = "push";
     if (checker.model == "list-append") function = "append";
-    if (is_model(checker, {"set", "set-full", "broadcast"})) function = "add";
+    if (is_among(checker.model, {"set", "set-full", "broadcast"})) function = "add";
     std::uint64_t end = 0;
     for (const client_operation& each : history) {
         if (each.outcome == response_kind::ok) end = std::max(end, each.responded + 1);
@@ -146,7 +142,7 @@ client_history missing_writes(const history_checker& checker, client_history& hi
 
 // ---- one unknown value per key -----------------------------------------------------------------
 
-/// The operations that can take effect before the first that shows or replaces the whole state.
+/// The operations that can take effect before any operation reads or replaces the whole state.
 std::span<const client_operation> earliest(const client_history& operations) {
     std::uint64_t end = client_operation::never;
     std::size_t count = 0;
@@ -160,7 +156,7 @@ std::span<const client_operation> earliest(const client_history& operations) {
     return std::span(operations).first(count);
 }
 
-/// What a read returned, less the adds that it must and may have observed.
+/// The result of a read, minus each set of adds that it may have observed.
 std::set<history_value> counter_candidates(std::span<const client_operation> operations,
                                            const client_operation& read) {
     std::set<history_value> values{read.result};
@@ -283,18 +279,18 @@ void exchange_with_null(const Lookup& initial_of, client_history& history, bool 
 result<check_outcome> check_from(const std::optional<history_value>& initial,
                                  const history_checker& checker, client_history& history,
                                  const check_bounds& bounds) {
-    using detail::is_model;
+    using namespace detail;
     const bool is_linearizable = checker.consistency == "linearizable";
-    const bool has_registers = is_model(checker, {"register", "cas-register", "kv"});
-    const bool has_transactions = is_model(checker, {"rw-register", "multi-register"});
+    const bool has_registers = is_among(checker.model, {"register", "cas-register", "kv"});
+    const bool has_transactions = is_among(checker.model, {"rw-register", "multi-register"});
     const bool has_one_value = is_linearizable && (has_registers || checker.model == "counter");
     const auto has_function = [&](const char* name) {
         return std::ranges::any_of(history, [&](const auto& it) { return it.function == name; });
     };
     const auto check_with = [&](const auto& initial_of, const std::string& description) {
-        detail::exchange_with_null(initial_of, history, has_transactions);
+        exchange_with_null(initial_of, history, has_transactions);
         auto outcome = checker.check(history, bounds);
-        detail::exchange_with_null(initial_of, history, has_transactions);
+        exchange_with_null(initial_of, history, has_transactions);
         if (outcome && outcome->verdict == verdict::violated)
             outcome->explanation += " (null stands for the initial value, " + description + ")";
         return outcome;
@@ -307,7 +303,7 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
         std::set<history_value> keys;
         for (const client_operation& each : history) keys.insert(each.key);
         for (const history_value& key : keys)
-            prologue.push_back(detail::initial_value(checker, key, *initial));
+            prologue.push_back(initial_value(checker, key, *initial));
     } else if (initial &&
                (has_transactions ||
                 (has_registers && (!has_function("append") || *initial == history_value{""})))) {
@@ -315,25 +311,25 @@ result<check_outcome> check_from(const std::optional<history_value>& initial,
                           to_text(*initial));
     } else if (!initial &&
                (has_one_value ||
-                (is_linearizable && is_model(checker, {"lock", "mutex", "fenced-lock"})))) {
-        detail::step_meter meter(bounds);
-        auto choices = detail::best_initial_values(checker, history, bounds, meter);
+                (is_linearizable && is_among(checker.model, {"lock", "mutex", "fenced-lock"})))) {
+        step_meter meter(bounds);
+        auto choices = best_initial_values(checker, history, bounds, meter);
         if (!choices) return tl::unexpected(choices.error());
-        if (meter.spent()) return detail::bound_exceeded(meter);
+        if (meter.spent()) return bound_exceeded(meter);
         prologue = std::move(*choices);
     } else if (!initial && ((has_registers && !has_function("append") && !has_function("cas")) ||
                             checker.model == "rw-register")) {
-        const auto values = detail::unexplained_values(checker, history);
+        const auto values = unexplained_values(checker, history);
         return check_with(
             [&](const history_value& key) {
                 return values.contains(key) ? values.at(key).front().value : history_value{};
             },
             "the first that is read but not written");
     } else if (!initial && checker.consistency != "sequential" &&
-               is_model(checker, {"queue", "unordered-queue", "total-queue", "stack", "set",
-                                  "set-full", "broadcast", "list-append"})) {
-        prologue = detail::missing_writes(checker, history);
-    } else if (initial || !is_model(checker, {"bank", "long-fork", "unique-ids"})) {
+               is_among(checker.model, {"queue", "unordered-queue", "total-queue", "stack", "set",
+                                        "set-full", "broadcast", "list-append"})) {
+        prologue = missing_writes(checker, history);
+    } else if (initial || !is_among(checker.model, {"bank", "long-fork", "unique-ids"})) {
         return fail(error_code::unsupported,
                     std::string(initial ? "an initial value" : "an unknown initial state") +
                         " is not supported for " + checker.model + ", " + checker.consistency);

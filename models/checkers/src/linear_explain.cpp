@@ -1,6 +1,8 @@
 #include "linear_explain.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <span>
 
 #include <partita/text/quote.hpp>
@@ -10,325 +12,384 @@
 namespace partita::detail {
 namespace {
 
+constexpr std::uint64_t explanation_steps_max = 4'000'000;
 constexpr std::size_t states_tried_max = 24;
 constexpr std::size_t alternatives_max = 4;
 /// With more, proving the alternatives would use the steps that finding short evidence needs.
 constexpr std::size_t claims_with_alternatives_max = 200;
 constexpr std::size_t others_quoted_max = 6;
 
-}  // namespace
+/// Explains why claims have no legal order. Finds the shortest illegal prefix in real time, the
+/// illegal operation, the states that it could meet, and the operations that the proof needs.
+class order_explainer {
+   public:
+    order_explainer(const search_context& context, search_claims claims, std::uint64_t reached,
+                    std::uint64_t steps_max)
+        : context_(context), claims_(std::move(claims)), reached_(reached), steps_max_(steps_max) {}
 
-order_explainer::order_explainer(const search_context& context, search_claims claims,
-                                 std::uint64_t reached, std::uint64_t steps_max)
-    : context_(context), claims_(std::move(claims)), reached_(reached), steps_max_(steps_max) {}
+    [[nodiscard]] std::uint64_t steps() const { return steps_; }
 
-check_outcome order_explainer::explain() {
-    check_outcome outcome;
-    outcome.verdict = verdict::violated;
-    if (!is_shortest_) {
-        outcome.explanation =
-            "the operations up to " + quote(illegal_) +
-            " have no order; the search for the first wrong response reached its bound.";
+    /// Whether the prefix before `end` is illegal. If so, drops the rest.
+    bool breaks_before(std::uint64_t end) {
+        search_claims prefix = prefix_until(end - 1);
+        if (decide(prefix, 100'000) != search_end::impossible) return false;
+        claims_ = std::move(prefix);
+        return true;
+    }
+
+    /// Truncates to the shortest illegal prefix and returns its end.
+    std::uint64_t shorten() {
+        end_ = cut_to_first_illegal();
+        // If a failure ends the prefix, an earlier response has observed the failed operation.
+        for (const search_claim& each : claims_) {
+            if (each.failed && each.responded == end_) failure_ = each.index;
+        }
+        std::erase_if(claims_, [](const search_claim& it) { return it.failed; });
+        const std::uint64_t illegal_end = failure_ == absent ? end_ : cut_to_first_illegal();
+        for (const search_claim& each : claims_) {
+            if (each.required && each.responded == illegal_end) illegal_ = each.index;
+        }
+        return end_;
+    }
+
+    /// The caller sets `verdict`, `kind` and `steps`.
+    check_outcome explain() {
+        check_outcome outcome;
+        if (!is_shortest_) {
+            outcome.explanation =
+                "the operations up to " + quote(illegal_) +
+                " have no order; the search for the first wrong response reached its bound.";
+            return outcome;
+        }
+        const search_claims original = claims_;
+        if (illegal_ == absent) relax_others();  // also sets illegal_
+        claims_ = original;
+        find_unreachable_state();
+        if (unreachable_state_.empty() && claims_.size() <= claims_with_alternatives_max)
+            find_alternatives();
+        if (unreachable_state_.empty()) relax_others();
+        claims_ = original;
+        add_causes();
+        if (failure_ != absent) others_.push_back(failure_);
+
+        outcome.evidence.push_back(illegal_);
+        outcome.evidence.insert(outcome.evidence.end(), others_.begin(), others_.end());
+        outcome.prefix_end = end_;
+        outcome.explanation = quote(illegal_) + contrast() + evidence_text();
         return outcome;
     }
-    const search_claims original = claims_;
-    if (illegal_ == SIZE_MAX) relax_others();  // chooses it
-    claims_ = original;
-    find_unreachable_state();
-    if (unreachable_state_.empty() && claims_.size() <= claims_with_alternatives_max)
-        find_alternatives();
-    if (unreachable_state_.empty()) relax_others();
-    claims_ = original;
-    add_causes();
-    if (failure_ != SIZE_MAX) others_.push_back(failure_);
 
-    outcome.evidence.push_back(illegal_);
-    outcome.evidence.insert(outcome.evidence.end(), others_.begin(), others_.end());
-    outcome.prefix_end = end_;
-    outcome.explanation = quote(illegal_) + contrast() + evidence_text();
-    return outcome;
-}
-
-search_end order_explainer::decide(const search_claims& claims, std::uint64_t steps_max) {
-    if (steps_ >= steps_max_) return search_end::running;
-    linear_search search(context_, claims, context_.options.reductions);
-    const std::uint64_t budget = steps_max_ - std::min(steps_max_, steps_);
-    const search_end end =
-        search.run(std::min(steps_max + 4 * claims.size(), budget), context_.bytes_max);
-    steps_ += search.steps() + claims.size() / 2;
-    if (end == search_end::found) last_order_ = search.order();
-    return end;
-}
-
-/// Returns the claim with an unknown outcome: it may have any result, or no effect.
-search_claim order_explainer::unknown(search_claim claim) {
-    const auto [number, fresh] = unknown_numbers_.try_emplace(claim.index, 0);
-    if (fresh) {
-        client_operation request = context_.history[claim.index];
-        request.outcome = response_kind::unknown;
-        request.result = {};
-        number->second = context_.objects[claim.object]->add(request);
+   private:
+    search_end decide(const search_claims& claims, std::uint64_t steps_max) {
+        if (steps_ >= steps_max_) return search_end::running;
+        linear_search search(context_, claims, context_.options.reductions);
+        const std::uint64_t budget = steps_max_ - std::min(steps_max_, steps_);
+        const search_end end =
+            search.run(std::min(steps_max + 4 * claims.size(), budget), context_.bytes_max);
+        steps_ += search.steps() + claims.size() / 2;
+        if (end == search_end::found) last_order_ = search.order();
+        return end;
     }
-    claim.number = number->second;
-    claim.required = false;
-    claim.failed = false;
-    claim.responded = client_operation::never;
-    return claim;
-}
 
-/// Returns the prefix up to and including position `end`.
-search_claims order_explainer::prefix_until(std::uint64_t end) {
-    search_claims prefix;
-    for (const search_claim& each : claims_) {
-        if (each.invoked > end) continue;
-        prefix.push_back((each.required || each.failed) && each.responded > end ? unknown(each)
-                                                                                : each);
+    search_claim& illegal_in(search_claims& claims) const {
+        return *std::ranges::find(claims, illegal_, &search_claim::index);
     }
-    return prefix;
-}
 
-bool order_explainer::breaks_before(std::uint64_t end) {
-    search_claims prefix = prefix_until(end - 1);
-    if (decide(prefix, 100'000) != search_end::impossible) return false;
-    claims_ = std::move(prefix);
-    return true;
-}
-
-std::uint64_t order_explainer::shorten() {
-    end_ = cut_to_first_illegal();
-    // If a failure ends the prefix, an earlier response has observed the failed operation.
-    for (const search_claim& each : claims_) {
-        if (each.failed && each.responded == end_) failure_ = each.index;
-    }
-    std::erase_if(claims_, [](const search_claim& it) { return it.failed; });
-    const std::uint64_t illegal_end = failure_ == SIZE_MAX ? end_ : cut_to_first_illegal();
-    for (const search_claim& each : claims_) {
-        if (each.required && each.responded == illegal_end) illegal_ = each.index;
-    }
-    return end_;
-}
-
-/// Prefixes of a legal history are legal, so binary search finds the shortest illegal one. Finding
-/// an order is fast and refuting all orders is slow, so only the result is refuted.
-std::uint64_t order_explainer::cut_to_first_illegal() {
-    std::vector<std::uint64_t> ends;
-    for (const search_claim& each : claims_) {
-        if ((each.required || each.failed) && each.responded >= reached_)
-            ends.push_back(each.responded);
-    }
-    sort_unique(ends);
-    auto last = ends.end() - 1;  // known to have no order
-    for (auto first = ends.begin(); first < last && is_shortest_; ++first) {
-        first = std::partition_point(first, last, [&](const std::uint64_t& end) {
-            const search_end outcome = decide(prefix_until(end), 20'000 + 4 * claims_.size());
-            if (outcome == search_end::impossible) last = ends.begin() + (&end - ends.data());
-            return outcome == search_end::found;
-        });
-        if (first == last) break;
-        const search_end outcome = decide(prefix_until(*first), steps_max_ / 2);
-        if (outcome == search_end::impossible) last = first;
-        is_shortest_ = outcome != search_end::running && outcome != search_end::no_memory;
-    }
-    claims_ = prefix_until(*last);
-    return *last;
-}
-
-/// Whether the claims show that the illegal operation has no order, and can meet no other states
-/// than the alternatives.
-bool order_explainer::is_proved_by(search_claims claims, std::uint64_t steps_max) {
-    if (decide(claims, steps_max) != search_end::impossible) return false;
-    if (alternative_states_.empty()) return true;
-    search_claim& illegal = *std::ranges::find(claims, illegal_, &search_claim::index);
-    illegal.number = unknown(illegal).number;
-    illegal.never_at = &alternative_states_;
-    return decide(claims, steps_max) == search_end::impossible;
-}
-
-/// Adds operations until each alternative can be reached with those that are quoted.
-void order_explainer::add_causes() {
-    for (std::size_t next = 0; next < alternative_states_.size();) {
-        const search_claims all = pinned_to(alternative_states_[next++], claims_);
-        const auto is_quoted = [&](std::size_t index) {
-            return index == illegal_ || std::ranges::binary_search(others_, index);
-        };
-        search_claims quoted;
-        search_claims optional;
-        for (const search_claim& each : all) {
-            if (is_quoted(each.index)) quoted.push_back(each);
-            optional.push_back(is_quoted(each.index) ? each : unknown(each));
+    /// Returns the claim with an unknown outcome: it may have any result, or no effect.
+    search_claim unknown(search_claim claim) {
+        const auto [number, fresh] = unknown_numbers_.try_emplace(claim.index, 0);
+        if (fresh) {
+            client_operation request = context_.history[claim.index];
+            request.outcome = response_kind::unknown;
+            request.result = {};
+            number->second = context_.objects[claim.object]->add(request);
         }
-        if (decide(quoted, 20'000) != search_end::impossible ||
-            decide(optional, 20'000) != search_end::found)
-            continue;
-        std::erase_if(last_order_, is_quoted);
-        others_.insert(others_.end(), last_order_.begin(), last_order_.end());
-        std::ranges::sort(others_);
-        if (!last_order_.empty()) next = 0;
+        claim.number = number->second;
+        claim.required = false;
+        claim.failed = false;
+        claim.responded = client_operation::never;
+        return claim;
     }
-}
 
-search_claims order_explainer::relaxed(const std::vector<std::size_t>& indices) {
-    search_claims subset;
-    for (const search_claim& each : claims_) {
-        const bool is_relaxed = std::binary_search(indices.begin(), indices.end(), each.index);
-        if (!is_relaxed) {
-            subset.push_back(each);
-        } else if (!context_.objects[each.object]->read_only(each.number)) {
-            subset.push_back(unknown(each));
+    /// Returns the prefix up to and including position `end`.
+    search_claims prefix_until(std::uint64_t end) {
+        search_claims prefix;
+        for (const search_claim& each : claims_) {
+            if (each.invoked > end) continue;
+            prefix.push_back((each.required || each.failed) && each.responded > end ? unknown(each)
+                                                                                    : each);
+        }
+        return prefix;
+    }
+
+    /// Prefixes of a legal history are legal, so binary search finds the shortest illegal one.
+    /// Finding an order is fast and refuting all orders is slow, so only the result is refuted.
+    std::uint64_t cut_to_first_illegal() {
+        std::vector<std::uint64_t> ends;
+        for (const search_claim& each : claims_) {
+            if ((each.required || each.failed) && each.responded >= reached_)
+                ends.push_back(each.responded);
+        }
+        sort_unique(ends);
+        auto last = ends.end() - 1;  // known to have no order
+        for (auto first = ends.begin(); first < last && is_shortest_; ++first) {
+            first = std::partition_point(first, last, [&](const std::uint64_t& end) {
+                const search_end outcome = decide(prefix_until(end), 20'000 + 4 * claims_.size());
+                if (outcome == search_end::impossible) last = ends.begin() + (&end - ends.data());
+                return outcome == search_end::found;
+            });
+            if (first == last) break;
+            const search_end outcome = decide(prefix_until(*first), steps_max_ / 2);
+            if (outcome == search_end::impossible) last = first;
+            is_shortest_ = outcome != search_end::running && outcome != search_end::no_memory;
+        }
+        claims_ = prefix_until(*last);
+        return *last;
+    }
+
+    /// Whether the claims have no order, and the illegal operation can meet no states other than
+    /// the alternatives.
+    bool is_proved_by(search_claims claims, std::uint64_t steps_max) {
+        if (decide(claims, steps_max) != search_end::impossible) return false;
+        if (alternative_states_.empty()) return true;
+        search_claim& illegal = illegal_in(claims);
+        illegal.number = unknown(illegal).number;
+        illegal.never_at = &alternative_states_;
+        return decide(claims, steps_max) == search_end::impossible;
+    }
+
+    /// Adds operations to the evidence until they suffice to reach each alternative.
+    void add_causes() {
+        for (std::size_t next = 0; next < alternative_states_.size();) {
+            const search_claims all = pinned_to(alternative_states_[next++], claims_);
+            const auto is_quoted = [&](std::size_t index) {
+                return index == illegal_ || std::ranges::binary_search(others_, index);
+            };
+            search_claims quoted;
+            search_claims optional;
+            for (const search_claim& each : all) {
+                if (is_quoted(each.index)) quoted.push_back(each);
+                optional.push_back(is_quoted(each.index) ? each : unknown(each));
+            }
+            if (decide(quoted, 20'000) != search_end::impossible ||
+                decide(optional, 20'000) != search_end::found)
+                continue;
+            std::erase_if(last_order_, is_quoted);
+            others_.insert(others_.end(), last_order_.begin(), last_order_.end());
+            std::ranges::sort(others_);
+            if (!last_order_.empty()) next = 0;
         }
     }
-    return subset;
-}
 
-/// Drops the responses that the proof does not need, in batches of decreasing size. `claims_`
-/// remains illegal.
-void order_explainer::relax_others() {
-    others_.clear();
-    for (const search_claim& each : claims_) {
-        if (each.required && each.index != illegal_) others_.push_back(each.index);
-    }
-    std::sort(others_.begin(), others_.end());
-    // In a long history the latest operations usually suffice.
-    for (std::ptrdiff_t latest = 32; latest <= 2'048 && 2 * latest < std::ssize(others_);
-         latest *= 2) {
-        search_claims subset = relaxed({others_.begin(), others_.end() - latest});
-        if (!is_proved_by(subset, 200'000)) continue;
-        claims_ = std::move(subset);
-        others_.erase(others_.begin(), others_.end() - latest);
-    }
-    for (std::size_t size = std::max<std::size_t>(1, others_.size() / 2);; size /= 2) {
-        for (std::size_t offset = 0; offset < others_.size() && steps_ < steps_max_;) {
-            const std::size_t count = std::min(size, others_.size() - offset);
-            const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(offset);
-            const auto end = begin + static_cast<std::ptrdiff_t>(count);
-            search_claims subset = relaxed({begin, end});
-            if (is_proved_by(subset, 20'000)) {
-                claims_ = std::move(subset);
-                others_.erase(begin, end);
-            } else {
-                offset += count;
+    search_claims relaxed(const std::vector<std::size_t>& indices) {
+        search_claims subset;
+        for (const search_claim& each : claims_) {
+            const bool is_relaxed = std::binary_search(indices.begin(), indices.end(), each.index);
+            if (!is_relaxed) {
+                subset.push_back(each);
+            } else if (!context_.objects[each.object]->read_only(each.number)) {
+                subset.push_back(unknown(each));
             }
         }
-        if (size == 1) break;
+        return subset;
     }
-    if (illegal_ == SIZE_MAX) {  // blame the last operation invoked
-        illegal_ = others_.back();
-        others_.pop_back();
-    }
-}
 
-/// Returns the states in which the search can try the illegal operation, without applying it.
-std::vector<std::uint32_t> order_explainer::states_tried() {
-    search_claims claims = claims_;
-    for (search_claim& each : claims) {
-        if (each.index != illegal_) continue;
-        each.number = unknown(each).number;  // its result must not steer the search
-        each.blocked = true;
+    /// Drops the responses that the proof does not need, in batches of decreasing size. `claims_`
+    /// remains illegal.
+    void relax_others() {
+        others_.clear();
+        for (const search_claim& each : claims_) {
+            if (each.required && each.index != illegal_) others_.push_back(each.index);
+        }
+        std::sort(others_.begin(), others_.end());
+        // In a long history the latest operations usually suffice.
+        for (std::ptrdiff_t latest = 32; latest <= 2'048 && 2 * latest < std::ssize(others_);
+             latest *= 2) {
+            search_claims subset = relaxed({others_.begin(), others_.end() - latest});
+            if (!is_proved_by(subset, 200'000)) continue;
+            claims_ = std::move(subset);
+            others_.erase(others_.begin(), others_.end() - latest);
+        }
+        for (std::size_t size = std::max<std::size_t>(1, others_.size() / 2);; size /= 2) {
+            for (std::size_t offset = 0; offset < others_.size() && steps_ < steps_max_;) {
+                const std::size_t count = std::min(size, others_.size() - offset);
+                const auto begin = others_.begin() + static_cast<std::ptrdiff_t>(offset);
+                const auto end = begin + static_cast<std::ptrdiff_t>(count);
+                search_claims subset = relaxed({begin, end});
+                if (is_proved_by(subset, 20'000)) {
+                    claims_ = std::move(subset);
+                    others_.erase(begin, end);
+                } else {
+                    offset += count;
+                }
+            }
+            if (size == 1) break;
+        }
+        if (illegal_ == absent) {  // blame the last operation invoked
+            illegal_ = others_.back();
+            others_.pop_back();
+        }
     }
-    linear_search search(context_, claims, context_.options.reductions);
-    search.run(std::min<std::uint64_t>(200'000, steps_max_ / 4), context_.bytes_max);
-    steps_ += search.steps();
-    std::vector<std::uint32_t> states = search.tried_in();
-    if (states.size() > states_tried_max) states.resize(states_tried_max);
-    return states;
-}
 
-/// Returns the claims with the illegal operation pinned to `state` and given the model's result
-/// there.
-search_claims order_explainer::pinned_to(std::uint32_t state, search_claims claims) {
-    search_claim& illegal = *std::ranges::find(claims, illegal_, &search_claim::index);
-    numbered_object& object = *context_.objects[illegal.object];
-    client_operation other = context_.history[illegal_];
-    other.result = object.answer(state, illegal.number).value_or(other.result);
-    illegal.number = object.add(other);
-    illegal.only_at = state;
-    return claims;
-}
-
-/// Finds all of them or none: "can only be" must be true.
-void order_explainer::find_alternatives() {
-    const auto illegal = std::ranges::find(claims_, illegal_, &search_claim::index);
-    const numbered_object& object = *context_.objects[illegal->object];
-    for (const std::uint32_t state : states_tried()) {
-        if (alternatives_.size() > alternatives_max) break;
-        const auto answer = object.answer(state, illegal->number);
-        if (!answer || decide(pinned_to(state, claims_), 100'000) != search_end::found) continue;
-        std::string text = object.describe(state);
-        states_described_ = !text.empty();
-        if (text.empty()) text = to_text(*answer);
-        alternatives_.emplace(*answer, text);
-        alternative_states_.push_back(state);
+    /// Returns the states in which the search can try the illegal operation, without applying it.
+    std::vector<std::uint32_t> states_tried() {
+        search_claims claims = claims_;
+        search_claim& illegal = illegal_in(claims);
+        illegal.number = unknown(illegal).number;  // its result must not steer the search
+        illegal.blocked = true;
+        linear_search search(context_, claims, context_.options.reductions);
+        search.run(std::min<std::uint64_t>(200'000, steps_max_ / 4), context_.bytes_max);
+        steps_ += search.steps();
+        std::vector<std::uint32_t> states = search.tried_in();
+        if (states.size() > states_tried_max) states.resize(states_tried_max);
+        return states;
     }
-    if (alternatives_.size() <= alternatives_max && is_proved_by(claims_, 200'000)) return;
-    alternatives_.clear();
-    alternative_states_.clear();
-}
 
-/// Sets `unreachable_state_` if the illegal operation needs a state that no operation can produce.
-void order_explainer::find_unreachable_state() {
-    const linear_search search(context_, claims_, context_.options.reductions);
-    const search_problem& problem = search.problem();
-    for (const search_operation& each : problem.operations) {
-        if (each.claim.index != illegal_ || each.needs == none) continue;
-        const bool is_reachable = problem.watched[each.needs].producers > 0 ||
-                                  problem.anywhere[each.object] > 0 ||
-                                  each.before == numbered_object::initial;
-        if (!is_reachable) unreachable_state_ = each.states->describe(each.before);
+    /// Returns the claims with the illegal operation pinned to `state` and given the model's result
+    /// there.
+    search_claims pinned_to(std::uint32_t state, search_claims claims) {
+        search_claim& illegal = illegal_in(claims);
+        numbered_object& object = *context_.objects[illegal.object];
+        client_operation other = context_.history[illegal_];
+        other.result = object.answer(state, illegal.number).value_or(other.result);
+        illegal.number = object.add(other);
+        illegal.only_at = state;
+        return claims;
     }
-}
 
-// ---- formatting ----
+    /// Finds every result that the illegal operation could have had, or none: the text says "only".
+    void find_alternatives() {
+        const search_claim& illegal = illegal_in(claims_);
+        const numbered_object& object = *context_.objects[illegal.object];
+        for (const std::uint32_t state : states_tried()) {
+            if (alternatives_.size() > alternatives_max) break;
+            const auto answer = object.answer(state, illegal.number);
+            if (!answer || decide(pinned_to(state, claims_), 100'000) != search_end::found)
+                continue;
+            std::string text = object.describe(state);
+            states_described_ = !text.empty();
+            if (text.empty()) text = to_text(*answer);
+            alternatives_.emplace(*answer, text);
+            alternative_states_.push_back(state);
+        }
+        if (alternatives_.size() <= alternatives_max && is_proved_by(claims_, 200'000)) return;
+        alternatives_.clear();
+        alternative_states_.clear();
+    }
 
-/// `process 3 read x = 1 (lines 4 and 9)`.
-std::string order_explainer::quote(std::size_t index) const {
-    const client_operation& operation = context_.history[index];
-    client_operation request = operation;
-    request.outcome = response_kind::fail;  // its text is short and always the same
-    std::string text = to_text(request);
-    text = shortened(text.substr(0, text.size() - std::string_view(" : fail").size()));
-    const bool shows_null =  // null is a result of these functions
-        operation.function == "read" || operation.function == "get" ||
-        operation.function == "dequeue";
-    if (operation.outcome == response_kind::ok && (!operation.result.nothing() || shows_null)) {
-        text += " = " + shortened(to_text(operation.result));
+    /// Sets `unreachable_state_` if the illegal operation needs a state that no operation can
+    /// produce.
+    void find_unreachable_state() {
+        const linear_search search(context_, claims_, context_.options.reductions);
+        const search_problem& problem = search.problem();
+        for (const search_operation& each : problem.operations) {
+            if (each.claim.index != illegal_ || each.needs == none) continue;
+            const bool is_reachable = problem.watched[each.needs].producers > 0 ||
+                                      problem.anywhere[each.object] > 0 ||
+                                      each.before == numbered_object::initial;
+            if (!is_reachable) unreachable_state_ = each.states->describe(each.before);
+        }
     }
-    if (operation.outcome == response_kind::fail) text += ", which failed";
-    if (operation.response_line == 0 || operation.response_line == operation.line)
-        return text + " (" + location(context_.history, index) + ")";
-    return text + " (lines " + std::to_string(operation.line) + " and " +
-           std::to_string(operation.response_line) + ")";
-}
 
-/// Contrasts the illegal operation's result with the possible ones.
-std::string order_explainer::contrast() const {
-    const bool real_time = context_.order == kept_order::real_time;
-    const history_value& key = context_.history[illegal_].key;
-    const std::string object = key.nothing() ? context_.family.noun : name_of_key(key);
-    if (!unreachable_state_.empty()) {
-        return ", but nothing " + std::string(real_time ? "up to then " : "") + "could have made " +
-               object + " " + unreachable_state_ + ".";
-    }
-    if (alternatives_.empty()) {
-        return real_time ? ", but no order of the operations up to this response lets it answer so."
-                         : ", but no order that keeps that of every process lets it answer so.";
-    }
-    std::vector<std::string> parts;
-    for (const auto& [answer, text] : alternatives_) parts.push_back(text);
-    return (real_time ? ", but at that point " : ", but if every process keeps its own order ") +
-           (states_described_ ? object : "the answer") + " can only be " + enumerated(parts, "or") +
-           ".";
-}
+    // ---- formatting ----
 
-std::string order_explainer::evidence_text() const {
-    if (others_.empty()) return {};
-    std::vector<std::string> parts;
-    for (const std::size_t each :
-         std::span(others_).last(std::min(others_.size(), others_quoted_max)))
-        parts.push_back(quote(each));
-    if (others_.size() > parts.size()) {
-        parts.push_back(std::to_string(others_.size() - parts.size()) + " more");
+    /// `process 3 read x = 1 (lines 4 and 9)`.
+    std::string quote(std::size_t index) const {
+        const client_operation& operation = context_.history[index];
+        client_operation request = operation;
+        request.outcome = response_kind::fail;  // its text is short and always the same
+        std::string text = to_text(request);
+        text = shortened(text.substr(0, text.size() - std::string_view(" : fail").size()));
+        const bool shows_null =  // null is a result of these functions
+            operation.function == "read" || operation.function == "get" ||
+            operation.function == "dequeue";
+        if (operation.outcome == response_kind::ok && (!operation.result.nothing() || shows_null)) {
+            text += " = " + shortened(to_text(operation.result));
+        }
+        if (operation.outcome == response_kind::fail) text += ", which failed";
+        if (operation.response_line == 0 || operation.response_line == operation.line)
+            return text + " (" + location(context_.history, index) + ")";
+        return text + " (lines " + std::to_string(operation.line) + " and " +
+               std::to_string(operation.response_line) + ")";
     }
-    return " That follows from " + enumerated(parts, "and") + ".";
+
+    /// Contrasts the illegal operation's result with the possible ones.
+    std::string contrast() const {
+        const bool real_time = context_.order == kept_order::real_time;
+        const history_value& key = context_.history[illegal_].key;
+        const std::string object = key.nothing() ? context_.family.noun : name_of_key(key);
+        if (!unreachable_state_.empty()) {
+            return ", but nothing " + std::string(real_time ? "up to then " : "") +
+                   "could have made " + object + " " + unreachable_state_ + ".";
+        }
+        if (alternatives_.empty()) {
+            return real_time
+                       ? ", but no order of the operations up to this response lets it answer so."
+                       : ", but no order that keeps that of every process lets it answer so.";
+        }
+        std::vector<std::string> parts;
+        for (const auto& [answer, text] : alternatives_) parts.push_back(text);
+        return (real_time ? ", but at that point "
+                          : ", but if every process keeps its own order ") +
+               (states_described_ ? object : "the answer") + " can only be " +
+               enumerated(parts, "or") + ".";
+    }
+
+    std::string evidence_text() const {
+        if (others_.empty()) return {};
+        std::vector<std::string> parts;
+        for (const std::size_t each :
+             std::span(others_).last(std::min(others_.size(), others_quoted_max)))
+            parts.push_back(quote(each));
+        if (others_.size() > parts.size()) {
+            parts.push_back(std::to_string(others_.size() - parts.size()) + " more");
+        }
+        return " That follows from " + enumerated(parts, "and") + ".";
+    }
+
+    search_context context_;
+    search_claims claims_;
+    std::uint64_t reached_;
+    std::uint64_t steps_max_;
+    std::uint64_t steps_ = 0;
+    std::uint64_t end_ = client_operation::never;
+    std::map<std::size_t, std::uint32_t> unknown_numbers_;  // by index in the history
+
+    std::size_t illegal_ = absent;     // its index in the history
+    std::vector<std::size_t> others_;  // other indices that the proof needs
+    std::set<std::pair<history_value, std::string>> alternatives_;  // results, descriptions
+    std::vector<std::uint32_t> alternative_states_;
+    std::vector<std::size_t> last_order_;  // the last that decide() found
+    std::size_t failure_ = absent;         // the operation whose failure ends the prefix
+    bool is_shortest_ = true;              // false: a bound ended the search for the prefix
+    bool states_described_ = true;
+    std::string unreachable_state_;  // an unreachable state that the illegal operation needs
+};
+
+}  // namespace
+
+check_outcome explain_violation(const search_context& context, const search_claims& claims,
+                                std::uint64_t reached,
+                                const std::vector<const search_claims*>& undecided,
+                                std::uint64_t steps_max, std::uint64_t& steps) {
+    const auto explainer_of = [&](const search_claims& part, std::uint64_t legal_until) {
+        const std::uint64_t budget = std::min(steps_max - std::min(steps_max, steps),
+                                              explanation_steps_max + 2 * steps + 64 * part.size());
+        return std::make_unique<order_explainer>(context, part, legal_until, budget);
+    };
+    auto first = explainer_of(claims, reached);
+    std::uint64_t end = context.order == kept_order::real_time ? first->shorten() : 0;
+    for (const search_claims* part : undecided) {
+        auto other = explainer_of(*part, 0);
+        if (other->breaks_before(end)) {
+            end = other->shorten();
+            std::swap(first, other);
+        }
+        steps += other->steps();
+    }
+    check_outcome outcome = first->explain();
+    steps += first->steps();
+    return outcome;
 }
 
 std::string enumerated(const std::vector<std::string>& parts, const std::string& last) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <numeric>
+#include <span>
 #include <tuple>
 
 namespace partita::detail {
@@ -122,29 +124,25 @@ class problem_builder {
     }
 
     void add_effects(search_operation& operation, const numbered_object::observed& facts) {
-        operation.produced_begin = static_cast<std::uint32_t>(problem_.produced.size());
-        operation.produced_end = operation.produced_begin;
         if (operation.read_only) return;
-        if (facts.after != none) {
-            add_producer(operation, facts.after);
-        } else {
-            for (const std::uint32_t each : facts.perhaps) add_producer(operation, each);
-            operation.leads_anywhere = facts.leads_anywhere;
-            if (facts.leads_anywhere) ++problem_.anywhere[operation.object];
+        operation.produced_begin = static_cast<std::uint32_t>(problem_.produced.size());
+        const bool is_exact = facts.after != none;
+        for (const std::uint32_t state :
+             is_exact ? std::span(&facts.after, 1) : std::span(facts.perhaps)) {
+            const std::uint32_t watch = problem_.watch_of(operation.object, state);
+            if (watch == none) continue;
+            problem_.produced.push_back(watch);
+            ++problem_.watched[watch].producers;
         }
-    }
-    void add_producer(search_operation& operation, std::uint32_t state) {
-        const std::uint32_t watch = problem_.watch_of(operation.object, state);
-        if (watch == none) return;
-        problem_.produced.push_back(watch);
-        ++problem_.watched[watch].producers;
-        ++operation.produced_end;
+        operation.produced_end = static_cast<std::uint32_t>(problem_.produced.size());
+        operation.leads_anywhere = !is_exact && facts.leads_anywhere;
+        if (operation.leads_anywhere) ++problem_.anywhere[operation.object];
     }
 
     const search_context& context_;
     const search_reductions& reductions_;
     search_problem problem_;
-    std::map<std::uint32_t, std::uint32_t> objects_;  // of all objects -> of this problem
+    std::map<std::uint32_t, std::uint32_t> objects_;  // maps to the numbers within this problem
     bool any_blocked_ = false;
 };
 
@@ -244,13 +242,13 @@ void linear_search::link_lanes() {
         }
         for (const std::uint32_t each : order) {
             const std::uint32_t head = required + problem_.operations[each].claim.lane;
-            ring[each] = {ring[head].before, head};
-            ring[ring[head].before].after = each;
-            ring[head].before = each;
+            ring[each] = {ring[head].previous, head};
+            ring[ring[head].previous].next = each;
+            ring[head].previous = each;
         }
     };
     std::vector<std::uint32_t> order(required);
-    for (std::uint32_t each = 0; each < required; ++each) order[each] = each;
+    std::iota(order.begin(), order.end(), 0U);
     link(by_invocation_, order);
     std::ranges::stable_sort(order, {},
                              [&](auto it) { return problem_.operations[it].claim.responded; });
@@ -259,7 +257,7 @@ void linear_search::link_lanes() {
 
 /// The earliest response among the lane's remaining operations. Those invoked later must wait.
 std::uint64_t linear_search::bound(std::uint32_t lane) const {
-    const std::uint32_t first = by_response_[problem_.required + lane].after;
+    const std::uint32_t first = by_response_[problem_.required + lane].next;
     if (first >= problem_.required) return client_operation::never;
     return problem_.operations[first].claim.responded;
 }
@@ -270,14 +268,18 @@ search_end linear_search::run(std::uint64_t steps, std::size_t bytes_max) {
     if (!started_) {
         started_ = true;
         reached_ = bound(0);
-        if (needs_unreachable_state()) return search_end::impossible;
+        for (std::uint32_t watch = 0; watch < problem_.watched.size(); ++watch) {
+            if (is_unreachable(watch)) return search_end::impossible;
+        }
         if (const search_end end = enter(0); end != search_end::running) return end;
     }
     while (!frames_.empty()) {
         if (steps_ >= last) return search_end::running;
         frame& top = frames_.back();
         if (top.next == top.end) {
-            leave();
+            undo_to(top.taken_before);
+            candidates_.resize(top.first);
+            frames_.pop_back();
             continue;
         }
         const std::size_t taken_before = order_.size();
@@ -314,19 +316,13 @@ search_end linear_search::enter(std::size_t taken_before) {
     return search_end::running;
 }
 
-void linear_search::leave() {
-    undo_to(frames_.back().taken_before);
-    candidates_.resize(frames_.back().first);
-    frames_.pop_back();
-}
-
 /// One pass suffices: reads do not change the state, so an illegal read stays illegal.
 void linear_search::scan(std::uint32_t lane) {
     const auto head = static_cast<std::uint32_t>(problem_.required + lane);
-    for (std::uint32_t index = by_invocation_[head].after; index != head;) {
+    for (std::uint32_t index = by_invocation_[head].next; index != head;) {
         const search_operation& each = problem_.operations[index];
         if (each.claim.invoked > bound(lane)) return;
-        const std::uint32_t next = by_invocation_[index].after;
+        const std::uint32_t next = by_invocation_[index].next;
         if (each.read_only && reductions_.reads_at_once) {
             take(index);
         } else {
@@ -364,7 +360,7 @@ void linear_search::add_unknown() {
 search_memo::answer linear_search::memoize() {
     std::uint32_t first = none;
     for (std::uint32_t lane = 0; lane < problem_.lanes; ++lane) {
-        first = std::min(first, by_invocation_[problem_.required + lane].after / 32);
+        first = std::min(first, by_invocation_[problem_.required + lane].next / 32);
     }
     if (object_bytes_ > bytes_max_) return search_memo::answer::full;
     entry_.assign(1, first);
@@ -402,13 +398,17 @@ bool linear_search::take(std::uint32_t operation) {
     return false;
 }
 
-void linear_search::apply(std::uint32_t operation, std::uint32_t next) {
-    const search_operation& entry = problem_.operations[operation];
-    std::uint32_t& state = states_[entry.object];
-    order_.push_back({operation, state, last_});
+/// Also adds the operation to `hash_`, or removes it again.
+void linear_search::set_state(const search_operation& entry, std::uint32_t next) {
+    const std::uint32_t state = std::exchange(states_[entry.object], next);
     if (next != state) hash_ ^= mark_of(entry.object, state) ^ mark_of(entry.object, next);
     hash_ ^= entry.mark;
-    state = next;
+}
+
+void linear_search::apply(std::uint32_t operation, std::uint32_t next) {
+    const search_operation& entry = problem_.operations[operation];
+    order_.push_back({operation, states_[entry.object], last_});
+    set_state(entry, next);
     if (entry.claim.required) {
         unlink(operation);
     } else {
@@ -421,12 +421,7 @@ void linear_search::undo_to(std::size_t count_left) {
     for (; order_.size() > count_left; order_.pop_back()) {
         const undo_record& last = order_.back();
         const search_operation& entry = problem_.operations[last.operation];
-        std::uint32_t& state = states_[entry.object];
-        if (last.state != state) {
-            hash_ ^= mark_of(entry.object, state) ^ mark_of(entry.object, last.state);
-        }
-        hash_ ^= entry.mark;
-        state = last.state;
+        set_state(entry, last.state);
         last_ = last.last;
         if (entry.claim.required) {
             relink(last.operation);
@@ -440,8 +435,8 @@ void linear_search::undo_to(std::size_t count_left) {
 void linear_search::unlink(std::uint32_t operation) {
     for (auto* ring : {&by_invocation_, &by_response_}) {
         const links& link = (*ring)[operation];
-        (*ring)[link.before].after = link.after;
-        (*ring)[link.after].before = link.before;
+        (*ring)[link.previous].next = link.next;
+        (*ring)[link.next].previous = link.previous;
     }
     set_[operation / 32] |= 1U << (operation % 32);
     last_ = std::max(last_, operation + 1);
@@ -452,8 +447,8 @@ void linear_search::unlink(std::uint32_t operation) {
 void linear_search::relink(std::uint32_t operation) {
     for (auto* ring : {&by_invocation_, &by_response_}) {
         const links& link = (*ring)[operation];
-        (*ring)[link.before].after = operation;
-        (*ring)[link.after].before = operation;
+        (*ring)[link.previous].next = operation;
+        (*ring)[link.next].previous = operation;
     }
     set_[operation / 32] &= ~(1U << (operation % 32));
     ++remaining_;
@@ -486,13 +481,6 @@ bool linear_search::is_unreachable(std::uint32_t watch) const {
     const watched_state& each = problem_.watched[watch];
     return each.needed > 0 && each.producers == 0 && problem_.anywhere[each.object] == 0 &&
            states_[each.object] != each.state;
-}
-
-bool linear_search::needs_unreachable_state() const {
-    for (std::uint32_t each = 0; each < problem_.watched.size(); ++each) {
-        if (is_unreachable(each)) return true;
-    }
-    return false;
 }
 
 }  // namespace partita::detail

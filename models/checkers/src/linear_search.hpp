@@ -25,13 +25,13 @@ struct search_context {
 /// One operation as input to a search.
 struct search_claim {
     std::size_t index = 0;     ///< in the history
-    std::uint32_t object = 0;  ///< of all objects
+    std::uint32_t object = 0;  ///< index in search_context::objects
     std::uint32_t number = 0;  ///< in its object
     std::uint32_t lane = 0;    ///< order is kept within a lane
     std::uint64_t invoked = 0;
     std::uint64_t responded = client_operation::never;
     bool required = true;          ///< false: of unknown outcome
-    std::uint32_t only_at = none;  ///< takes effect only in this state, if there is one
+    std::uint32_t only_at = none;  ///< if set, it takes effect only in this state
     /// Never takes effect; the search records the states in which it was tried.
     bool blocked = false;
     /// Left out of the search. In a prefix that ends before its response, its outcome is unknown.
@@ -43,7 +43,7 @@ using search_claims = std::vector<search_claim>;
 struct search_operation {
     search_claim claim;
     numbered_object* states = nullptr;
-    std::uint32_t object = 0;  ///< of those in this problem
+    std::uint32_t object = 0;  ///< index in search_problem::objects
     std::uint32_t group = 0;   ///< valid unless required
     bool read_only = false;
     bool leads_anywhere = false;
@@ -135,7 +135,7 @@ class linear_search {
     /// The latest response position that the search reached. The prefix before it has a legal
     /// order. Valid for problems with one lane.
     [[nodiscard]] std::uint64_t reached() const { return reached_; }
-    /// In which states a blocked operation was tried, in order of their first occurrence.
+    /// The states in which a blocked operation was tried, in order of first occurrence.
     [[nodiscard]] const std::vector<std::uint32_t>& tried_in() const { return tried_in_; }
     [[nodiscard]] const search_problem& problem() const { return problem_; }
 
@@ -155,17 +155,16 @@ class linear_search {
     };
 
     void link_lanes();
-    [[nodiscard]] bool needs_unreachable_state() const;
     [[nodiscard]] std::uint64_t bound(std::uint32_t lane) const;
 
     search_end enter(std::size_t taken_before);
-    void leave();
     void scan(std::uint32_t lane);
     void add_unknown();
     void sort_candidates(std::size_t first);
     search_memo::answer memoize();
 
     bool take(std::uint32_t operation);
+    void set_state(const search_operation&, std::uint32_t next);
     void apply(std::uint32_t operation, std::uint32_t next);
     void undo_to(std::size_t count_left);
     void unlink(std::uint32_t operation);
@@ -184,17 +183,17 @@ class linear_search {
     std::vector<std::uint32_t> tried_in_;
 
     // The required operations not yet taken, lane by lane: rings in order of invocation and of
-    // response. Places from problem_.required on are the heads of the lanes.
+    // response. The entries from index problem_.required are the heads of the lanes.
     struct links {
-        std::uint32_t before = 0;
-        std::uint32_t after = 0;
+        std::uint32_t previous = 0;
+        std::uint32_t next = 0;
     };
     std::vector<links> by_invocation_;
     std::vector<links> by_response_;
 
     std::size_t remaining_ = 0;          // required operations
-    std::vector<std::uint32_t> states_;  // of each object, now
-    std::vector<std::uint32_t> used_;    // of each group
+    std::vector<std::uint32_t> states_;  // current state, by object
+    std::vector<std::uint32_t> used_;    // operations taken, by group
     std::vector<std::uint32_t> set_;     // bits of the required operations taken
     std::uint32_t last_ = 0;             // one more than the highest bit ever set in set_
     std::uint64_t hash_ = 0;

@@ -10,12 +10,9 @@
 namespace partita::detail {
 namespace {
 
-constexpr std::uint64_t explanation_steps_max = 4'000'000;
-
 /// A part of the history that is searched independently.
 struct search_part {
     search_claims claims;
-    bool prepared = false;
     std::optional<linear_search> search;
     search_end end = search_end::running;
     std::vector<std::size_t> order;
@@ -34,7 +31,10 @@ class order_check {
         const search_part* illegal = search_all();
         check_outcome outcome;
         if (illegal != nullptr) {
-            outcome = violated(*illegal);
+            if (context_.options.explain) outcome = explained(*illegal);
+            outcome.verdict = verdict::violated;
+            outcome.kind = context_.order == kept_order::real_time ? "no linearization"
+                                                                   : "no sequential order";
         } else if (std::ranges::count(parts_, search_end::found, &search_part::end) ==
                    std::ssize(parts_)) {
             outcome.witness = merged();
@@ -99,10 +99,8 @@ class order_check {
         return number;
     }
 
-    /// Called lazily, so a part that is never searched costs nothing.
+    /// Call once per part. It is lazy, so that a part that is never searched costs nothing.
     void prepare(search_part& part) {
-        if (part.prepared) return;
-        part.prepared = true;
         for (search_claim& each : part.claims) {
             if (!each.failed)
                 each.number = objects_[each.object]->add(context_.history[each.index]);
@@ -126,37 +124,30 @@ class order_check {
     }
 
     void resume(search_part& part, std::uint64_t slice) {
-        if (!part.search) {
-            prepare(part);
-            if (search_unobserved(part)) return;
-            part.search.emplace(context_, part.claims, context_.options.reductions);
-        } else {
+        if (part.search) {
             bytes_ -= part.search->bytes();
+        } else if (!start(part)) {
+            return;
         }
         run_search(part, slice);
-        if (part.end == search_end::running) {
-            bytes_ += part.search->bytes();
-        } else {
-            close(part);
-        }
+        if (part.search) bytes_ += part.search->bytes();
     }
 
-    /// Runs a short search without observations, which decides most parts. True if it decided.
-    bool search_unobserved(search_part& part) {
+    /// First runs a short search without observations, which decides most parts. Returns whether
+    /// the part needs the full search.
+    bool start(search_part& part) {
+        prepare(part);
         search_reductions reductions = context_.options.reductions;
-        if (!reductions.observations || !reductions.observe_late) return false;
-        reductions.observations = false;
-        part.search.emplace(context_, part.claims, reductions);
-        run_search(part, 2 * part.claims.size() + 16);
-        if (part.end == search_end::running || part.end == search_end::no_memory) {
-            part.end = search_end::running;
-            part.search.reset();
-            return false;
+        if (reductions.observe_late && std::exchange(reductions.observations, false)) {
+            part.search.emplace(context_, part.claims, reductions);
+            run_search(part, 2 * part.claims.size() + 16);
+            if (part.end == search_end::found || part.end == search_end::impossible) return false;
         }
-        close(part);
+        part.search.emplace(context_, part.claims, context_.options.reductions);
         return true;
     }
 
+    /// Frees the search if it ends.
     void run_search(search_part& part, std::uint64_t slice) {
         const std::uint64_t old_steps = part.search->steps();
         part.end = part.search->run(
@@ -164,49 +155,21 @@ class order_check {
             bounds_.memory_bytes_max - std::min(bounds_.memory_bytes_max, bytes_));
         steps_ += part.search->steps() - old_steps;
         reached_ = part.search->reached();
-    }
-
-    void close(search_part& part) {
         if (part.end == search_end::found) part.order = part.search->order();
-        part.search.reset();
+        if (part.end != search_end::running) part.search.reset();
         if (part.end == search_end::found && is_partitioned())
             objects_[part.claims.front().object].reset();
     }
 
-    check_outcome violated(const search_part& part) {
-        check_outcome outcome;
-        if (context_.options.explain) outcome = explained(part);
-        outcome.verdict = verdict::violated;
-        outcome.kind =
-            context_.order == kept_order::real_time ? "no linearization" : "no sequential order";
-        return outcome;
-    }
-
-    /// If several parts are illegal, explains the one whose illegal prefix ends first.
     check_outcome explained(const search_part& illegal) {
-        auto first = explainer_of(illegal, reached_);
-        if (context_.order == kept_order::real_time) {
-            std::uint64_t end = first->shorten();
-            for (search_part& each : parts_) {
-                if (&each == &illegal || each.end == search_end::found) continue;
-                prepare(each);
-                auto other = explainer_of(each, 0);
-                if (other->breaks_before(end)) {
-                    end = other->shorten();
-                    std::swap(first, other);
-                }
-                steps_ += other->steps();
-            }
+        std::vector<const search_claims*> undecided;
+        for (search_part& each : parts_) {
+            if (&each == &illegal || each.end == search_end::found) continue;
+            if (!each.search && each.end == search_end::running) prepare(each);
+            undecided.push_back(&each.claims);
         }
-        check_outcome outcome = first->explain();
-        steps_ += first->steps();
-        return outcome;
-    }
-    std::unique_ptr<order_explainer> explainer_of(const search_part& part, std::uint64_t reached) {
-        const std::uint64_t budget = bounds_.steps_max - std::min(bounds_.steps_max, steps_);
-        return std::make_unique<order_explainer>(
-            context_, part.claims, reached,
-            std::min(budget, explanation_steps_max + 2 * steps_ + 64 * part.claims.size()));
+        return explain_violation(context_, illegal.claims, reached_, undecided, bounds_.steps_max,
+                                 steps_);
     }
 
     /// Merges the orders of the parts. Each operation is placed at the latest invocation among

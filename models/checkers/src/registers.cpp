@@ -6,43 +6,15 @@
 namespace partita::detail {
 namespace {
 
-/// Builds the view in three passes: writes, the sources of reads, and process order.
+/// Builds the view in three passes: add_access() for each operation, find_sources(), finish().
 class register_reader {
    public:
     register_reader(const client_history& history, step_meter& meter)
-        : history_(history), meter_(meter), event_of_(history.size(), none) {
+        : history_(history), meter_(meter) {
         view_.history = &history;
     }
 
-    result<register_view> run() {
-        const auto status = validate(history_, [this](const auto& it) { return add_access(it); });
-        if (!status) return tl::unexpected(status.error());
-        find_sources();
-        if (view_.impossible_read) return std::move(view_);
-        view_.writers.resize(keys_.size());
-        for (std::size_t index = 0; index < history_.size(); ++index) {
-            if (happened(index)) last_of_[history_[index].process] = index;
-        }
-        for (std::size_t index = 0; index < history_.size(); ++index) {
-            if (happened(index)) add(index);
-        }
-        // A read may precede its source in the history, so all events must exist first.
-        for (register_event& each : view_.events) {
-            const std::size_t source = accesses_[each.operation].source;
-            if (source != absent) each.source = event_of_[source];
-        }
-        return std::move(view_);
-    }
-
-   private:
-    struct access {
-        std::uint32_t key = 0;
-        bool write = false;
-        std::size_t source = absent;  ///< of a read: the write operation
-        bool read = false;            ///< of a write: some read returned it
-    };
-
-    /// Returns an error message, or an empty string.
+    /// Adds the next operation. Returns an error message, or an empty string.
     std::string add_access(const client_operation& operation) {
         const std::size_t index = accesses_.size();
         const std::string& function = operation.function;
@@ -63,20 +35,49 @@ class register_reader {
                "; each value may be written once, so that reads identify its writer";
     }
 
-    void find_sources() {
-        for (std::size_t index = 0; index < history_.size() && !view_.impossible_read; ++index) {
+    /// Finds the write of each read. Returns a violation if there is none.
+    std::optional<check_outcome> find_sources() {
+        for (std::size_t index = 0; index < history_.size(); ++index) {
             const client_operation& operation = history_[index];
             const bool succeeded = operation.outcome == response_kind::ok;
             if (accesses_[index].write || !succeeded || operation.result.nothing()) continue;
             const auto match = written_.find({accesses_[index].key, operation.result});
-            if (match == written_.end()) {
-                view_.impossible_read = impossible(index);
-            } else {
-                accesses_[index].source = match->second;
-                accesses_[match->second].read = true;
-            }
+            if (match == written_.end()) return impossible(index);
+            accesses_[index].source = match->second;
+            accesses_[match->second].read = true;
         }
+        return std::nullopt;
     }
+
+    register_view finish() {
+        view_.writers.resize(keys_.size());
+        for (std::size_t index = 0; index < history_.size(); ++index) {
+            if (happened(index)) processes_[history_[index].process].last_operation = index;
+        }
+        for (std::size_t index = 0; index < history_.size(); ++index) {
+            if (happened(index)) add(index);
+        }
+        // A read may precede its source in the history, so all events must exist first.
+        for (register_event& each : view_.events) {
+            const std::size_t source = accesses_[each.operation].source;
+            if (source != absent) each.source = accesses_[source].event;
+        }
+        return std::move(view_);
+    }
+
+   private:
+    struct access {
+        std::uint32_t key = 0;
+        bool write = false;
+        std::size_t source = absent;  ///< of a read: the write operation
+        bool read = false;            ///< of a write: some read returned it
+        std::uint32_t event = none;
+    };
+    struct process_state {
+        std::size_t last_operation = absent;  ///< in the whole history
+        std::uint32_t latest_event = none;    ///< so far
+        std::uint32_t chain = none;
+    };
 
     check_outcome impossible(std::size_t read) {
         quoter quote(history_);
@@ -99,19 +100,22 @@ class register_reader {
 
     void add(std::size_t index) {
         const auto number = static_cast<std::uint32_t>(view_.events.size());
-        const std::int64_t process = history_[index].process;
-        std::uint32_t& latest = latest_.try_emplace(process, none).first->second;
+        process_state& process = processes_.at(history_[index].process);
         register_event event{.operation = index,
                              .key = accesses_[index].key,
                              .write = accesses_[index].write,
-                             .previous = latest};
-        const bool floats =
-            history_[index].outcome == response_kind::unknown && last_of_.at(process) != index;
-        event.chain = floats ? new_chain() : chain_of(process);
+                             .previous = process.latest_event,
+                             .chain = process.chain};
+        const bool is_detached =
+            history_[index].outcome == response_kind::unknown && process.last_operation != index;
+        if (is_detached || event.chain == none) {
+            event.chain = static_cast<std::uint32_t>(view_.chains.size());
+            view_.chains.emplace_back();
+        }
+        if (!is_detached) process = {process.last_operation, number, event.chain};
         event.position = static_cast<std::uint32_t>(view_.chains[event.chain].size());
         view_.chains[event.chain].push_back(number);
-        if (!floats) latest = number;
-        event_of_[index] = number;
+        accesses_[index].event = number;
         view_.events.push_back(event);
         if (event.write) add_write(event, number);
     }
@@ -119,18 +123,9 @@ class register_reader {
     void add_write(const register_event& event, std::uint32_t number) {
         auto& writers = view_.writers[event.key];
         const auto [entry, fresh] =
-            writer_places_.try_emplace({event.key, event.chain}, writers.size());
+            writer_indexes_.try_emplace({event.key, event.chain}, writers.size());
         if (fresh) writers.push_back({event.chain, {}});
         writers[entry->second].writes.push_back(number);
-    }
-
-    std::uint32_t new_chain() {
-        view_.chains.emplace_back();
-        return static_cast<std::uint32_t>(view_.chains.size()) - 1;
-    }
-    std::uint32_t chain_of(std::int64_t process) {
-        const auto match = chains_.find(process);
-        return match != chains_.end() ? match->second : chains_[process] = new_chain();
     }
 
     const client_history& history_;
@@ -140,11 +135,8 @@ class register_reader {
     std::vector<access> accesses_;  // by operation
     keyed_values<std::size_t> written_;
     keyed_values<std::size_t> failed_;
-    std::vector<std::uint32_t> event_of_;           // by operation
-    std::map<std::int64_t, std::size_t> last_of_;   // operations, by process
-    std::map<std::int64_t, std::uint32_t> latest_;  // events so far, by process
-    std::map<std::int64_t, std::uint32_t> chains_;  // by process
-    std::map<std::pair<std::uint32_t, std::uint32_t>, std::size_t> writer_places_;
+    std::map<std::int64_t, process_state> processes_;
+    std::map<std::pair<std::uint32_t, std::uint32_t>, std::size_t> writer_indexes_;
 };
 
 std::string reason_of(const register_view& view, const graph_edge& edge, quoter& quote) {
@@ -183,8 +175,15 @@ std::vector<std::size_t> cycle_evidence(const register_view& view, const graph_e
 
 }  // namespace
 
-result<register_view> view_registers(const client_history& history, step_meter& meter) {
-    return register_reader(history, meter).run();
+result<check_outcome> check_registers(
+    const client_history& history, const check_bounds& bounds,
+    const std::function<check_outcome(const register_view&, step_meter&)>& check) {
+    step_meter meter(bounds);
+    register_reader reader(history, meter);
+    return validate(history, [&](const auto& it) { return reader.add_access(it); }).map([&] {
+        const auto violation = reader.find_sources();
+        return violation ? *violation : check(reader.finish(), meter);
+    });
 }
 
 graph_edges causal_edges(const register_view& view) {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -23,8 +23,8 @@ struct register_event {
 
 /// A history of reads and writes, as relations between numbered events.
 ///
-/// A chain is a process. A write without a response that has later events in its process is a chain
-/// of its own: it may take effect after them, but not before what it follows.
+/// A chain is a process. A write of unknown outcome with later events in its process is a separate
+/// chain, because it may take effect after them.
 struct register_view {
     const client_history* history = nullptr;
     std::vector<register_event> events;  ///< in the history's order
@@ -36,14 +36,13 @@ struct register_view {
         std::vector<std::uint32_t> writes;
     };
     std::vector<std::vector<writer>> writers;  ///< by key
-
-    /// Set if a read returned a value that was never written. `events` is then empty.
-    std::optional<check_outcome> impossible_read;
 };
 
-/// Accepts `read`/`get` and `write`/`put` by key, with each value written once. An unwritten
-/// register holds null.
-[[nodiscard]] result<register_view> view_registers(const client_history&, step_meter&);
+/// Calls `check` with the view of a history of `read`/`get` and `write`/`put` by key, with each
+/// value written once. An unwritten register holds null. A read of any other value is a violation.
+[[nodiscard]] result<check_outcome> check_registers(
+    const client_history&, const check_bounds&,
+    const std::function<check_outcome(const register_view&, step_meter&)>& check);
 
 // The kinds of edges between register events.
 constexpr edge_kinds same_process = 1;

@@ -21,12 +21,11 @@ check_outcome holds(const step_meter& meter) {
 }
 
 check_outcome bound_exceeded(const step_meter& meter) {
-    check_outcome outcome;
+    check_outcome outcome = holds(meter);
     outcome.verdict = verdict::inconclusive;
     outcome.kind = meter.no_memory() ? "memory bound" : "step bound";
     outcome.explanation = meter.no_memory() ? "the check needs more memory than it may use"
                                             : "the check needs more steps than it may take";
-    outcome.steps = meter.steps();
     return outcome;
 }
 
@@ -39,13 +38,12 @@ check_outcome never_read(const step_meter& meter) {
 
 check_outcome violated(std::string kind, std::string explanation, std::vector<std::size_t> evidence,
                        const step_meter& meter) {
-    check_outcome outcome;
+    check_outcome outcome = holds(meter);
     outcome.verdict = verdict::violated;
     outcome.kind = std::move(kind);
     outcome.explanation = std::move(explanation);
     std::erase(evidence, absent);
     outcome.evidence = without_repeats(evidence);
-    outcome.steps = meter.steps();
     return outcome;
 }
 

@@ -93,7 +93,7 @@ using linearization_points = std::vector<std::pair<std::uint64_t, std::size_t>>;
 /// Returns the operations, stably sorted by position.
 [[nodiscard]] std::vector<std::size_t> witness_of(linearization_points);
 
-/// Each index once, in the order given.
+/// Keeps the first occurrence of each index.
 [[nodiscard]] std::vector<std::size_t> without_repeats(const std::vector<std::size_t>&);
 
 template <typename T>

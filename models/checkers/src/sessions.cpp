@@ -1,6 +1,7 @@
 #include <partita/checkers/sessions.hpp>
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <utility>
 
@@ -15,82 +16,63 @@ check_outcome check_write_order(const register_view& view, const graph_edges& ed
     return check_acyclic(view, edges, {"no order of writes", "", overwritten | reads_from}, meter);
 }
 
-/// Checks read-your-writes alone: a read needs to see only the writes of its own process.
-class own_writes_check {
-   public:
-    own_writes_check(const register_view& view, step_meter& meter) : view_(view), meter_(meter) {}
+/// The writes of one process to one key so far.
+struct own_writes {
+    std::vector<std::uint32_t> writes;
+    /// The own write that the process read last. It supersedes all own writes before that read.
+    std::uint32_t newest = none;
+    std::size_t before_newest = 0;
+    /// By the source of a read: how many of the writes already have an edge to it.
+    std::map<std::uint32_t, std::size_t> before_source;
 
-    check_outcome run() {
-        for (const std::vector<std::uint32_t>& chain : view_.chains) {
-            std::map<std::uint32_t, own_writes> by_key;
-            for (const std::uint32_t number : chain) {
-                const register_event& event = view_.events[number];
-                own_writes& own = by_key[event.key];
-                if (!meter_.spend()) return bound_exceeded(meter_);
-                if (event.write) {
-                    own.writes.push_back(number);
-                } else if (event.source != none) {
-                    order(own, number, event.source);
-                } else if (!own.writes.empty()) {
-                    return initial_read(view_, number, own.writes.back(), causal_edges(view_),
-                                        meter_);
-                }
+    /// Adds the missing edges from the writes to the source of `read`.
+    void order(const register_view& view, std::uint32_t read, graph_edges& edges,
+               step_meter& meter) {
+        const register_event& event = view.events[read];
+        const std::uint32_t source = event.source;
+        std::size_t next = std::exchange(before_source[source], writes.size());
+        if (before_newest > next) {
+            next = before_newest;
+            if (newest != source) edges.push_back({newest, source, overwritten, read});
+        }
+        for (; next < writes.size() && meter.spend(); ++next) {
+            if (writes[next] != source) edges.push_back({writes[next], source, overwritten, read});
+        }
+        if (view.events[source].chain != event.chain || source > read) return;
+        newest = source;
+        before_newest = writes.size();
+    }
+};
+
+/// Checks read-your-writes alone: a read needs to see only the writes of its own process.
+check_outcome check_own_writes(const register_view& view, step_meter& meter) {
+    graph_edges edges;
+    for (const std::vector<std::uint32_t>& chain : view.chains) {
+        std::map<std::uint32_t, own_writes> by_key;
+        for (const std::uint32_t number : chain) {
+            const register_event& event = view.events[number];
+            own_writes& own = by_key[event.key];
+            if (!meter.spend()) return bound_exceeded(meter);
+            if (event.write) {
+                own.writes.push_back(number);
+            } else if (event.source != none) {
+                own.order(view, number, edges, meter);
+            } else if (!own.writes.empty()) {
+                return initial_read(view, number, own.writes.back(), causal_edges(view), meter);
             }
         }
-        return check_write_order(view_, edges_, meter_);
     }
-
-   private:
-    /// The writes of one process to one key so far.
-    struct own_writes {
-        std::vector<std::uint32_t> writes;
-        /// The own write that the process read last. It supersedes all own writes before that read.
-        std::uint32_t newest = none;
-        std::size_t before_newest = 0;
-        /// How many of the writes are known to come before another's write.
-        std::map<std::uint32_t, std::size_t> before_other;
-    };
-
-    /// Adds the missing edges from the process's writes to `source`.
-    void order(own_writes& own, std::uint32_t read, std::uint32_t source) {
-        std::size_t& done = own.before_other[source];
-        std::size_t next = done;
-        if (own.newest != none && own.before_newest > next) {
-            next = own.before_newest;
-            if (own.newest != source) edges_.push_back({own.newest, source, overwritten, read});
-        }
-        for (; next < own.writes.size() && meter_.spend(); ++next) {
-            if (own.writes[next] == source) continue;
-            edges_.push_back({own.writes[next], source, overwritten, read});
-        }
-        done = own.writes.size();
-        const register_event& write = view_.events[source];
-        const register_event& event = view_.events[read];
-        if (write.chain != event.chain || write.position > event.position) return;
-        own.newest = source;
-        own.before_newest = own.writes.size();
-    }
-
-    const register_view& view_;
-    step_meter& meter_;
-    graph_edges edges_;
-};
-
-/// The guarantees to check in addition to monotonic reads. `read_your_writes` requires
-/// `monotonic_writes`.
-struct session_rules {
-    bool read_your_writes = false;
-    bool monotonic_writes = false;
-    bool writes_follow_reads = false;
-};
+    return check_write_order(view, edges, meter);
+}
 
 /// Computes the smallest set of events that each event must see. The set holds a prefix of the
 /// reads of each process and, with monotonic writes, a prefix of its writes. A write that is
 /// visible without its predecessors is represented by the reads that returned it.
 class session_order {
    public:
-    session_order(const register_view& view, const session_rules& rules, step_meter& meter)
-        : view_(view), rules_(rules), meter_(meter), width_(2 * view.chains.size()) {}
+    /// Checks monotonic reads and `guarantee`. Requires: that is not read_your_writes alone.
+    session_order(const register_view& view, session_guarantee guarantee, step_meter& meter)
+        : view_(view), guarantee_(guarantee), meter_(meter), width_(2 * view.chains.size()) {}
 
     check_outcome check() {
         if (!meter_.reserve(std::uint64_t{sizeof(std::uint32_t)} * view_.events.size() * width_)) {
@@ -113,8 +95,13 @@ class session_order {
     }
 
    private:
-    /// Reads of one process of one key, by their number among its reads.
-    using numbered = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
+    using enum session_guarantee;
+    /// The reads of one key by one process: their number among all its reads, and their event.
+    using numbered_reads = std::vector<std::pair<std::uint32_t, std::uint32_t>>;
+
+    [[nodiscard]] bool checks(session_guarantee part) const {
+        return guarantee_ == part || guarantee_ == all;
+    }
 
     /// Finds each event's preceding read and write, and numbers reads and writes per chain.
     void number_events() {
@@ -146,9 +133,9 @@ class session_order {
         for (std::uint32_t index = 0; index < view_.events.size(); ++index) {
             const register_event& event = view_.events[index];
             join_if(true, event.source, index, reads_from);
-            join_if(!event.write || rules_.writes_follow_reads, last_read_[index], index,
+            join_if(!event.write || checks(writes_follow_reads), last_read_[index], index,
                     same_process);
-            join_if(event.write ? rules_.monotonic_writes : rules_.read_your_writes,
+            join_if(event.write ? checks(monotonic_writes) : checks(read_your_writes),
                     last_write_[index], index, same_process);
         }
     }
@@ -159,7 +146,7 @@ class session_order {
         for (const std::uint32_t index : topological_order(graph, meter_)) {
             if (!meter_.spend(clock_steps(width_) - 1)) return;  // topological_order spent one
             const register_event& event = view_.events[index];
-            if (!event.write || rules_.monotonic_writes) {
+            if (!event.write || checks(monotonic_writes)) {
                 const std::size_t part = event.write ? view_.chains.size() : 0;
                 clock_of(index)[part + event.chain] = number_[index] + 1;
             }
@@ -204,41 +191,32 @@ class session_order {
     }
 
     const register_view& view_;
-    session_rules rules_;
+    session_guarantee guarantee_;
     step_meter& meter_;
     std::size_t width_;
     std::vector<std::uint32_t> last_read_;
     std::vector<std::uint32_t> last_write_;
     std::vector<std::uint32_t> number_;
-    std::vector<std::map<std::uint32_t, numbered>> reads_;  // by key, then chain
+    std::vector<std::map<std::uint32_t, numbered_reads>> reads_;  // by key, then chain
     graph_edges edges_;
     std::vector<std::uint32_t> clocks_;
     std::uint32_t initial_after_write_ = none;
 };
 
-/// The checks for a guarantee, in order. The first that fails names the violation.
-std::vector<session_guarantee> parts_of(session_guarantee guarantee) {
-    switch (guarantee) {
-        case session_guarantee::monotonic_writes:
-        case session_guarantee::writes_follow_reads:
-            return {session_guarantee::monotonic_reads, guarantee};
-        case session_guarantee::all:
-            return {session_guarantee::read_your_writes, session_guarantee::monotonic_reads,
-                    session_guarantee::monotonic_writes, session_guarantee::writes_follow_reads,
-                    guarantee};
-        default:
-            return {guarantee};
+check_outcome check_guarantee(const register_view& view, session_guarantee guarantee,
+                              step_meter& meter) {
+    using enum session_guarantee;
+    // Weaker guarantees come first, because the first that fails names the violation.
+    for (const auto part :
+         {read_your_writes, monotonic_reads, monotonic_writes, writes_follow_reads, all}) {
+        const bool is_included = part == monotonic_reads && guarantee != read_your_writes;
+        if (part != guarantee && guarantee != all && !is_included) continue;
+        check_outcome outcome = part == read_your_writes ? check_own_writes(view, meter)
+                                                         : session_order(view, part, meter).check();
+        if (outcome.verdict == verdict::violated) outcome.kind = to_text(part);
+        if (outcome.verdict != verdict::holds) return outcome;
     }
-}
-
-check_outcome check_part(const register_view& view, session_guarantee part, step_meter& meter) {
-    if (part == session_guarantee::read_your_writes) return own_writes_check(view, meter).run();
-    const bool all = part == session_guarantee::all;
-    const session_rules rules{
-        .read_your_writes = all,
-        .monotonic_writes = all || part == session_guarantee::monotonic_writes,
-        .writes_follow_reads = all || part == session_guarantee::writes_follow_reads};
-    return session_order(view, rules, meter).check();
+    return holds(meter);
 }
 
 }  // namespace
@@ -247,33 +225,16 @@ check_outcome check_part(const register_view& view, session_guarantee part, step
 namespace partita {
 
 std::string_view to_text(session_guarantee guarantee) {
-    switch (guarantee) {
-        case session_guarantee::read_your_writes:
-            return "read-your-writes";
-        case session_guarantee::monotonic_reads:
-            return "monotonic-reads";
-        case session_guarantee::monotonic_writes:
-            return "monotonic-writes";
-        case session_guarantee::writes_follow_reads:
-            return "writes-follow-reads";
-        case session_guarantee::all:
-            break;
-    }
-    return "session";
+    constexpr std::array names{"read-your-writes", "monotonic-reads", "monotonic-writes",
+                               "writes-follow-reads", "session"};
+    return names.at(static_cast<std::size_t>(guarantee));
 }
 
 result<check_outcome> check_sessions(const client_history& operations, session_guarantee guarantee,
                                      const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    const auto view = detail::view_registers(operations, meter);
-    if (!view) return tl::unexpected(view.error());
-    if (view->impossible_read) return *view->impossible_read;
-    for (const session_guarantee part : detail::parts_of(guarantee)) {
-        check_outcome outcome = detail::check_part(*view, part, meter);
-        if (outcome.verdict == verdict::violated) outcome.kind = to_text(part);
-        if (outcome.verdict != verdict::holds) return outcome;
-    }
-    return detail::holds(meter);
+    return detail::check_registers(operations, bounds, [&](const auto& view, auto& meter) {
+        return detail::check_guarantee(view, guarantee, meter);
+    });
 }
 
 }  // namespace partita

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "fifo_queue.hpp"
-#include "multi_register.hpp"
 #include "reading/records.hpp"
+#include "transactions/transaction_view.hpp"
 
 namespace partita::detail {
 namespace {
@@ -20,11 +20,10 @@ history_value values_of(const value_list& list, const value_numbers& numbers) {
 }
 
 /// A queue (`enqueue v`, `dequeue`) or a stack (`push v`, `pop`). Removing from an empty one
-/// returns null.
+/// returns null. The state has the oldest element first.
 template <bool is_stack>
-class sequence_model {
+class sequence_model : public keyed_model<value_list> {
    public:
-    using state = value_list;  // the oldest first
     struct operation {
         bool puts = false;
         bool has_result = false;
@@ -43,16 +42,11 @@ class sequence_model {
     }
 
     operation prepare(const client_operation& each) {
-        operation result;
-        result.has_result = each.outcome == response_kind::ok;
-        result.puts = each.function == put;
-        if (result.puts) result.value = numbers_(each.argument);
-        if (!result.puts && result.has_result) result.value = numbers_(each.result);
-        return result;
+        const bool has_result = each.outcome == response_kind::ok;
+        if (each.function == put) return {true, has_result, numbers_(each.argument)};
+        return {false, has_result, has_result ? numbers_(each.result) : 0};
     }
-    static history_value partition(const client_operation& each) { return each.key; }
 
-    [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.puts) {
             state successor;
@@ -88,8 +82,8 @@ class sequence_model {
     value_numbers numbers_;
 };
 
-/// A set: `add v`, `remove v`, `contains v`, and `read` of all. Where no operation reads all of a
-/// set, each element is a part of its own.
+/// A set: `add v`, `remove v`, `contains v`, and `read` of all. If no operation reads the whole
+/// set, each element is a separate part.
 class set_model {
    public:
     using state = value_list;  // ascending
@@ -181,15 +175,14 @@ class set_model {
     }
 
     value_numbers numbers_;
-    /// Keys. Shared, because the model is copied for each of them.
+    /// The keys that have a `read`. Shared, because the model is copied for each part.
     std::shared_ptr<std::set<history_value>> read_whole_ =
         std::make_shared<std::set<history_value>>();
 };
 
 /// Counters by key, from 0: `add n` and `read`. Beyond 64 bits a counter wraps.
-class counter_model {
+class counter_model : public keyed_model<std::int64_t> {
    public:
-    using state = std::int64_t;
     struct operation {
         bool add = false;
         bool has_result = false;
@@ -214,9 +207,7 @@ class counter_model {
         if (!add && !succeeded) return {};
         return {add, succeeded, add ? *each.argument.number() : *each.result.number()};
     }
-    static history_value partition(const client_operation& each) { return each.key; }
 
-    [[nodiscard]] state initial() const { return 0; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.add) {
             return static_cast<state>(static_cast<std::uint64_t>(current) +
@@ -240,16 +231,17 @@ enum class lock_kind : std::uint8_t {
     fenced  ///< owned, and each acquire returns a greater fence than all before it
 };
 
+struct lock_state {
+    std::uint32_t holder = 0;  // 0: free
+    std::int64_t fence = INT64_MIN;
+    bool operator==(const lock_state&) const = default;
+};
+
 /// Locks by key: `acquire` and `release`. An acquire is refused while the lock is held, also by its
 /// own process.
 template <lock_kind kind>
-class lock_model {
+class lock_model : public keyed_model<lock_state> {
    public:
-    struct state {
-        std::uint32_t holder = 0;  // 0: free
-        std::int64_t fence = INT64_MIN;
-        friend bool operator==(const state&, const state&) = default;
-    };
     struct operation {
         bool has_result = false;
         bool refused = false;
@@ -283,9 +275,7 @@ class lock_model {
         if (needs_fence(each)) result.fence = *fence_of(each);
         return result;
     }
-    static history_value partition(const client_operation& each) { return each.key; }
 
-    [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         const bool succeeds = current.holder == next.holder_before;
         if ((next.has_result && next.refused == succeeds) ||
@@ -331,6 +321,59 @@ class lock_model {
     }
 
     value_numbers holders_;
+};
+
+/// Knossos' multi-register: transactions of reads and writes, with values that may repeat. The
+/// state has the values by key, without zeros at the end.
+class multi_register_model : public keyed_model<value_list> {
+   public:
+    struct access {
+        bool reads = false;
+        std::uint32_t key = 0;
+        std::uint32_t value = 0;
+    };
+    using operation = std::vector<access>;
+
+    explicit multi_register_model(const client_history&) { values_(history_value{}); }
+
+    static std::string error_of(const client_operation& transaction) {
+        const history_values* const micros = micro_operations_of(transaction);
+        const bool is_valid =
+            micros != nullptr && std::ranges::all_of(*micros, [](const auto& it) {
+                const auto micro = parse_micro_operation(it);
+                return micro && micro->function != micro_operation::functions::append;
+            });
+        return is_valid ? ""
+                        : wrong_argument(transaction,
+                                         R"(["r", key, value] and ["w", key, value] in a list)");
+    }
+    operation prepare(const client_operation& transaction) {
+        operation accesses;
+        const history_values* const micros = micro_operations_of(transaction);
+        for (std::size_t index = 0; micros != nullptr && index < micros->size(); ++index) {
+            const auto micro = parse_micro_operation((*micros)[index]);
+            if (micro && (!micro->reads() || transaction.outcome == response_kind::ok))
+                accesses.push_back({micro->reads(), keys_(*micro->key), values_(*micro->value)});
+        }
+        return accesses;
+    }
+
+    [[nodiscard]] std::optional<state> step(state values, const operation& accesses) const {
+        values.resize(keys_.size());
+        for (const access& each : accesses) {
+            if (each.reads && values[each.key] != each.value) return std::nullopt;
+            values[each.key] = each.value;
+        }
+        while (!values.empty() && values.back() == 0) values.pop_back();
+        return values;
+    }
+    [[nodiscard]] bool read_only(const operation& accesses) const {
+        return std::ranges::all_of(accesses, &access::reads);
+    }
+
+   private:
+    value_numbers keys_;
+    value_numbers values_;
 };
 
 template <typename Model, auto error_of = Model::error_of>

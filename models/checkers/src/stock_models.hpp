@@ -44,11 +44,18 @@ inline std::string flag_error(const client_operation& each) {
 }
 inline bool is_false(const history_value& flag) { return flag == history_value{false}; }
 
+/// The base of a model with one object per key, which begins as `State{}`.
+template <typename State>
+struct keyed_model {
+    using state = State;
+    static history_value partition(const client_operation& each) { return each.key; }
+    static state initial() { return {}; }
+};
+
 /// Registers by key: `read`, `write v` and, with `swaps`, `cas [from, to]`. An unwritten key holds
-/// null.
-class register_model {
+/// null. The state is the number of a value.
+class register_model : public keyed_model<std::uint32_t> {
    public:
-    using state = std::uint32_t;  // the number of a value
     enum class functions : std::uint8_t { read, write, swap };
     struct operation {
         functions function = functions::read;
@@ -89,9 +96,7 @@ class register_model {
         }
         return result;
     }
-    static history_value partition(const client_operation& each) { return each.key; }
 
-    [[nodiscard]] state initial() const { return 0; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::write) return next.value;
         if (next.function == functions::read) {
@@ -152,10 +157,9 @@ class register_model {
 };
 
 /// A map: `get`, `put v`, `append text` by key; `read` and `write` mean get and put.
-class kv_model {
+/// The state is empty for null, `s` and the text for a string, or else `v` and the value's number.
+class kv_model : public keyed_model<std::string> {
    public:
-    /// Empty: nothing. A text: `s` and the text. Any other value: `v` and its number.
-    using state = std::string;
     enum class functions : std::uint8_t { get, put, append };
     struct operation {
         functions function = functions::get;
@@ -189,9 +193,7 @@ class kv_model {
         }
         return result;
     }
-    static history_value partition(const client_operation& each) { return each.key; }
 
-    [[nodiscard]] state initial() const { return {}; }
     [[nodiscard]] std::optional<state> step(const state& current, const operation& next) const {
         if (next.function == functions::put) return next.value;
         if (next.function == functions::get) {

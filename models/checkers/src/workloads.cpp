@@ -12,7 +12,7 @@ namespace partita {
 namespace detail {
 namespace {
 
-/// The keys of a group that one transaction found written.
+/// The keys of a group for which one transaction read a value other than null.
 struct group_read {
     std::size_t operation = 0;
     history_values written;
@@ -122,111 +122,107 @@ class unordered_queue {
 
 result<check_outcome> check_bank(const client_history& history, overdrafts rule,
                                  const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    detail::quoter quote(history);
+    using namespace detail;
+    step_meter meter(bounds);
+    quoter quote(history);
     std::map<history_value, std::pair<std::int64_t, std::size_t>> first_reads;  // by key
     for (std::size_t index = 0; index < history.size(); ++index) {
         const client_operation& read = history[index];
         if (read.function == "transfer") continue;
         if (read.function != "read")
-            return detail::bad_input(history, index,
-                                     detail::unknown_function(read, "transfer or read"));
+            return bad_input(history, index, unknown_function(read, "transfer or read"));
         if (read.outcome != response_kind::ok) continue;
         if (!read.result.list())
-            return detail::bad_input(history, index,
-                                     "a read must return a map or a list of balances");
-        if (!meter.spend()) return detail::bound_exceeded(meter);
+            return bad_input(history, index, "a read must return a map or a list of balances");
+        if (!meter.spend()) return bound_exceeded(meter);
         std::int64_t total = 0;
         std::int64_t least = 0;
         for (const history_value& each : *read.result.list()) {
             const history_value& balance =
                 each.list() && each.list()->size() == 2 ? each.list()->back() : each;
             if (balance.nothing())
-                return detail::violated("missing balance",
-                                        quote(index) + " returned an account without a balance",
-                                        {index}, meter);
+                return violated("missing balance",
+                                quote(index) + " returned an account without a balance", {index},
+                                meter);
             if (!balance.number() || __builtin_add_overflow(total, *balance.number(), &total))
-                return detail::bad_input(
-                    history, index,
-                    "expected whole balances whose total fits 64 bits, found " +
-                        detail::shortened(to_text(balance)));
+                return bad_input(history, index,
+                                 "expected whole balances whose total fits 64 bits, found " +
+                                     shortened(to_text(balance)));
             least = std::min(least, *balance.number());
         }
         const auto [expected, first] =
             first_reads.try_emplace(read.key, total, index).first->second;
         if (total != expected) {
-            return detail::violated("wrong total",
-                                    quote(index) + " has a total of " + std::to_string(total) +
-                                        ", but " + quote(first) + " has " +
-                                        std::to_string(expected),
-                                    {index, first}, meter);
+            return violated("wrong total",
+                            quote(index) + " has a total of " + std::to_string(total) + ", but " +
+                                quote(first) + " has " + std::to_string(expected),
+                            {index, first}, meter);
         }
         if (least < 0 && rule == overdrafts::forbidden)
-            return detail::violated("negative balance",
-                                    quote(index) + " has a balance of " + std::to_string(least),
-                                    {index}, meter);
+            return violated("negative balance",
+                            quote(index) + " has a balance of " + std::to_string(least), {index},
+                            meter);
     }
-    return first_reads.empty() && !history.empty() ? detail::never_read(meter)
-                                                   : detail::holds(meter);
+    return first_reads.empty() && !history.empty() ? never_read(meter) : holds(meter);
 }
 
 result<check_outcome> check_long_fork(const client_history& history, const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    std::map<history_values, std::vector<detail::group_read>> groups;
+    using namespace detail;
+    step_meter meter(bounds);
+    std::map<history_values, std::vector<group_read>> groups;
     std::map<history_value, history_value> values;
     std::map<history_value, const history_values*> group_of;
     for (std::size_t index = 0; index < history.size(); ++index) {
         if (history[index].outcome != response_kind::ok) continue;
-        const history_values* const micros = detail::micro_operations_of(history[index]);
-        if (!micros)
-            return detail::bad_input(history, index, "expected a list of micro-operations");
-        if (!meter.spend()) return detail::bound_exceeded(meter);
+        const history_values* const micros = micro_operations_of(history[index]);
+        if (!micros) return bad_input(history, index, "expected a list of micro-operations");
+        if (!meter.spend()) return bound_exceeded(meter);
         history_values keys;
-        detail::group_read read{index, {}};
+        group_read read{index, {}};
         for (const history_value& each : *micros) {
-            const auto micro = detail::parse_micro_operation(each);
+            const auto micro = parse_micro_operation(each);
             if (!micro ||
                 (!micro->value->nothing() &&
                  values.try_emplace(*micro->key, *micro->value).first->second != *micro->value))
-                return detail::bad_input(
+                return bad_input(
                     history, index,
                     "expected reads and writes with one value per key; try the model rw-register");
             if (micro->reads()) keys.push_back(*micro->key);
             if (micro->reads() && !micro->value->nothing()) read.written.push_back(*micro->key);
         }
-        detail::sort_unique(keys);
-        detail::sort_unique(read.written);
+        sort_unique(keys);
+        sort_unique(read.written);
         if (keys.size() < 2) continue;
         auto& group = *groups.try_emplace(keys).first;
         group.second.push_back(std::move(read));
         for (const history_value& key : keys) {
             if (group_of.try_emplace(key, &group.first).first->second != &group.first)
-                return detail::bad_input(
-                    history, index,
-                    "key " + to_text(key) +
-                        " is read in two different groups; try the model rw-register");
+                return bad_input(history, index,
+                                 "key " + to_text(key) +
+                                     " is read in two different groups; try the model rw-register");
         }
     }
     for (auto& [keys, reads] : groups) {
-        check_outcome outcome = detail::find_long_fork(history, reads, meter);
+        check_outcome outcome = find_long_fork(history, reads, meter);
         if (outcome.verdict != verdict::holds) return outcome;
     }
-    return groups.empty() && !history.empty() ? detail::never_read(meter) : detail::holds(meter);
+    return groups.empty() && !history.empty() ? never_read(meter) : holds(meter);
 }
 
 result<check_outcome> check_unordered_queue(const client_history& history, const queue_rules& rules,
                                             const check_bounds& bounds) {
-    detail::step_meter meter(bounds);
-    std::map<history_value, detail::unordered_queue> queues;
+    using namespace detail;
+    step_meter meter(bounds);
+    std::map<history_value, unordered_queue> queues;
     for (std::size_t index = 0; index < history.size(); ++index) {
         const client_operation& operation = history[index];
         const std::string& function = operation.function;
         if (function != "enqueue" && function != "dequeue" && function != "drain")
-            return detail::bad_input(
-                history, index, detail::unknown_function(operation, "enqueue, dequeue or drain"));
+            return bad_input(history, index,
+                             unknown_function(operation, "enqueue, dequeue or drain"));
         if (function == "drain" && operation.outcome == response_kind::ok &&
             !operation.result.list())
-            return detail::bad_input(history, index, "a drain must return a list of elements");
+            return bad_input(history, index, "a drain must return a list of elements");
         if (operation.outcome != response_kind::fail)
             queues.try_emplace(operation.key, history, rules).first->second.add(index);
     }
@@ -236,7 +232,7 @@ result<check_outcome> check_unordered_queue(const client_history& history, const
         if (outcome.verdict == verdict::violated) return outcome;
         if (outcome.verdict == verdict::inconclusive) undecided = std::move(outcome);
     }
-    return undecided.value_or(detail::holds(meter));
+    return undecided.value_or(holds(meter));
 }
 
 }  // namespace partita

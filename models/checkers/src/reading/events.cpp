@@ -1,6 +1,7 @@
 #include "events.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include <partita/text/decimal.hpp>
 #include <partita/text/list.hpp>
@@ -19,11 +20,7 @@ const plain_names end_names{"end",          "return", "endtime", "returntime", "
 const std::string time_expectation =
     "time: expected a number or a date such as 2026-01-31T12:00:00.5Z";
 
-bool is_among(std::string_view word, plain_names words) {
-    return std::ranges::find(words, word) != words.end();
-}
-
-/// The entry with the first of these names that the record has; null if it has none.
+/// Returns the entry with the first of these names that the record has, or null.
 history_value* entry(history_record& record, plain_names names) {
     history_value* match = nullptr;
     for (const std::string_view name : names) {
@@ -66,7 +63,7 @@ std::optional<event_type> type_named(const std::string& word) {
     return std::nullopt;
 }
 
-/// Other functions keep their spelling, for the models of users.
+/// Normalizes the functions of stock models. Others keep their spelling, for users' models.
 std::string function_named(const history_value& name, std::size_t line) {
     if (name.nothing()) return {};
     if (name.text() == nullptr) refuse_entry(line, "f: expected a string", name);
@@ -74,7 +71,7 @@ std::string function_named(const history_value& name, std::size_t line) {
     return is_model_function(word) ? word : *name.text();
 }
 
-/// `"7"` is 7.
+/// Converts `"7"` to 7.
 history_value unquoted(history_value value) {
     const auto number = value.text() ? parse_number<std::int64_t>(*value.text()) : std::nullopt;
     return number ? history_value{*number} : std::move(value);
@@ -168,6 +165,193 @@ event_type outcome_of(history_record& record, const history_value& output) {
     return event_type::ok;
 }
 
+/// Turns each record into zero, one or two events.
+class event_reader {
+   public:
+    event_reader(const history_options& options, history_file& file)
+        : options_(options), file_(file) {}
+
+    void add(history_record& record) {
+        for (auto& each : record.entries) each.first = plain_name(each.first);
+        history_event event;
+        event.line = record.line;
+        event.record = ++records_;
+        event.process = unquoted(take_entry(record, process_names));
+        const history_value type_name = take_entry(record, {"type"});
+        const auto type = type_named(word_of(type_name));
+        const history_value function = take_entry(record, function_names);
+        const bool has_work = is_model_function(word_of(function)) ||
+                              is_model_function(word_of(type_name)) ||
+                              entry(record, {"input"}) != nullptr ||
+                              (entry(record, start_names) != nullptr &&
+                               (!function.nothing() || entry(record, {"value"}) != nullptr));
+        const bool is_marker = !type && !has_work &&
+                               (event.process.nothing() ||
+                                is_among(word_of(type_name), {"log", "sleep", "phase", "marker"}));
+        if (is_marker || word_of(event.process) == "nemesis") return (void)++file_.skipped;
+        if (event.process.list() != nullptr)
+            refuse_entry(event.line, "process: expected a whole number or a name", event.process);
+        event.function = function_named(function, event.line);
+        event.key = take_entry(record, {"key"});
+        event.type = type.value_or(event_type::invoke);
+        has_invocations_ = has_invocations_ || type == event_type::invoke;
+        const bool is_whole = !has_invocations_ && entry(record, start_names) != nullptr;
+        if (is_whole && !type && function.nothing()) {
+            event.function = function_named(type_name, event.line);
+        } else if (!type && !type_name.nothing()) {
+            refuse_entry(event.line, "type: expected invoke, ok, fail or info", type_name);
+        }
+        if (is_whole) return add_operation(record, std::move(event));
+        if (!type)
+            throw history_error{event.line,
+                                "expected a type (invoke, ok, fail, info), or start and end"};
+        event.value = take_entry(record, {"value"});
+        if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
+        history_value time = take_entry(record, {"time", "timestamp", "timens"});
+        const history_value index = unquoted(take_entry(record, {"index"}));
+        if (!options_.line_order) {
+            event.time = event_time(std::move(time), event.line);
+            if (index.number() != nullptr) event.index = *index.number();
+        }
+        count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
+        push(std::move(event));
+    }
+
+    /// Call after the last record. Adds notes on what was assumed.
+    std::deque<history_event> finish() {
+        for (const required_entry* each : {&ends_, &arguments_, &results_}) {
+            if (!each->exists && each->error) throw history_error{*each->error};
+        }
+        if (assumed_unknown_ != 0) {
+            file_.notes.push_back("outcome unknown for " + counted(assumed_unknown_, "operation") +
+                                  " with an error, \"ok\":false or no end (first on line " +
+                                  std::to_string(first_assumed_unknown_) +
+                                  "); `status` sets the outcome");
+        }
+        if (!other_time_.nothing())
+            file_.notes.push_back("times such as " + to_text(other_time_) + " are ignored");
+        file_.ignored.assign(ignored_.begin(), ignored_.end());
+        return std::move(events_);
+    }
+
+   private:
+    /// An entry that at least one record must have.
+    struct required_entry {
+        bool exists = false;
+        std::optional<history_error> error;  ///< thrown if no record has it
+    };
+
+    /// Times in another notation are ignored as long as they ascend.
+    std::optional<long double> event_time(history_value time, std::size_t line) {
+        if (time.nothing() || time.number() != nullptr) return timestamp(time, line);
+        if (const auto date = time.text() ? parse_timestamp(*time.text()) : std::nullopt)
+            return date;
+        if (time < other_time_)
+            refuse_entry(line, time_expectation + " (or use --line-order)", time);
+        other_time_ = std::move(time);
+        return std::nullopt;
+    }
+
+    /// Writers may omit null values, but if all values are missing, the file uses another name.
+    void count_value(const history_record& record, const history_event& event, bool has_value) {
+        const bool is_result = event.type == event_type::ok && is_query(event.function);
+        const bool is_argument = event.type == event_type::invoke &&
+                                 is_among(event.function, {"write", "put", "append", "enqueue",
+                                                           "push", "add", "broadcast"});
+        std::vector<std::string> others;
+        for (const auto& [name, value] : record.entries) {
+            if (value.nothing()) continue;
+            others.push_back(name);
+            if (ignored_.size() < ignored_max) ignored_.insert(name);
+        }
+        if (!is_result && !is_argument) return;
+        required_entry& values = is_result ? results_ : arguments_;
+        values.exists = values.exists || has_value;
+        if (!values.exists && !values.error && !others.empty())
+            values.error = {event.line, event.function + ": expected an entry \"value\", found " +
+                                            joined(others)};
+    }
+
+    void add_operation(history_record& record, history_event invocation) {
+        const event_type type = std::exchange(invocation.type, event_type::invoke);
+        invocation.is_whole = true;
+        invocation.time = timestamp(take_entry(record, start_names), record.line);
+        if (!invocation.time) refuse_entry(record.line, "start: expected a time", {});
+        const bool has_input = entry(record, {"input"}) != nullptr;
+        const bool has_value = entry(record, {"value"}) != nullptr;
+        const bool has_output = entry(record, {"output", "result"}) != nullptr;
+        invocation.value = take_entry(record, {"input", "value"});
+        history_value output = take_entry(record, {"output", "result"});
+        const bool is_etcd = has_member(invocation.value, {"leasegrant"});
+        const bool has_structs =
+            has_input && !is_etcd && is_map(invocation.value) &&
+            (invocation.function.empty() || !member(invocation.value, {"key", "value"}).nothing());
+        if (is_etcd) {
+            invocation.function = "etcd";
+            erase_zero_members(invocation.value);
+            erase_zero_members(output);
+        }
+        if (has_structs) unpack_input(std::exchange(invocation.value, {}), invocation);
+
+        history_event response = invocation;
+        response.type = type == event_type::invoke ? outcome_of(record, output) : type;
+        if (!has_output && !has_input && is_query(response.function) && !options_.keyed_values)
+            invocation.value = {};
+        if (has_output) response.result = output;
+        if (has_structs && is_map(output) && response.type == event_type::ok)
+            unpack_output(output, response);
+        if (take_entry(record, {"ok", "success"}) == history_value{false} &&
+            response.type == event_type::ok) {
+            response.result = history_value{false};
+            if (response.function != "cas") response.type = event_type::info;
+        }
+        ends_.exists = ends_.exists || entry(record, end_names) != nullptr;
+        if (!ends_.exists && !ends_.error && records_ > 1)
+            ends_.error = {record.line, "no operation has an entry \"end\""};
+        response.time = timestamp(take_entry(record, end_names), record.line);
+        if (response.time < invocation.time) {  // also if there is none
+            if (response.time > 0)
+                throw history_error{record.line, "the end is earlier than the start"};
+            if (response.type == event_type::ok) response.type = event_type::info;
+            response.time = invocation.time;
+        }
+        if (response.type == event_type::info && type != event_type::info &&
+            assumed_unknown_++ == 0)
+            first_assumed_unknown_ = record.line;
+        count_value(record, invocation, has_input || has_value);
+        count_value(record, response, has_output || has_value);
+        push(std::move(invocation));
+        push(std::move(response));
+    }
+
+    void push(history_event event) {
+        if (options_.keyed_values && !event.value.nothing()) {
+            auto* const pair = std::get_if<history_values>(&event.value.is);
+            if (pair != nullptr && pair->size() == 2) {
+                history_values parts = std::move(*pair);
+                event.key = std::move(parts[0]);
+                event.value = std::move(parts[1]);
+            } else if (event.type == event_type::invoke || event.type == event_type::ok) {
+                refuse_entry(event.line, "value: expected [key, value]", event.value);
+            }
+        }
+        events_.push_back(std::move(event));
+    }
+
+    const history_options& options_;
+    history_file& file_;
+    std::deque<history_event> events_;
+    std::set<std::string> ignored_;  // names of entries
+    std::size_t records_ = 0;
+    bool has_invocations_ = false;
+    required_entry arguments_;
+    required_entry results_;
+    required_entry ends_;
+    history_value other_time_;  // the latest that is neither a number nor a date
+    std::size_t assumed_unknown_ = 0;
+    std::size_t first_assumed_unknown_ = 0;  // its line
+};
+
 }  // namespace
 
 bool is_query(std::string_view function) {
@@ -181,162 +365,14 @@ bool is_model_function(std::string_view function) {
                      "contains", "acquire", "release", "broadcast", "transfer"});
 }
 
-void event_reader::add(history_record& record) {
-    for (auto& each : record.entries) each.first = plain_name(each.first);
-    history_event event;
-    event.line = record.line;
-    event.record = ++records_;
-    event.process = unquoted(take_entry(record, process_names));
-    const history_value type_name = take_entry(record, {"type"});
-    const auto type = type_named(word_of(type_name));
-    const history_value function = take_entry(record, function_names);
-    const bool has_work = is_model_function(word_of(function)) ||
-                          is_model_function(word_of(type_name)) ||
-                          entry(record, {"input"}) != nullptr ||
-                          (entry(record, start_names) != nullptr &&
-                           (!function.nothing() || entry(record, {"value"}) != nullptr));
-    const bool is_marker = !type && !has_work &&
-                           (event.process.nothing() ||
-                            is_among(word_of(type_name), {"log", "sleep", "phase", "marker"}));
-    if (is_marker || word_of(event.process) == "nemesis") return (void)++skipped;
-    if (event.process.list() != nullptr)
-        refuse_entry(event.line, "process: expected a whole number or a name", event.process);
-    event.function = function_named(function, event.line);
-    event.key = take_entry(record, {"key"});
-    event.type = type.value_or(event_type::invoke);
-    has_invocations_ = has_invocations_ || type == event_type::invoke;
-    const bool is_whole = !has_invocations_ && entry(record, start_names) != nullptr;
-    if (is_whole && !type && function.nothing()) {
-        event.function = function_named(type_name, event.line);
-    } else if (!type && !type_name.nothing()) {
-        refuse_entry(event.line, "type: expected invoke, ok, fail or info", type_name);
-    }
-    if (is_whole) return add_operation(record, std::move(event));
-    if (!type)
-        throw history_error{event.line,
-                            "expected a type (invoke, ok, fail, info), or start and end"};
-    event.value = take_entry(record, {"value"});
-    if (entry(record, {"result"}) != nullptr) event.result = take_entry(record, {"result"});
-    history_value time = take_entry(record, {"time", "timestamp", "timens"});
-    const history_value index = unquoted(take_entry(record, {"index"}));
-    if (!options_.line_order) {
-        event.time = event_time(std::move(time), event.line);
-        if (index.number() != nullptr) event.index = *index.number();
-    }
-    count_value(record, event, event.result || entry(record, {"value"}) != nullptr);
-    push(std::move(event));
-}
-
-/// Times in another notation do no harm as long as they ascend.
-std::optional<long double> event_reader::event_time(history_value time, std::size_t line) {
-    if (time.nothing() || time.number() != nullptr) return timestamp(time, line);
-    if (const auto date = time.text() ? parse_timestamp(*time.text()) : std::nullopt) return date;
-    if (time < other_time_) refuse_entry(line, time_expectation + " (or use --line-order)", time);
-    other_time_ = std::move(time);
-    return std::nullopt;
-}
-
-/// Writers may leave out null values, but if all are missing they are under another name.
-void event_reader::count_value(const history_record& record, const history_event& event,
-                               bool has_value) {
-    const bool is_result = event.type == event_type::ok && is_query(event.function);
-    const bool is_argument =
-        event.type == event_type::invoke &&
-        is_among(event.function, {"write", "put", "append", "enqueue", "push", "add", "broadcast"});
-    for (const auto& [name, value] : record.entries) {
-        if (!value.nothing() && ignored.size() < ignored_max) ignored.insert(name);
-    }
-    if (!is_result && !is_argument) return;
-    value_entries& values = is_result ? results_ : arguments_;
-    values.exist = values.exist || has_value;
-    if (values.exist || values.error) return;
-    std::vector<std::string> others;
-    for (const auto& [name, value] : record.entries) {
-        if (!value.nothing()) others.push_back(name);
-    }
-    if (!others.empty())
-        values.error = {event.line,
-                        event.function + ": expected an entry \"value\", found " + joined(others)};
-}
-
-std::vector<std::string> event_reader::finish() const {
-    for (const value_entries* each : {&ends_, &arguments_, &results_}) {
-        if (!each->exist && each->error) throw history_error{*each->error};
-    }
-    std::vector<std::string> notes;
-    if (assumed_unknown_ != 0) {
-        notes.push_back("outcome unknown for " + counted(assumed_unknown_, "operation") +
-                        " with an error, \"ok\":false or no end (first on line " +
-                        std::to_string(first_assumed_unknown_) + "); `status` sets the outcome");
-    }
-    if (!other_time_.nothing())
-        notes.push_back("times such as " + to_text(other_time_) + " are ignored");
-    return notes;
-}
-
-void event_reader::add_operation(history_record& record, history_event invocation) {
-    const event_type type = std::exchange(invocation.type, event_type::invoke);
-    invocation.is_whole = true;
-    invocation.time = timestamp(take_entry(record, start_names), record.line);
-    if (!invocation.time) refuse_entry(record.line, "start: expected a time", {});
-    const bool has_input = entry(record, {"input"}) != nullptr;
-    const bool has_value = entry(record, {"value"}) != nullptr;
-    const bool has_output = entry(record, {"output", "result"}) != nullptr;
-    invocation.value = take_entry(record, {"input", "value"});
-    history_value output = take_entry(record, {"output", "result"});
-    const bool is_etcd = has_member(invocation.value, {"leasegrant"});
-    const bool has_structs =
-        has_input && !is_etcd && is_map(invocation.value) &&
-        (invocation.function.empty() || !member(invocation.value, {"key", "value"}).nothing());
-    if (is_etcd) {
-        invocation.function = "etcd";
-        erase_zero_members(invocation.value);
-        erase_zero_members(output);
-    }
-    if (has_structs) unpack_input(std::exchange(invocation.value, {}), invocation);
-
-    history_event response = invocation;
-    response.type = type == event_type::invoke ? outcome_of(record, output) : type;
-    if (!has_output && !has_input && is_query(response.function) && !options_.keyed_values)
-        invocation.value = {};
-    if (has_output) response.result = output;
-    if (has_structs && is_map(output) && response.type == event_type::ok)
-        unpack_output(output, response);
-    if (take_entry(record, {"ok", "success"}) == history_value{false} &&
-        response.type == event_type::ok) {
-        response.result = history_value{false};
-        if (response.function != "cas") response.type = event_type::info;
-    }
-    ends_.exist = ends_.exist || entry(record, end_names) != nullptr;
-    if (!ends_.exist && !ends_.error && records_ > 1)
-        ends_.error = {record.line, "no operation has an entry \"end\""};
-    response.time = timestamp(take_entry(record, end_names), record.line);
-    if (response.time < invocation.time) {  // also if there is none
-        if (response.time > 0)
-            throw history_error{record.line, "the end is earlier than the start"};
-        if (response.type == event_type::ok) response.type = event_type::info;
-        response.time = invocation.time;
-    }
-    if (response.type == event_type::info && type != event_type::info && assumed_unknown_++ == 0)
-        first_assumed_unknown_ = record.line;
-    count_value(record, invocation, has_input || has_value);
-    count_value(record, response, has_output || has_value);
-    push(std::move(invocation));
-    push(std::move(response));
-}
-
-void event_reader::push(history_event event) {
-    if (options_.keyed_values && !event.value.nothing()) {
-        auto* const pair = std::get_if<history_values>(&event.value.is);
-        if (pair != nullptr && pair->size() == 2) {
-            history_values parts = std::move(*pair);
-            event.key = std::move(parts[0]);
-            event.value = std::move(parts[1]);
-        } else if (event.type == event_type::invoke || event.type == event_type::ok) {
-            refuse_entry(event.line, "value: expected [key, value]", event.value);
-        }
-    }
-    events.push_back(std::move(event));
+std::deque<history_event> read_events(std::string_view text, const history_options& options,
+                                      history_file& file) {
+    auto* read_records = read_json_records;
+    if (options.form == history_form::edn) read_records = read_edn_records;
+    if (options.form == history_form::log) read_records = read_log_records;
+    event_reader reader(options, file);
+    read_records(text, options.bounds, [&](history_record& it) { reader.add(it); });
+    return reader.finish();
 }
 
 }  // namespace partita::detail

@@ -2,7 +2,6 @@
 
 #include <deque>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "records.hpp"
@@ -26,39 +25,10 @@ struct history_event {
     bool is_whole = false;  ///< invocation and response come from one record
 };
 
-/// Turns each record into no, one or two events. Throws history_error.
-class event_reader {
-   public:
-    explicit event_reader(const history_options& options) : options_(options) {}
-    void add(history_record&);
-    /// Call after the last record. Returns notes on what was assumed.
-    [[nodiscard]] std::vector<std::string> finish() const;
-
-    std::deque<history_event> events;
-    std::size_t skipped = 0;
-    std::set<std::string> ignored;  ///< names of entries
-
-   private:
-    struct value_entries {
-        bool exist = false;
-        std::optional<history_error> error;  ///< if none exists
-    };
-
-    std::optional<long double> event_time(history_value time, std::size_t line);
-    void count_value(const history_record&, const history_event&, bool has_value);
-    void add_operation(history_record&, history_event);
-    void push(history_event);
-
-    const history_options& options_;
-    std::size_t records_ = 0;
-    bool has_invocations_ = false;
-    value_entries arguments_;
-    value_entries results_;
-    value_entries ends_;
-    history_value other_time_;  // the latest that is neither a number nor a date
-    std::size_t assumed_unknown_ = 0;
-    std::size_t first_assumed_unknown_ = 0;  // its line
-};
+/// Returns the events of a text in file order, and sets `notes`, `ignored` and `skipped` of `file`.
+/// Throws history_error.
+[[nodiscard]] std::deque<history_event> read_events(std::string_view text, const history_options&,
+                                                    history_file& file);
 
 /// Whether the function returns a value and takes none.
 [[nodiscard]] bool is_query(std::string_view function);

@@ -10,6 +10,7 @@
 #include <partita/text/utf8.hpp>
 
 #include "events.hpp"
+#include "report.hpp"
 
 namespace partita {
 namespace detail {
@@ -19,8 +20,8 @@ using event_list = std::vector<history_event*>;
 
 // ---- order -------------------------------------------------------------------------------------
 
-/// Removes `info` events that answer nothing, such as phase markers. Jepsen gives some of the
-/// others no time: they get that of their invocation.
+/// Removes `info` events that are not responses, such as phase markers. A response of that type
+/// without a time, as Jepsen writes some, gets the time of its invocation.
 event_list client_events(std::deque<history_event>& all) {
     std::set<std::string_view> functions;
     std::set<history_value> clients;
@@ -46,8 +47,8 @@ event_list client_events(std::deque<history_event>& all) {
     return events;
 }
 
-/// Among numbered clients, a named process that calls no function of theirs or of a model injects
-/// faults.
+/// If clients are numbered, removes each named process that calls neither their functions nor those
+/// of a model: it injects faults.
 void remove_fault_processes(event_list& events, history_file& file) {
     std::set<std::string_view> functions;
     for (const history_event* each : events) {
@@ -61,14 +62,14 @@ void remove_fault_processes(event_list& events, history_file& file) {
                                     is_model_function(each->function);
     }
     std::erase_if(events, [&](const auto* it) { return !is_client.at(it->process); });
-    for (const auto& [process, counts] : is_client) {
-        if (!counts)
+    for (const auto& [process, is_kept] : is_client) {
+        if (!is_kept)
             file.notes.push_back("process " + to_text(process) +
                                  " is skipped: it calls no function of a client");
     }
 }
 
-/// The first event whose field is less than that of an event above it, as an error.
+/// Returns an error for the first event whose field is less than that of an earlier event.
 template <typename Field>
 std::optional<history_error> find_descent(const event_list& events, Field field) {
     const history_event* previous = nullptr;
@@ -160,11 +161,10 @@ class history_builder {
     }
 
    private:
-    static constexpr std::size_t no_operation = SIZE_MAX;
     struct client {
         std::int64_t number = 0;
         std::size_t first_invocation = SIZE_MAX;  ///< its record
-        std::size_t open = no_operation;
+        std::size_t open = absent;
         std::uint64_t idle_since = 0;  ///< the position of its last response
     };
 
@@ -173,9 +173,9 @@ class history_builder {
         return next_number_++;
     }
 
-    /// Operations that meet in one instant are concurrent, so invocations come first. A client that
-    /// invokes in the instant of a response keeps its own order; positions can express that for
-    /// one client per instant only.
+    /// Operations that touch in one instant are concurrent, so invocations come first. A client
+    /// that invokes in the instant of a response keeps its own order; positions can express that
+    /// for one client per instant only.
     void add_simultaneous(std::span<history_event*> events) {
         const std::size_t size = events.size();
         std::set<history_value> responders;
@@ -198,10 +198,10 @@ class history_builder {
         for (std::size_t index = 0; index < size; ++index) {
             history_event& event = *events[index];
             const bool invokes = event.type == event_type::invoke;
-            std::size_t third = invokes ? 0 : 2;
-            if (ordered_client != nullptr && event.process == *ordered_client) third = 1;
+            std::size_t phase = invokes ? 0 : 2;
+            if (ordered_client != nullptr && event.process == *ordered_client) phase = 1;
             // Odd positions are for invocations that the file does not have.
-            const std::uint64_t position = 2 * (position_ + third * size + index + 1);
+            const std::uint64_t position = 2 * (position_ + phase * size + index + 1);
             if (invokes) {
                 invoke(event, position);
             } else {
@@ -217,7 +217,7 @@ class history_builder {
 
     void invoke(history_event& event, std::uint64_t position) {
         client& owner = clients_.at(event.process);
-        const bool is_busy = owner.open != no_operation;
+        const bool is_busy = owner.open != absent;
         if (is_busy && !event.is_whole) {
             throw history_error{
                 event.line,
@@ -248,7 +248,7 @@ class history_builder {
 
     void respond(history_event& event, std::uint64_t position) {
         client& owner = clients_.at(event.process);
-        if (!event.is_whole && owner.open == no_operation) {
+        if (!event.is_whole && owner.open == absent) {
             if (owner.first_invocation < event.record) {
                 throw history_error{event.line, "a response of " + process_text(event) +
                                                     ", which has no open invocation" +
@@ -261,7 +261,7 @@ class history_builder {
         }
         const std::size_t index =
             event.is_whole ? open_records_.extract(event.record).mapped() : owner.open;
-        if (owner.open == index) owner.open = no_operation;
+        if (owner.open == index) owner.open = absent;
         owner.idle_since = position;
         positions_.push_back(position);
         client_operation& operation = operations_[index];
@@ -325,17 +325,11 @@ class history_builder {
 history_file read_file(std::string_view text, const history_options& options) {
     if (text.size() > options.bounds.bytes_max)
         throw history_error{1, "more than " + std::to_string(options.bounds.bytes_max) + " bytes"};
-    auto* read_records = read_json_records;
-    if (options.form == history_form::edn) read_records = read_edn_records;
-    if (options.form == history_form::log) read_records = read_log_records;
-    event_reader reader(options);
-    read_records(without_mark(text), options.bounds, [&](history_record& it) { reader.add(it); });
-    event_list events = client_events(reader.events);
     history_file file;
-    file.notes = reader.finish();
-    file.ignored.assign(reader.ignored.begin(), reader.ignored.end());
+    std::deque<history_event> all = read_events(without_mark(text), options, file);
+    event_list events = client_events(all);
     remove_fault_processes(events, file);
-    file.skipped = reader.skipped + reader.events.size() - events.size();
+    file.skipped += all.size() - events.size();
     if (events.size() > 2 && events.back()->line == 1) {
         for (history_event* each : events) each->line = each->record;
         file.notes.emplace_back("the file is one line: line N means its Nth record");
@@ -366,9 +360,9 @@ result<history_file> read_history(std::string_view text, std::string_view source
 
 result<client_history> parse_history(std::string_view text, std::string_view source,
                                      const history_options& options) {
-    auto file = read_history(text, source, options);
-    if (!file) return tl::unexpected(file.error());
-    return std::move(file->operations);
+    return read_history(text, source, options).map([](history_file&& it) {
+        return std::move(it.operations);
+    });
 }
 
 history_form form_of(std::string_view text) {

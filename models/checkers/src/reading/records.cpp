@@ -50,6 +50,10 @@ std::string plain_name(std::string_view name) {
     return plain;
 }
 
+bool is_among(std::string_view word, plain_names words) {
+    return std::ranges::find(words, word) != words.end();
+}
+
 bool is_map(const history_value& value) {
     return value.list() != nullptr && !value.list()->empty() &&
            std::ranges::all_of(*value.list(), [](const history_value& it) {

@@ -37,7 +37,8 @@ void read_log_records(std::string_view text, const history_bounds&, const record
 /// `clientid` for `ClientId`, `client_id` and `client-id`.
 [[nodiscard]] std::string plain_name(std::string_view);
 using plain_names = std::initializer_list<std::string_view>;
-/// The value of the first of these names that a map has; nothing if it has none, or is no map.
+[[nodiscard]] bool is_among(std::string_view word, plain_names);
+/// The value of the first of these names that a map has; null if it has none, or is not a map.
 [[nodiscard]] const history_value& member(const history_value& map, plain_names);
 /// Whether it is a non-empty list of `[text, value]`.
 [[nodiscard]] bool is_map(const history_value&);

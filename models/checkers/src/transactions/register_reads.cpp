@@ -61,9 +61,7 @@ class register_read_checker {
                     add_update(*use.external_read, next);
             }
         };
-        for (auto each = view_.first_read[transaction]; each < view_.first_read[transaction + 1];
-             ++each) {
-            const transaction_read& read = view_.reads[each];
+        for (const transaction_read& read : view_.reads_of(transaction)) {
             meter_.spend();
             write_until(read.micro);
             key_use& use = keys[read.key];

@@ -15,25 +15,7 @@ const history_values empty_list;
 /// or an empty string.
 class transaction_reader {
    public:
-    transaction_reader(const client_history& history, stored_type type, step_meter& meter)
-        : history_(history), meter_(meter) {
-        view_.history = &history;
-        view_.type = type;
-    }
-
-    result<transaction_view> run() {
-        begin_transaction();
-        const auto status =
-            validate(history_, [this](const auto& it) { return add_transaction(it); });
-        if (!status) return tl::unexpected(status.error());
-        return std::move(view_);
-    }
-
-   private:
-    void begin_transaction() {
-        view_.first_append.push_back(static_cast<std::uint32_t>(view_.appends.size()));
-        view_.first_read.push_back(static_cast<std::uint32_t>(view_.reads.size()));
-    }
+    transaction_reader(transaction_view& view, step_meter& meter) : view_(view), meter_(meter) {}
 
     std::string add_transaction(const client_operation& operation) {
         const auto index = static_cast<std::uint32_t>(view_.committed.size());
@@ -53,35 +35,36 @@ class transaction_reader {
         }
         mark_last_appends(index);
         view_.committed.push_back(operation.outcome == response_kind::ok);
-        begin_transaction();
+        view_.first_append.push_back(static_cast<std::uint32_t>(view_.appends.size()));
+        view_.first_read.push_back(static_cast<std::uint32_t>(view_.reads.size()));
         return {};
     }
 
+   private:
     std::string add_micro(std::uint32_t index, std::uint32_t micro, const history_value& request,
                           const history_value& response) {
         using enum micro_operation::functions;
         const bool has_lists = view_.type == stored_type::lists;
-        const auto question = parse_micro_operation(request);
-        const auto answer = parse_micro_operation(response);
+        const auto call = parse_micro_operation(request);
+        const auto reply = parse_micro_operation(response);
         meter_.spend();
-        if (!question || !answer) {
-            return "`" + shortened(to_text(answer ? request : response)) + "` is neither " +
+        if (!call || !reply) {
+            return "`" + shortened(to_text(reply ? request : response)) + "` is neither " +
                    (has_lists ? R"(["append", key, element] nor ["r", key, list])"
                               : R"(["w", key, value] nor ["r", key, value])");
         }
-        if (question->function == (has_lists ? write : append)) {
+        if (call->function == (has_lists ? write : append)) {
             return "`" + shortened(to_text(request)) + "` needs the model " +
                    (has_lists ? "rw-register" : "list-append");
         }
-        if (question->function == write && question->value->nothing())
+        if (call->function == write && call->value->nothing())
             return "cannot write the initial value";
-        if (question->function != answer->function || *question->key != *answer->key ||
-            (!question->reads() && *question->value != *answer->value)) {
+        if (call->function != reply->function || *call->key != *reply->key ||
+            (!call->reads() && *call->value != *reply->value)) {
             return "the result `" + to_text(response) + "` does not match the request `" +
                    to_text(request) + "`";
         }
-        return question->reads() ? add_read(index, micro, *answer)
-                                 : add_append(index, micro, *question);
+        return call->reads() ? add_read(index, micro, *reply) : add_append(index, micro, *call);
     }
 
     std::string add_append(std::uint32_t index, std::uint32_t micro,
@@ -91,8 +74,8 @@ class transaction_reader {
         const auto [first, fresh] = view_.append_of.try_emplace({key, *append.value}, number);
         if (!fresh) {
             const transaction_append& earlier = view_.appends[first->second];
-            const std::string text =
-                view_.text_of(earlier) + " again, after " + location(history_, earlier.transaction);
+            const std::string text = view_.text_of(earlier) + " again, after " +
+                                     location(*view_.history, earlier.transaction);
             if (view_.type == stored_type::registers)
                 return "writes " + text + "; values that repeat need the model multi-register";
             return "appends " + text +
@@ -104,7 +87,7 @@ class transaction_reader {
     }
 
     std::string add_read(std::uint32_t index, std::uint32_t micro, const micro_operation& read) {
-        if (history_[index].outcome != response_kind::ok) return {};
+        if (view_.outcome(index) != response_kind::ok) return {};
         const history_values* list = read.value->nothing() ? &empty_list : read.value->list();
         if (!list && view_.type == stored_type::lists) {
             return "a read must return a list or null, not `" + to_text(*read.value) + "`";
@@ -123,9 +106,8 @@ class transaction_reader {
             view_.appends[each].last = keys.insert(view_.appends[each].key).second;
     }
 
-    const client_history& history_;
+    transaction_view& view_;
     step_meter& meter_;
-    transaction_view view_;
 };
 
 /// Infers the order of appends, then finds the anomalies that single reads show.
@@ -172,9 +154,7 @@ class read_checker {
     /// The appends of one transaction to one key keep their order.
     void check_own_appends(std::uint32_t transaction) {
         std::map<std::uint32_t, const transaction_append*> latest;
-        for (auto each = view_.first_append[transaction];
-             each < view_.first_append[transaction + 1]; ++each) {
-            const transaction_append& append = view_.appends[each];
+        for (const transaction_append& append : view_.appends_of(transaction)) {
             const transaction_append* const previous = std::exchange(latest[append.key], &append);
             if (previous == nullptr || previous->position <= append.position ||
                 !view_.committed[transaction])
@@ -315,15 +295,11 @@ class read_checker {
     void check_internal(std::uint32_t transaction) {
         std::map<std::uint32_t, const history_values*> lists;  // as last read, by key
         std::map<std::uint32_t, history_values> own;           // appended since then, by key
-        std::uint32_t next = view_.first_append[transaction];
-        const std::uint32_t end = view_.first_append[transaction + 1];
-        for (std::uint32_t number = view_.first_read[transaction];
-             number < view_.first_read[transaction + 1]; ++number) {
-            const transaction_read& read = view_.reads[number];
-            for (; next < end && view_.appends[next].micro < read.micro; ++next) {
-                own[view_.appends[next].key].push_back(*view_.appends[next].value);
-            }
-            check_own_future(read, next);
+        auto later = view_.appends_of(transaction);
+        for (const transaction_read& read : view_.reads_of(transaction)) {
+            for (; !later.empty() && later[0].micro < read.micro; later = later.subspan(1))
+                own[later[0].key].push_back(*later[0].value);
+            check_own_future(read, later);
             check_own_past(read, lists[read.key], own[read.key]);
             lists[read.key] = read.list;
             own[read.key].clear();
@@ -345,11 +321,10 @@ class read_checker {
         });
     }
 
-    void check_own_future(const transaction_read& read, std::uint32_t next) {
-        for (; next < view_.first_append[read.transaction + 1]; ++next) {
-            const transaction_append& append = view_.appends[next];
-            if (append.key != read.key || append.position >= read.list->size()) continue;
-            if (!read.compatible) continue;
+    void check_own_future(const transaction_read& read, std::span<const transaction_append> later) {
+        for (const transaction_append& append : later) {
+            if (!read.compatible || append.key != read.key || append.position >= read.list->size())
+                continue;
             view_.report("future read", {read.transaction}, [&](quoter& quote) {
                 return quote(read.transaction) + " observed its own append of " +
                        view_.text_of(append) + " before it did it";
@@ -373,11 +348,9 @@ class read_checker {
         }
     }
     [[nodiscard]] bool updates_key(const transaction_read& read) const {
-        const auto begin = view_.appends.begin();
-        const auto own = std::find_if(begin + view_.first_append[read.transaction],
-                                      begin + view_.first_append[read.transaction + 1],
-                                      [&](const auto& each) { return each.key == read.key; });
-        return own != begin + view_.first_append[read.transaction + 1] && own->micro > read.micro;
+        const auto appends = view_.appends_of(read.transaction);
+        const auto own = std::ranges::find(appends, read.key, &transaction_append::key);
+        return own != appends.end() && own->micro > read.micro;
     }
 
     transaction_view& view_;
@@ -412,15 +385,20 @@ const history_values* micro_operations_of(const client_operation& operation) {
 
 result<transaction_view> view_transactions(const client_history& history, stored_type type,
                                            step_meter& meter) {
-    auto view = transaction_reader(history, type, meter).run();
-    if (!view) return view;
-    view->orders.resize(view->keys.size());
-    view->unusable.resize(view->keys.size(), false);
-    view->versions.resize(view->keys.size(), std::vector<key_version>(1));
+    transaction_view view;
+    view.history = &history;
+    view.type = type;
+    transaction_reader reader(view, meter);
+    const auto status =
+        validate(history, [&](const auto& it) { return reader.add_transaction(it); });
+    if (!status) return tl::unexpected(status.error());
+    view.orders.resize(view.keys.size());
+    view.unusable.resize(view.keys.size(), false);
+    view.versions.resize(view.keys.size(), std::vector<key_version>(1));
     if (type == stored_type::lists) {
-        read_checker(*view, meter).run();
+        read_checker(view, meter).run();
     } else {
-        check_register_reads(*view, meter);
+        check_register_reads(view, meter);
     }
     return view;
 }

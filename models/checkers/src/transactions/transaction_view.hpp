@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -68,10 +69,10 @@ struct transaction_view {
     const client_history* history = nullptr;
     stored_type type = stored_type::lists;
     value_numbers keys;
-    std::vector<transaction_append> appends;  ///< grouped by transaction, in order
-    std::vector<transaction_read> reads;      ///< likewise
-    std::vector<std::uint32_t> first_append;  ///< by transaction, plus an end marker
-    std::vector<std::uint32_t> first_read;    ///< likewise
+    std::vector<transaction_append> appends;     ///< grouped by transaction, in order
+    std::vector<transaction_read> reads;         ///< likewise
+    std::vector<std::uint32_t> first_append{0};  ///< by transaction, plus an end marker
+    std::vector<std::uint32_t> first_read{0};    ///< likewise
     keyed_values<std::uint32_t> append_of;
 
     /// By transaction: it succeeded, or one of its appends was read.
@@ -99,9 +100,16 @@ struct transaction_view {
     [[nodiscard]] std::uint32_t writer(std::uint32_t append) const {
         return appends[append].transaction;
     }
+    [[nodiscard]] std::span<const transaction_append> appends_of(std::uint32_t transaction) const {
+        return {appends.data() + first_append[transaction],
+                appends.data() + first_append[transaction + 1]};
+    }
+    [[nodiscard]] std::span<const transaction_read> reads_of(std::uint32_t transaction) const {
+        return {reads.data() + first_read[transaction], reads.data() + first_read[transaction + 1]};
+    }
     /// Keeps the first anomaly of each kind.
-    template <typename Words>
-    void report(const char* kind, const std::vector<std::size_t>& evidence, Words explain) {
+    template <typename Explain>
+    void report(const char* kind, const std::vector<std::size_t>& evidence, Explain explain) {
         if (std::ranges::any_of(anomalies, [&](const auto& it) { return it.kind == kind; })) return;
         quoter quote(*history);
         anomalies.push_back({kind, explain(quote), evidence});

@@ -72,8 +72,8 @@ class cycle_finder {
 
     [[nodiscard]] bool acyclic() const { return edges_.empty(); }
 
-    /// A short cycle of the class, starting with an edge of its kind; empty where there is none, or
-    /// the meter is spent.
+    /// Returns a short cycle of the class, which begins with an edge of kind `start`. Empty if
+    /// there is none, or if the meter is spent.
     [[nodiscard]] graph_edges find(const cycle_class& pattern) {
         const relation_graph graph(nodes_, edges_);
         graph_edges best;
@@ -94,7 +94,7 @@ class cycle_finder {
     }
 
    private:
-    /// How many starts are tried until a cycle is found, and from then on for a shorter one.
+    /// Limits on the starts tried: to find any cycle, and then to find a shorter one.
     static constexpr std::size_t starts_max = 256;
     static constexpr std::size_t more_starts_max = 64;
 
@@ -176,66 +176,55 @@ class cycle_finder {
     graph_edges edges_;                          // between nodes
 };
 
-/// `T1 is ... T1 < T2, because ... However, T2 < T1, because ...: a contradiction`: names the
-/// transactions of a cycle in the order in which they come.
-class cycle_formatter {
-   public:
-    explicit cycle_formatter(const transaction_view& view) : view_(view) {}
+/// Formats the last element that `transaction` appended to the same key before `append`.
+std::string element_before(const transaction_view& view, const transaction_append& append,
+                           std::uint32_t transaction) {
+    const transaction_append* last = nullptr;
+    for (const transaction_append& own : view.appends_of(transaction)) {
+        const bool is_open = own.position == none && (last == nullptr || last->position == none);
+        if (own.key == append.key && (own.position < append.position || is_open)) last = &own;
+    }
+    return last == nullptr ? "an element" : to_text(*last->value);
+}
 
-    std::string operator()(const graph_edges& cycle) {
-        std::string text;
-        quoter quote(*view_.history);
-        for (const graph_edge& edge : cycle) {
-            if (!names_.try_emplace(edge.earlier, names_.size() + 1).second) continue;
-            text += name(edge.earlier) + " is " + quote(edge.earlier) + ". ";
-        }
-        for (const graph_edge& edge : cycle) {
-            const bool last = &edge == &cycle.back();
-            text += last ? "However, " : "";
-            text +=
-                name(edge.earlier) + " < " + name(edge.later) + ", because " + reason_text(edge);
-            text += last ? ": a contradiction" : ". ";
-        }
-        return text;
-    }
+/// Explains an edge between the transactions with these names.
+std::string dependency_text(const transaction_view& view, const graph_edge& edge,
+                            const std::string& earlier, const std::string& later) {
+    if (edge.kind == process_order)
+        return client_of((*view.history)[edge.later]) + " did " + earlier + " before " + later;
+    if (edge.kind == time_order) return earlier + " had ended when " + later + " began";
+    const transaction_append& append = view.appends[edge.reason];
+    const std::string noun = view.type == stored_type::lists ? "'s append of " : "'s write of ";
+    const std::string write_text = noun + view.text_of(append);
+    if (edge.kind == write_read) return later + " observed " + earlier + write_text;
+    if (edge.kind == read_write) return earlier + " did not observe " + later + write_text;
+    return later + write_text + " came after " + earlier + noun +
+           element_before(view, append, edge.earlier);
+}
 
-   private:
-    [[nodiscard]] std::string name(std::uint32_t transaction) const {
-        return "T" + std::to_string(names_.at(transaction));
+/// Explains a cycle: `T1 is ... T1 < T2, because ... However, T2 < T1, because ...: a
+/// contradiction`.
+transaction_anomaly cycle_anomaly(const transaction_view& view, std::string kind,
+                                  const graph_edges& cycle) {
+    transaction_anomaly anomaly{std::move(kind), {}, {}};
+    std::string& text = anomaly.explanation;
+    quoter quote(*view.history);
+    std::map<std::uint32_t, std::string> names;
+    for (const graph_edge& edge : cycle) {
+        if (!names.emplace(edge.earlier, "T" + std::to_string(names.size() + 1)).second) continue;
+        anomaly.evidence.push_back(edge.earlier);
+        text += names.at(edge.earlier) + " is " + quote(edge.earlier) + ". ";
     }
-    [[nodiscard]] std::string reason_text(const graph_edge& edge) const {
-        const std::string earlier = name(edge.earlier);
-        const std::string later = name(edge.later);
-        if (edge.kind == process_order) {
-            return client_of((*view_.history)[edge.later]) + " did " + earlier + " before " + later;
-        }
-        if (edge.kind == time_order) return earlier + " had ended when " + later + " began";
-        const transaction_append& append = view_.appends[edge.reason];
-        const std::string noun =
-            view_.type == stored_type::lists ? "'s append of " : "'s write of ";
-        const std::string write_text = noun + view_.text_of(append);
-        if (edge.kind == write_read) return later + " observed " + earlier + write_text;
-        if (edge.kind == read_write) return earlier + " did not observe " + later + write_text;
-        return later + write_text + " came after " + earlier + noun +
-               element_before(append, edge.earlier);
+    for (const graph_edge& edge : cycle) {
+        const std::string& earlier = names.at(edge.earlier);
+        const std::string& later = names.at(edge.later);
+        const std::string sentence =
+            earlier + " < " + later + ", because " + dependency_text(view, edge, earlier, later);
+        text +=
+            &edge == &cycle.back() ? "However, " + sentence + ": a contradiction" : sentence + ". ";
     }
-    /// The last element that `transaction` appended before `append`.
-    [[nodiscard]] std::string element_before(const transaction_append& append,
-                                             std::uint32_t transaction) const {
-        const transaction_append* last = nullptr;
-        for (auto each = view_.first_append[transaction];
-             each < view_.first_append[transaction + 1]; ++each) {
-            const transaction_append& own = view_.appends[each];
-            const bool is_open =
-                own.position == none && (last == nullptr || last->position == none);
-            if (own.key == append.key && (own.position < append.position || is_open)) last = &own;
-        }
-        return last == nullptr ? "an element" : to_text(*last->value);
-    }
-
-    const transaction_view& view_;
-    std::map<std::uint32_t, std::size_t> names_;
-};
+    return anomaly;
+}
 
 // ---- isolation levels ----
 
@@ -295,7 +284,7 @@ edge_kinds edges_of(int rank, sessions order) {
     return kinds;
 }
 
-/// The cycles that a rank forbids, the worst first, with an edge of the order of sessions in each.
+/// The cycles that a rank forbids, worst first. Each must have an edge of `order`, if there is one.
 std::vector<cycle_class> classes_of(int rank, sessions order) {
     const bool processes = order == sessions::process;
     const bool times = order == sessions::real_time;
@@ -331,12 +320,10 @@ std::string name_of_cycle(const graph_edges& cycle) {
 }
 
 transaction_anomaly anomaly_of(const transaction_view& view, const version_conflict& conflict) {
-    std::vector<std::size_t> evidence;
-    for (const graph_edge& edge : conflict.cycle) evidence.push_back(edge.earlier);
+    auto [kind, text, evidence] =
+        cycle_anomaly(view, name_of_cycle(conflict.cycle), conflict.cycle);
     evidence.insert(evidence.end(), conflict.transactions.begin(), conflict.transactions.end());
-    return {name_of_cycle(conflict.cycle),
-            "Every order of the writes has a cycle. In one of them: " +
-                cycle_formatter(view)(conflict.cycle),
+    return {kind, "Every order of the writes has a cycle. In one of them: " + text,
             without_repeats(evidence)};
 }
 
@@ -351,10 +338,7 @@ void find_cycles(const transaction_view& view, const graph_edges& edges, const l
             const graph_edges cycle = finder.find(pattern);
             if (cycle.empty()) continue;
             has_cycle = true;
-            std::vector<std::size_t> evidence;
-            for (const graph_edge& edge : cycle) evidence.push_back(edge.earlier);
-            anomalies.push_back(
-                {pattern.kind, cycle_formatter(view)(cycle), without_repeats(evidence)});
+            anomalies.push_back(cycle_anomaly(view, pattern.kind, cycle));
             if (pattern.start == read_write) break;  // weaker classes add no information
         }
         // A cycle found without session edges need not be reported again with them.

@@ -69,7 +69,7 @@ class version_search {
         bool writes = false;
     };
     struct conflict {
-        std::set<std::uint32_t> decisions;  ///< that could be reversed to avoid it
+        std::set<std::uint32_t> decisions;  ///< reversing one of these may avoid the conflict
         version_conflict proof;
     };
     struct decision {
@@ -110,7 +110,7 @@ class version_search {
         }
     }
 
-    /// From the end, so that a stale read moves back and does not delay the writes that it missed.
+    /// Sorts from the end, so that a stale read moves back and does not delay the writes it missed.
     void sort_nodes() {
         std::vector<std::uint32_t> successors(nodes_.size());
         for (const arc& each : arcs_) ++successors[each.from];
@@ -205,7 +205,7 @@ class version_search {
     // ---- versions ----
 
     [[nodiscard]] std::uint32_t writer(std::uint32_t key, std::uint32_t version) const {
-        return view_.appends[view_.versions[key][version].append].transaction;
+        return view_.writer(view_.versions[key][version].append);
     }
 
     /// Calls `accept` with each dependency that follows from this order, until it returns false.
