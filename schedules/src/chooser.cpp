@@ -101,7 +101,7 @@ bool scripted_chooser::is_wanted(const site& point) const {
     return !salt_ || period == 0 || mix_bits(point.id.value ^ *salt_) % period == 0;
 }
 
-void scripted_chooser::take_down(const site& point, std::span<const action_id> alternatives) {
+void scripted_chooser::record_site(const site& point, std::span<const action_id> alternatives) {
     constexpr std::size_t capacity = 16;
     if (offers_.capacity() == 0) offers_.reserve(capacity);
     for (const action_id each : alternatives) offers_.push_back({point.id, each});
@@ -114,10 +114,10 @@ void scripted_chooser::take_down(const site& point, std::span<const action_id> a
 
 action_id scripted_chooser::choose(const site& point, std::span<const action_id> alternatives) {
     // A site is asked again after each answer, because a schedule may name several.
-    const bool first_question = std::exchange(last_asked_, point.id) != point.id;
+    const bool first_question = std::exchange(last_site_, point.id) != point.id;
     if (first_question && ((takes_labels_ && is_wanted(point)) || !alternatives.empty()))
-        take_down(point, alternatives);
-    if (std::exchange(adds_, false) && !first_question) {
+        record_site(point, alternatives);
+    if (std::exchange(is_extensible_, false) && !first_question) {
         for (const action_id each : alternatives) offers_.push_back({point.id, each});
     }
     for (std::size_t index = 0; index < decisions_.size(); ++index) {
@@ -128,7 +128,7 @@ action_id scripted_chooser::choose(const site& point, std::span<const action_id>
             std::erase_if(offers_, [&](const decision& each) { return each.site == point.id; });
         } else {
             offers_.clear();
-            adds_ = true;
+            is_extensible_ = true;
         }
         return decisions_[index].action;
     }

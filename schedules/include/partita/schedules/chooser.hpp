@@ -115,7 +115,7 @@ class vocabulary {
     [[nodiscard]] std::vector<std::pair<site_id, std::string>> take_fresh() {
         return std::exchange(fresh_, {});
     }
-    /// The same, without taking them.
+    /// Returns the same labels, but keeps them.
     [[nodiscard]] std::span<const std::pair<site_id, std::string>> fresh() const { return fresh_; }
     action_id add_action(std::string verb, std::vector<std::string> arguments);
     /// Appends the decisions as deviations; the waits of one message become one. Requires: sites
@@ -173,7 +173,7 @@ class scripted_chooser final : public chooser {
 
    private:
     [[nodiscard]] bool is_wanted(const site&) const;
-    void take_down(const site&, std::span<const action_id> alternatives);
+    void record_site(const site&, std::span<const action_id> alternatives);
 
     decision_set decisions_;
     std::vector<bool> met_;
@@ -182,9 +182,9 @@ class scripted_chooser final : public chooser {
     vocabulary* words_ = nullptr;
     bool takes_labels_ = false;
     std::optional<std::uint64_t> salt_;
-    site_id last_asked_{};
-    bool adds_ = false;    // the last answer was a decision of the search, to which it may add
-    decision_set offers_;  // after the last decision that was met, or all
+    site_id last_site_{};
+    bool is_extensible_ = false;  // the last answer was a decision of the search
+    decision_set offers_;         // after the last decision that was met, or all
     label_list labels_;
 };
 

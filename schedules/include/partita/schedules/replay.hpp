@@ -13,7 +13,7 @@ namespace partita {
 /// How well a stored schedule still fits the program.
 /// - exact: every deviation met its site. The report shows whether the trial still fails.
 /// - repaired: a site was missed or the failure moved to neighbouring ordinals. After the listed
-/// edits, all deviations meet their sites and the trial fails in the same way.
+///   edits, all deviations meet their sites and the trial fails in the same way.
 /// - stale: no repair works, or the schedule uses names that the program no longer has.
 enum class replay_fit { exact, repaired, stale };
 [[nodiscard]] std::string_view to_text(replay_fit);

@@ -98,10 +98,9 @@ struct certificate {
     /// The number of trials in which each `sometimes` condition occurred; see trial_report.
     std::array<std::uint64_t, 64> occurred{};
     std::vector<std::uint64_t> by_decisions;  ///< executions (dynamic) or schedules (static)
-    std::vector<std::uint64_t>
-        failing_by_decisions;  ///< same length as by_decisions, as is the next
-    std::vector<std::uint64_t> minimal_by_decisions;
-    bool complete = true;                        ///< false: a bound cut something off
+    std::vector<std::uint64_t> failing_by_decisions;  ///< as long as by_decisions
+    std::vector<std::uint64_t> minimal_by_decisions;  ///< likewise
+    bool complete = true;                             ///< false: a bound cut something off
     bool stopped = false;                        ///< before everything within the bounds was tried
     std::string bound;                           ///< describes that bound
     std::vector<failing_trial> minimal_failing;  ///< fewest decisions first, then search order

@@ -43,7 +43,7 @@ enum class wanted : std::uint8_t {
 
 /// One trial to be run: a schedule, and decisions on top of it.
 struct trial_request {
-    /// Within one call of a runner equal pointers mean equal schedules: it is prepared once.
+    /// In one call of a runner, requests with the same pointer share one prepared schedule.
     const schedule* base = nullptr;
     std::span<const decision> decisions{};
     wanted what = wanted::verdict;
@@ -70,7 +70,7 @@ struct trial_tally {
     std::chrono::nanoseconds slowest{0};  ///< the longest latency of a successful command
     std::chrono::nanoseconds time{0};     ///< virtual time from the start to the end of the trial
     std::uint32_t clients = 0;            ///< the maximum number of concurrent commands
-    std::uint32_t events = 0;             ///< of the trial, also those that a trace leaves out
+    std::uint32_t events = 0;             ///< including those that a trace omits
     // Kinds of events, each as the bit of that event_kind.
     std::uint32_t kinds = 0;          ///< that happened
     std::uint32_t crashed_after = 0;  ///< that were the last event of a node before it crashed
@@ -99,8 +99,7 @@ struct trial_report {
     bool lost = false;  ///< the trial ended its process, so its offers are unknown
     /// The labels of all sites of messages and nodes, in the order met.
     label_list sites;
-    /// Which of the application's `sometimes` conditions occurred: one bit each, the first in bit
-    /// 0.
+    /// One bit per `sometimes` condition of the application that occurred, the first in bit 0.
     std::uint64_t occurred = 0;
     trial_tally tally{};
     std::chrono::nanoseconds virtual_time{0};  ///< from the start to the end of the trial

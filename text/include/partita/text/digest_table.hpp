@@ -20,9 +20,9 @@ class digest_table {
    public:
     /// Returns null if absent. The pointer is valid until the next modification.
     [[nodiscard]] const Value* find(std::uint64_t digest) const {
-        if (digest == 0) return of_zero_ ? &*of_zero_ : nullptr;
+        if (digest == 0) return zero_value_ ? &*zero_value_ : nullptr;
         if (size_ == 0) return nullptr;
-        const entry& bucket = entries_[place_of(digest)];
+        const entry& bucket = entries_[index_of(digest)];
         return bucket.digest == digest ? &bucket.value : nullptr;
     }
     [[nodiscard]] Value* find(std::uint64_t digest) {
@@ -35,12 +35,12 @@ class digest_table {
     };
     slot insert(std::uint64_t digest) {
         if (digest == 0) {
-            const bool is_new = !of_zero_;
-            if (is_new) of_zero_.emplace();
-            return {*of_zero_, is_new};
+            const bool is_new = !zero_value_;
+            if (is_new) zero_value_.emplace();
+            return {*zero_value_, is_new};
         }
         if ((size_ + 1) * 2 > entries_.size()) resize(entries_.empty() ? 16 : entries_.size() * 2);
-        entry& bucket = entries_[place_of(digest)];
+        entry& bucket = entries_[index_of(digest)];
         const bool is_new = bucket.digest != digest;
         if (is_new) {
             bucket.digest = digest;
@@ -53,28 +53,28 @@ class digest_table {
     bool erase(std::uint64_t digest) {
         if (find(digest) == nullptr) return false;
         if (digest == 0) {
-            of_zero_.reset();
+            zero_value_.reset();
             return true;
         }
         --size_;
-        std::size_t index = place_of(digest);
+        std::size_t index = index_of(digest);
         entries_[index] = {};
         // Reinsert the rest of the cluster, so that no probe stops at the gap.
         for (index = next(index); entries_[index].digest != 0; index = next(index)) {
             entry item = std::exchange(entries_[index], {});
-            entries_[place_of(item.digest)] = std::move(item);
+            entries_[index_of(item.digest)] = std::move(item);
         }
         return true;
     }
 
     /// Keeps the memory, unless little of it was used: clearing costs no more than filling did.
     void clear() {
-        of_zero_.reset();
+        zero_value_.reset();
         if (size_ * 32 < entries_.size()) entries_ = {};
         if (size_ != 0) entries_.assign(entries_.size(), {});
         size_ = 0;
     }
-    [[nodiscard]] std::size_t size() const { return size_ + (of_zero_ ? 1 : 0); }
+    [[nodiscard]] std::size_t size() const { return size_ + (zero_value_ ? 1 : 0); }
 
    private:
     struct entry {
@@ -83,7 +83,7 @@ class digest_table {
     };
 
     /// Returns the key's bucket, or the free one for it. Requires: entries_ is not empty.
-    [[nodiscard]] std::size_t place_of(std::uint64_t digest) const {
+    [[nodiscard]] std::size_t index_of(std::uint64_t digest) const {
         std::size_t index = digest * golden_step >> shift_;
         while (entries_[index].digest != digest && entries_[index].digest != 0) index = next(index);
         return index;
@@ -97,14 +97,14 @@ class digest_table {
         old.swap(entries_);
         for (shift_ = 64; capacity > 1; capacity /= 2) --shift_;
         for (entry& item : old) {
-            if (item.digest != 0) entries_[place_of(item.digest)] = std::move(item);
+            if (item.digest != 0) entries_[index_of(item.digest)] = std::move(item);
         }
     }
 
     std::vector<entry> entries_;  // a power of two, or none
     unsigned shift_ = 64;         // 64 - log2(capacity)
     std::size_t size_ = 0;        // excludes key 0
-    std::optional<Value> of_zero_;
+    std::optional<Value> zero_value_;
 };
 
 }  // namespace partita

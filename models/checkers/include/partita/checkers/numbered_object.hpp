@@ -12,6 +12,7 @@
 #include <type_traits>
 
 #include <partita/checkers/sequential_model.hpp>
+#include <partita/text/hash.hpp>
 
 namespace partita::detail {
 
@@ -56,12 +57,7 @@ class numbered_object {
 };
 
 /// The finalizer of SplitMix64: spreads every bit over the result.
-[[nodiscard]] constexpr std::uint64_t mixed(std::uint64_t bits) {
-    bits += 0x9E3779B97F4A7C15U;
-    bits = (bits ^ (bits >> 30U)) * 0xBF58476D1CE4E5B9U;
-    bits = (bits ^ (bits >> 27U)) * 0x94D049BB133111EBU;
-    return bits ^ (bits >> 31U);
-}
+[[nodiscard]] constexpr std::uint64_t mixed(std::uint64_t bits) { return mix_bits(bits); }
 
 /// Unlike std::hash, equal on all machines with the same byte order.
 [[nodiscard]] inline std::uint64_t hash_of_state(std::string_view text) {
@@ -69,7 +65,7 @@ class numbered_object {
     for (; text.size() >= sizeof hash; text.remove_prefix(sizeof hash)) {
         std::uint64_t word = 0;
         std::memcpy(&word, text.data(), sizeof word);
-        hash = (std::rotl(hash, 27) ^ word) * 0x9E3779B97F4A7C15U;
+        hash = (std::rotl(hash, 27) ^ word) * golden_step;
     }
     std::uint64_t rest = 0;
     if (!text.empty()) std::memcpy(&rest, text.data(), text.size());
@@ -114,7 +110,7 @@ class state_table {
     std::uint32_t number(State state, std::uint64_t hash) {
         if (states_.size() * 2 >= slots_.size()) widen();
         std::size_t slot = hash & (slots_.size() - 1);
-        for (; slots_[slot] != numbered_object::none; slot = following(slot)) {
+        for (; slots_[slot] != numbered_object::none; slot = next_slot(slot)) {
             const std::uint32_t candidate = slots_[slot];
             if (hashes_[candidate] == hash && states_[candidate] == state) return candidate;
         }
@@ -125,14 +121,14 @@ class state_table {
     }
 
    private:
-    [[nodiscard]] std::size_t following(std::size_t slot) const {
+    [[nodiscard]] std::size_t next_slot(std::size_t slot) const {
         return (slot + 1) & (slots_.size() - 1);
     }
     void widen() {
         slots_.assign(std::max<std::size_t>(16, slots_.size() * 2), numbered_object::none);
         for (std::uint32_t each = 0; each < hashes_.size(); ++each) {
             std::size_t slot = hashes_[each] & (slots_.size() - 1);
-            while (slots_[slot] != numbered_object::none) slot = following(slot);
+            while (slots_[slot] != numbered_object::none) slot = next_slot(slot);
             slots_[slot] = each;
         }
     }
@@ -161,13 +157,13 @@ class object_of final : public numbered_object {
 
     std::uint32_t step(std::uint32_t current, std::uint32_t next) override {
         if constexpr (std::is_trivially_copyable_v<state> && sizeof(state) <= 16) {
-            return made(current, next);
+            return compute_step(current, next);
         } else {
-            if (remembered_.empty()) remembered_.resize(remembered_max);
-            taken& slot = remembered_[mixed(std::uint64_t{current} << 32U | next) % remembered_max];
+            if (cache_.empty()) cache_.resize(cache_size);
+            transition& slot = cache_[mixed(std::uint64_t{current} << 32U | next) % cache_size];
             if (slot.state != current || slot.operation != next)
-                slot = {current, next, made(current, next)};
-            return slot.made;
+                slot = {current, next, compute_step(current, next)};
+            return slot.successor;
         }
     }
 
@@ -186,12 +182,12 @@ class object_of final : public numbered_object {
             if (numbers.size() == operations_.size()) {  // all operations: avoid the copy
                 auto observations = model_.observe(operations_);
                 for (const std::uint32_t each : numbers)
-                    results.push_back(in_numbers(observations[each]));
+                    results.push_back(interned(observations[each]));
             } else {
                 std::vector<operation> subset;
                 subset.reserve(numbers.size());
                 for (const std::uint32_t each : numbers) subset.push_back(operations_[each]);
-                for (auto& each : model_.observe(subset)) results.push_back(in_numbers(each));
+                for (auto& each : model_.observe(subset)) results.push_back(interned(each));
             }
         }
         return results;
@@ -215,15 +211,15 @@ class object_of final : public numbered_object {
     }
 
    private:
-    static constexpr std::size_t remembered_max = 1'024;
+    static constexpr std::size_t cache_size = 1'024;
     /// A cached transition, which avoids copying a large state again.
-    struct taken {
+    struct transition {
         std::uint32_t state = none;
         std::uint32_t operation = none;
-        std::uint32_t made = none;
+        std::uint32_t successor = none;
     };
 
-    std::uint32_t made(std::uint32_t current, std::uint32_t next) {
+    std::uint32_t compute_step(std::uint32_t current, std::uint32_t next) {
         auto successor = model_.step(states_[current], operations_[next]);
         return successor ? number(*std::move(successor)) : none;
     }
@@ -241,7 +237,7 @@ class object_of final : public numbered_object {
             return hash_of_state(value);
         }
     }
-    observed in_numbers(observation<state>& source) {
+    observed interned(observation<state>& source) {
         observed numbers;
         if (source.before) numbers.before = number(*std::move(source.before));
         if (source.after) numbers.after = number(*std::move(source.after));
@@ -254,7 +250,7 @@ class object_of final : public numbered_object {
     Model model_;
     std::vector<operation> operations_;
     state_table<state> states_;
-    std::vector<taken> remembered_;
+    std::vector<transition> cache_;
 };
 
 /// A type-erased model.
