@@ -50,11 +50,13 @@ struct impressions {
 };
 PARTITA_MESSAGE(impressions, by, count)
 
+/// The counts that changed since the last acknowledgement.
 struct news {
     std::vector<impressions> counts;
     std::uint64_t position = 0;  ///< in the sender's log; echoed in the reply
 };
 PARTITA_MESSAGE(news, counts, position)
+/// Acknowledges `news`.
 struct heard {
     std::uint64_t position = 0;
     std::uint64_t life = 0;  ///< incarnation of the acknowledging node
@@ -71,8 +73,7 @@ PARTITA_MESSAGE(total_is, total)
 // Timers.
 struct next_time {};
 PARTITA_MESSAGE(next_time)
-struct tell_again {};
-PARTITA_MESSAGE(tell_again)
+using common::tell_again;
 
 // Notes.
 struct shown {};
@@ -101,7 +102,7 @@ class client {
         if (options_.planted != "forgets-own")
             own_count_ = common::load_number(self.storage(), shown_key);
         learn({self.node(), own_count_}, {});
-        noted_ = total_;
+        noted_total_ = total_;
         self.note(knows_of{total_});
         self.monitor_nodes();
         const auto period = static_cast<std::uint64_t>(options_.interval.count());
@@ -113,12 +114,11 @@ class client {
         self.send_after(options_.interval, next_time{});
         if (options_.planted != "does-not-wait" && !all_acknowledged()) return;
         // With this bug, the count includes the impressions of other clients.
-        const bool one = options_.planted == "one-number";
-        own_count_ = one ? total_ + 1 : own_count_ + 1;
-        self.storage().put(shown_key, std::to_string(own_count_));
-        self.storage().sync();
+        const bool is_shared = options_.planted == "one-number";
+        own_count_ = is_shared ? total_ + 1 : own_count_ + 1;
+        common::save_number(self.storage(), shown_key, own_count_);
         self.note(shown{});
-        learn({one ? node_id("n1") : self.node(), own_count_}, {});
+        learn({is_shared ? node_id("n1") : self.node(), own_count_}, {});
         timer_.arm_soon(self);
     }
 
@@ -129,14 +129,14 @@ class client {
         if (total_ != before) timer_.arm_soon(self);
     }
     void on_message(context& self, const heard& answer) {
-        const auto found = neighbours_.find(self.sender().node);
-        if (found == neighbours_.end() || found->second.incarnation != answer.life) return;
-        found->second.acknowledged = std::max(found->second.acknowledged, answer.position);
+        neighbour* const peer = common::lookup(neighbours_, self.sender().node);
+        if (peer == nullptr || peer->incarnation != answer.life) return;
+        peer->acknowledged = std::max(peer->acknowledged, answer.position);
     }
     /// Batches updates into one note, because each client receives updates from all clients.
     void on_message(context& self, const tell_again&) {
         timer_.fired();
-        if (std::exchange(noted_, total_) != total_) self.note(knows_of{total_});
+        if (std::exchange(noted_total_, total_) != total_) self.note(knows_of{total_});
         for (auto& [id, each] : neighbours_) send_changes(self, id, each);
         if (!all_acknowledged() && !neighbours_.empty()) timer_.arm(self);
     }
@@ -191,7 +191,7 @@ class client {
     std::uint64_t incarnation_;
     std::uint64_t own_count_ = 0;  // on disk
     std::uint64_t total_ = 0;
-    std::uint64_t noted_ = 0;
+    std::uint64_t noted_total_ = 0;
     digest_table<std::uint64_t> counts_;  // by client
     std::vector<change> log_;             // of counts_
     std::map<node_id, neighbour> neighbours_;
@@ -219,7 +219,6 @@ std::optional<finding> all_agree(const evidence& trial) {
 }
 
 std::optional<finding> each_counts_once(const evidence& trial) {
-    const std::set<node_id> down(trial.down.begin(), trial.down.end());
     std::uint64_t all = 0;
     std::uint64_t live_total = 0;
     std::uint64_t crashes = 0;  // each may leave an impression stored but not shown
@@ -227,7 +226,7 @@ std::optional<finding> each_counts_once(const evidence& trial) {
         if (each.kind == event_kind::crash) ++crashes;
         if (!common::note_in<shown>(trial.trace, each)) continue;
         ++all;
-        live_total += down.contains(each.node) ? 0 : 1;
+        if (!common::contains(trial.down, each.node)) ++live_total;
     }
     for (const auto& [node, note] : common::last_notes<knows_of>(trial.trace)) {
         const std::string detail = node.name() + " knows of " + std::to_string(note.total) +
@@ -243,8 +242,8 @@ std::optional<finding> each_counts_once(const evidence& trial) {
 /// least two make progress. Each disconnected group may reach the threshold.
 std::optional<finding> within_threshold(const evidence& trial) {
     const std::size_t times = trial.trace.notes<shown>().size();
-    const bool apart = !trial.trace.notes<neighbour_lost>().empty();
-    const std::uint64_t groups = apart ? std::max<std::uint64_t>(trial.nodes.size() / 2, 1) : 1;
+    const bool was_split = !trial.trace.notes<neighbour_lost>().empty();
+    const std::uint64_t groups = was_split ? std::max<std::uint64_t>(trial.nodes.size() / 2, 1) : 1;
     const std::uint64_t paid = groups * trial.settings.number("threshold");
     const auto crashes =
         std::ranges::count(trial.trace.events(), event_kind::crash, &traced_event::kind);

@@ -75,11 +75,6 @@ struct written {
 };
 PARTITA_MESSAGE(written, done)
 
-void save_number(context& self, std::string_view key, std::uint64_t number) {
-    self.storage().put(key, std::to_string(number));
-    self.storage().sync();
-}
-
 /// The lock service, on the first node.
 class lock_service {
    public:
@@ -93,7 +88,7 @@ class lock_service {
     }
     void on_message(context& self, const ask&) {
         if (self.now() < expiry_) return self.reply(self.caller(), lease{});
-        save_number(self, "lease", ++last_);
+        common::save_number(self.storage(), "lease", ++last_);
         expiry_ = self.now() + lease_time;
         const bool sends_expiry = bug_ == "trusts-clock";
         self.reply(self.caller(),
@@ -121,7 +116,7 @@ class fenced_store {
     }
     void on_message(context& self, const write_number& request) {
         const bool done = admit(self, request.lease);
-        if (done) save_number(self, "number", request.number);
+        if (done) common::save_number(self.storage(), "number", request.number);
         self.reply(self.caller(), written{done});
     }
 
@@ -130,7 +125,7 @@ class fenced_store {
     bool admit(context& self, std::uint64_t number) {
         if (bug_ == "no-fence" || bug_ == "trusts-clock") return true;
         const std::uint64_t newest = common::load_number(self.storage(), "newest");
-        if (number > newest) save_number(self, "newest", number);
+        if (number > newest) common::save_number(self.storage(), "newest", number);
         return number >= newest;
     }
 

@@ -103,7 +103,7 @@ class server final : public port {
         });
     }
     void on_message(context& ctx, const write& message) {
-        ask<struct raft_apply>(ctx, [&](struct raft_apply* request) {
+        submit<struct raft_apply>(ctx, [&](struct raft_apply* request) {
             const raft_buffer entry = buffer_of(message.value);
             const int error = raft_apply(&raft_, request, &entry, 1,
                                          [](struct raft_apply* pending, int status, void*) {
@@ -117,12 +117,12 @@ class server final : public port {
         enter(ctx, [&, this] { respond(ctx.caller(), 0, false, "[" + list_ + "]"); });
     }
     void on_message(context& ctx, const transfer& message) {
-        ask<struct raft_transfer>(ctx, [&](struct raft_transfer* request) {
+        submit<struct raft_transfer>(ctx, [&](struct raft_transfer* request) {
             return raft_transfer(&raft_, request, id_of(message.to), transfer_ended);
         });
     }
     void on_message(context& ctx, const assign& message) {
-        ask<struct raft_change>(ctx, [&](struct raft_change* request) {
+        submit<struct raft_change>(ctx, [&](struct raft_change* request) {
             return raft_assign(
                 &raft_, request, id_of(message.server), message.role,
                 [](struct raft_change* pending, int status) { done(pending, status); });
@@ -130,13 +130,14 @@ class server final : public port {
     }
 
    private:
-    template <typename Request, typename Ask>
-    void ask(context& ctx, Ask ask) {
+    /// Passes a new request to `call`, and replies at once if the library rejects it.
+    template <typename Request, typename Call>
+    void submit(context& ctx, Call call) {
         enter(ctx, [&, this] {
             auto* const pending = new (allocate(sizeof(pending_request<Request>)))
                 pending_request<Request>{{}, ctx.caller()};
             pending->request.data = pending;
-            if (const int error = ask(&pending->request)) respond(pending->client, error, false);
+            if (const int error = call(&pending->request)) respond(pending->client, error, false);
         });
     }
     template <typename Request>
@@ -186,7 +187,7 @@ class server final : public port {
     options options_;
     raft_fsm machine_{};
     std::string list_;
-    raft_term last_led_term_ = 0;  // the term in which it led last
+    raft_term last_led_term_ = 0;
 };
 
 // ---- clients -----------------------------------------------------------------------------------
@@ -204,9 +205,9 @@ response ask_leader(fiber_context& self, const Request& request) {
         if (reply->error == 0) return response::ok(reply->text);
         if (reply->begun) return response::unknown(reply->text);
         if (reply->error != RAFT_NOTLEADER) return response::fail(reply->text);
-        const bool elsewhere = reply->leader != node_id{} && reply->leader != target;
-        target = elsewhere ? reply->leader : self.node();
-        if (!elsewhere) self.sleep(pause);
+        const bool has_hint = reply->leader != node_id{} && reply->leader != target;
+        target = has_hint ? reply->leader : self.node();
+        if (!has_hint) self.sleep(pause);
     }
     return response::fail("nobody leads");
 }
@@ -219,10 +220,8 @@ response run_transfer(fiber_context& self, const command& request) {
 }
 response run_assign(fiber_context& self, const command& request) {
     const std::string& role = request.choice(1, {"voter", "standby", "spare", "idle"});
-    return ask_leader(self,
-                      assign{node_id(request.arguments[0]), role == "voter"     ? RAFT_VOTER
-                                                            : role == "standby" ? RAFT_STANDBY
-                                                                                : RAFT_SPARE});
+    const int code = role == "voter" ? RAFT_VOTER : role == "standby" ? RAFT_STANDBY : RAFT_SPARE;
+    return ask_leader(self, assign{node_id(request.arguments[0]), code});
 }
 response run_read(fiber_context& self, const command&) {
     const auto reply = self.call<answer>(self.local("raft"), read{}, std::chrono::seconds(1));
@@ -257,7 +256,7 @@ std::optional<finding> one_leader_per_term(const evidence& trial) {
     return std::nullopt;
 }
 
-/// What a leader applied in a term is in the log of every later one (Raft, figure 3).
+/// An entry that a leader has applied is in the log of every later leader (Raft, figure 3).
 std::optional<finding> acknowledged_writes_stay(const evidence& trial) {
     applied last;
     for (const traced_event& event : trial.trace.events()) {
@@ -287,12 +286,12 @@ bool has_two_terms(const evidence& trial) {
     return !all.empty() && all.front().value.term != all.back().value.term;
 }
 bool is_old_committed(const evidence& trial) {
-    std::map<std::string, raft_term> since;
+    std::map<std::string, raft_term> accepted_in;
     for (const auto& each : trial.trace.notes<accepted>())
-        since[each.value.value] = each.value.term;
+        accepted_in[each.value.value] = each.value.term;
     const auto all = trial.trace.notes<applied>();
     return std::ranges::any_of(all, [&](const auto& each) {
-        return each.value.leads && each.value.term > since[each.value.value];
+        return each.value.leads && each.value.term > accepted_in[each.value.value];
     });
 }
 

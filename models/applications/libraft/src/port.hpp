@@ -1,10 +1,8 @@
 #pragma once
 
 #include <algorithm>
-#include <cstring>
 #include <deque>
 #include <functional>
-#include <stdexcept>
 
 #include <common/replicas.hpp>
 #include <partita/runtime/foreign.hpp>
@@ -91,11 +89,7 @@ class port : public foreign_actor {
         if (!log) check(raft_bootstrap(&raft_, &first));
         check(raft_start(&raft_));
     }
-    [[nodiscard]] raft_id id_of(node_id node) const {
-        return static_cast<raft_id>(std::find(nodes_.begin(), nodes_.end(), node) -
-                                    nodes_.begin()) +
-               1;
-    }
+    [[nodiscard]] raft_id id_of(node_id node) const { return common::index_of(nodes_, node) + 1; }
     struct raft raft_ {};
 
    private:
@@ -111,7 +105,10 @@ class port : public foreign_actor {
     int start(unsigned period_ms, raft_io_tick_cb tick, raft_io_recv_cb receive_function) {
         receive_ = receive_function;
         const duration period = std::chrono::milliseconds(period_ms);
-        tick_ = [=, this] { after(period, tick_), tick(&io_); };
+        tick_ = [=, this] {
+            after(period, tick_);
+            tick(&io_);
+        };
         after(duration(self().random().between(0, period.count())), tick_);  // stagger the nodes
         return 0;
     }
@@ -150,10 +147,22 @@ class port : public foreign_actor {
 
     // ---- the disk ----
 
+    struct disk_change {
+        std::function<void(stored_log&)> apply;
+        std::function<void(int error)> done{};
+    };
+    /// Adapts a callback of the library, which may be null.
+    template <typename Request>
+    static auto completion(Request* request, void (*done)(Request*, int)) {
+        return [=](int error) {
+            if (done != nullptr) done(request, error);
+        };
+    }
+
     /// Writes changes in order. A failed change is dropped, unless it has no callback; then it is
     /// included in the next write.
-    int change_disk(std::function<void(stored_log&)> change, std::function<void(int error)> done) {
-        changes_.push_back({std::move(change), std::move(done)});
+    int change_disk(disk_change change) {
+        changes_.push_back(std::move(change));
         if (changes_.size() == 1) write_next();
         return 0;
     }
@@ -161,10 +170,10 @@ class port : public foreign_actor {
         if (changes_.empty()) return;
         after(write_time_, [this] {
             stored_log next = disk_;
-            changes_.front().first(next);
+            changes_.front().apply(next);
             write_disk({{"log", common::to_bytes(next)}},
                        [=, this](std::optional<disk_error> error) {
-                           const auto done = std::move(changes_.front().second);
+                           const auto done = std::move(changes_.front().done);
                            if (!error || !done) disk_ = next;
                            changes_.pop_front();
                            write_next();
@@ -203,16 +212,12 @@ class port : public foreign_actor {
         const auto add = [more = entries_of(entries, count)](stored_log& log) {
             log.entries.insert(log.entries.end(), more.begin(), more.end());
         };
-        return change_disk(add, [=](int error) {
-            if (done != nullptr) done(request, error);
-        });
+        return change_disk({add, completion(request, done)});
     }
     int truncate(raft_index index) {
-        return change_disk(
-            [=](stored_log& log) {
-                log.entries.resize(std::min<std::size_t>(log.entries.size(), index - log.first));
-            },
-            nullptr);
+        return change_disk({[=](stored_log& log) {
+            log.entries.resize(std::min<std::size_t>(log.entries.size(), index - log.first));
+        }});
     }
     /// The log keeps `trailing` entries before the snapshot; 0 discards the whole log.
     int put_snapshot(unsigned trailing, raft_io_snapshot_put* request, const raft_snapshot* source,
@@ -221,13 +226,14 @@ class port : public foreign_actor {
                             source->configuration_index, text_of(*source->bufs)};
         const auto replace = [=](stored_log& log) {
             log.snapshot = copy;
-            if (trailing == 0) log.entries.clear(), log.first = copy.index + 1;
+            if (trailing == 0) {
+                log.entries.clear();
+                log.first = copy.index + 1;
+            }
             for (; log.first + trailing <= copy.index; ++log.first)
                 log.entries.erase(log.entries.begin());
         };
-        return change_disk(replace, [=](int error) {
-            if (done != nullptr) done(request, error);
-        });
+        return change_disk({replace, completion(request, done)});
     }
     int get_snapshot(raft_io_snapshot_get* request, raft_io_snapshot_get_cb done) {
         after(write_time_, [=, this] {
@@ -251,9 +257,7 @@ class port : public foreign_actor {
     ballot ballot_;
     stored_log disk_;
     duration write_time_;
-    // Pending changes and their callbacks.
-    std::deque<std::pair<std::function<void(stored_log&)>, std::function<void(int error)>>>
-        changes_;
+    std::deque<disk_change> changes_;  // the first is being written
 };
 
 }  // namespace partita::libraft

@@ -1,4 +1,3 @@
-#include <chrono>
 #include <map>
 #include <memory>
 #include <optional>
@@ -52,10 +51,10 @@ class runtime_broadcaster {
         self.broadcast(delivered_.make(self, request.text,
                                        is_direct ? self.members() : std::vector<node_id>()),
                        {.reliable = true});
-        self.reply(self.caller(), client_done{});
+        self.reply(self.caller(), common::client_done{});
     }
     void on_message(context& self, const client_read&) {
-        self.reply(self.caller(), client_values{delivered_.texts()});
+        self.reply(self.caller(), common::client_values{delivered_.texts()});
     }
     void on_message(context& self, const value& message) {
         delivered_.add(self, message, self.sender().node);
@@ -100,12 +99,12 @@ class tree_broadcaster {
     void on_message(context& self, const client_broadcast& request) {
         const value message = delivered_.make(self, request.text, {});
         tree_->start(message.id, content_of(message), self.now());
-        self.reply(self.caller(), client_done{});
+        self.reply(self.caller(), common::client_done{});
         flush(self);
     }
 
     void on_message(context& self, const client_read&) {
-        self.reply(self.caller(), client_values{delivered_.texts()});
+        self.reply(self.caller(), common::client_values{delivered_.texts()});
     }
 
     void on_message(context& self, const value& message) {
@@ -164,8 +163,8 @@ class tree_broadcaster {
 
     void on_message(context& self, const node_up& up) {
         self.note(link_changed{up.node, true});
-        const auto [entry, fresh] = connected_.try_emplace(up.node, up.incarnation);
-        if (!fresh && entry->second != up.incarnation) remove_neighbour(self, up.node);
+        const auto [entry, is_new] = connected_.try_emplace(up.node, up.incarnation);
+        if (!is_new && entry->second != up.incarnation) remove_neighbour(self, up.node);
         entry->second = up.incarnation;
         departed_.erase(up.node);
         tree_->found(up.node);
@@ -187,29 +186,8 @@ class tree_broadcaster {
 
     /// Sends the tree's pending messages and resets the timer.
     void flush(context& self) {
-        for (const plumtree::answer& each : tree_->take_answers()) {
-            const actor_id peer = self.peer(each.to);
-            if (const auto* const push = std::get_if<plumtree::push>(&each.what)) {
-                value copy;
-                (void)decode(push->content->payload, copy);
-                copy.round = push->round;
-                copy.age = push->age;
-                self.send(peer, copy);
-                continue;
-            }
-            if (const auto* const request = std::get_if<graft>(&each.what)) {
-                if (bug_ == "asks-once" && request->wanted &&
-                    !requested_.insert(*request->wanted).second)
-                    continue;
-                self.note(asks{each.to});
-            }
-            std::visit(
-                [&](const auto& message) {
-                    if constexpr (!std::is_same_v<std::decay_t<decltype(message)>, plumtree::push>)
-                        self.send(peer, message);
-                },
-                each.what);
-        }
+        for (const plumtree::answer& each : tree_->take_answers())
+            std::visit([&](const auto& message) { send(self, each.to, message); }, each.what);
         const auto due = tree_->next_due();
         if (due == timer_due_) return;
         if (timer_due_) self.cancel(timer_);
@@ -218,6 +196,24 @@ class tree_broadcaster {
     }
 
    private:
+    void send(context& self, node_id peer, const plumtree::push& push) {
+        value copy;
+        (void)decode(push.content->payload, copy);
+        copy.round = push.round;
+        copy.age = push.age;
+        self.send(self.peer(peer), copy);
+    }
+    void send(context& self, node_id peer, const graft& request) {
+        if (bug_ == "asks-once" && request.wanted && !requested_.insert(*request.wanted).second)
+            return;
+        self.note(asks{peer});
+        self.send(self.peer(peer), request);
+    }
+    template <described Message>
+    void send(context& self, node_id peer, const Message& message) {
+        self.send(self.peer(peer), message);
+    }
+
     bug bug_;
     std::optional<plumtree> tree_;
     deliveries delivered_;

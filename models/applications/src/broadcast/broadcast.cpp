@@ -5,9 +5,6 @@
 #include <set>
 #include <utility>
 
-#include <partita/text/list.hpp>
-
-#include "../common/clients.hpp"
 #include "../common/notes.hpp"
 #include "bugs.hpp"
 #include "messages.hpp"
@@ -18,16 +15,11 @@ namespace {
 // ---- client commands ---------------------------------------------------------------------------
 
 response run_broadcast(fiber_context& self, const command& request) {
-    return common::ok_or_timeout(self.call<client_done>(self.local(broadcaster_name),
-                                                        client_broadcast{request.arguments[0]},
-                                                        common::local_timeout));
+    return common::call_local(self, broadcaster_name, client_broadcast{request.arguments[0]});
 }
 
 response run_delivered(fiber_context& self, const command&) {
-    const auto found = self.call<client_values>(self.local(broadcaster_name), client_read{},
-                                                common::local_timeout);
-    return found ? response::ok("{" + joined(found->values, " ") + "}")
-                 : response::unknown("timeout");
+    return common::call_local<common::client_values>(self, broadcaster_name, client_read{});
 }
 
 // ---- properties --------------------------------------------------------------------------------
@@ -36,8 +28,7 @@ std::optional<finding> nothing_is_created(const evidence& trial) {
     std::map<broadcast_id, std::string> texts;
     for (auto& [node, time, each] : trial.trace.notes<value_made>()) texts[each.id] = each.text;
     for (const auto& [node, time, each] : trial.trace.notes<value_delivered>()) {
-        const auto entry = texts.find(each.id);
-        if (entry != texts.end() && entry->second == each.text) continue;
+        if (texts.contains(each.id) && texts[each.id] == each.text) continue;
         return finding{"delivered what nobody broadcast", node.name() + " delivered " + each.text};
     }
     return std::nullopt;
@@ -78,7 +69,7 @@ struct final_state {
     std::vector<broadcast> broadcasts;
     std::map<node_id, std::set<broadcast_id>> delivered;
     std::map<node_id, std::set<node_id>> links;
-    time_point last_disturbance;  ///< time of the last disturbance
+    time_point last_disturbance;
 
     explicit final_state(const evidence& trial) {
         const trace& trace = trial.trace;
@@ -105,12 +96,10 @@ struct final_state {
     /// Returns the nodes reachable from `first`.
     [[nodiscard]] std::set<node_id> reachable_from(node_id first) const {
         std::set<node_id> reached{first};
-        std::vector<node_id> left{first};
-        while (!left.empty()) {
-            const node_id next = left.back();
-            left.pop_back();
-            for (const node_id each : common::at_or_default(links, next)) {
-                if (reached.insert(each).second) left.push_back(each);
+        std::vector<node_id> queue{first};
+        for (std::size_t next = 0; next < queue.size(); ++next) {
+            for (const node_id each : common::at_or_default(links, queue[next])) {
+                if (reached.insert(each).second) queue.push_back(each);
             }
         }
         return reached;
@@ -133,10 +122,10 @@ std::optional<finding> all_deliver(const evidence& trial) {
         const auto has = [&](node_id node) { return notes.delivered[node].contains(each.note.id); };
         for (const node_id witness : each.survivors) {
             if (is_direct ? witness != each.note.id.root : !has(witness)) continue;
-            const std::set<node_id> near = notes.reachable_from(witness);
+            const std::set<node_id> reachable = notes.reachable_from(witness);
             for (const node_id other : each.survivors) {
                 const bool is_target = !is_direct || common::contains(each.note.known, other);
-                if (!is_target || !near.contains(other) || has(other)) continue;
+                if (!is_target || !reachable.contains(other) || has(other)) continue;
                 return finding{"not delivered by all", witness.name() + " has " + each.note.text +
                                                            ", and " + other.name() +
                                                            " never delivered it"};
@@ -164,19 +153,19 @@ std::optional<finding> grafts_go_to_live_nodes(const evidence& trial) {
     return std::nullopt;
 }
 
-/// One broadcast, and what it cost.
+/// The messages that one broadcast caused.
 struct broadcast_cost {
     broadcast_id id;
     time_point at;
     bool undisturbed = true;                             ///< no other activity, no graft needed
     std::map<node_id, node_id> delivered{};              ///< receiver to sender
-    std::set<std::pair<node_id, node_id>> duplicates{};  ///< duplicates: sender, receiver
-    std::set<std::pair<node_id, node_id>> prunes{};      ///< prunes: receiver, sender
+    std::set<std::pair<node_id, node_id>> duplicates{};  ///< sender, receiver
+    std::set<std::pair<node_id, node_id>> prunes{};      ///< receiver, sender
 
     void add(const trace& trace, const traced_event& event) {
-        constexpr duration quick = std::chrono::milliseconds(50);  // below the graft timeout
+        constexpr duration latency_max = std::chrono::milliseconds(50);  // below the graft timeout
         if (const auto note = common::note_in<value_delivered>(trace, event)) {
-            undisturbed = undisturbed && note->id == id && event.at - at < quick;
+            undisturbed = undisturbed && note->id == id && event.at - at < latency_max;
             delivered[event.node] = note->by;
         } else if (const auto again = common::note_in<came_again>(trace, event)) {
             undisturbed = undisturbed && again->id == id;
@@ -196,7 +185,7 @@ struct broadcast_cost {
     }
 };
 
-/// Whether a copy of that broadcast arrives after the event, or an earlier message is lost then.
+/// Returns true if, after `event`, a copy of the broadcast arrives or an older message is lost.
 bool is_in_flight(const trace& trace, const broadcast_id& id, event_id event) {
     return std::ranges::any_of(trace.events(), [&](const traced_event& each) {
         if (each.id.value < event.value) return false;
@@ -231,8 +220,6 @@ std::optional<finding> one_message_per_node(const evidence& trial) {
 }  // namespace
 
 application to_all() {
-    trial_bounds bounds;
-    bounds.settle_max = std::chrono::minutes(2);  // trees exchange summaries for a minute
     return define_application("broadcast")
         .about("broadcast over any overlay, by trees (Plumtree) or directly")
         .nodes({.least = 2, .most = 1'000, .usual = 3})
@@ -259,7 +246,8 @@ application to_all() {
               one_message_per_node, by_actor},
              {"asks-the-living", "no node requests a message from a node that it knows has left",
               grafts_go_to_live_nodes, by_actor}})
-        .bounds(bounds);
+        // Trees exchange summaries for a minute.
+        .bounds({.settle_max = std::chrono::minutes(2)});
 }
 
 }  // namespace partita::broadcast

@@ -9,7 +9,8 @@
 
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/plumtree.hpp>
-#include <partita/trials/application.hpp>
+
+#include "../common/clients.hpp"
 
 namespace partita::broadcast {
 
@@ -33,15 +34,8 @@ struct client_broadcast {
     std::string text;
 };
 PARTITA_MESSAGE(client_broadcast, text)
-struct client_done {};
-PARTITA_MESSAGE(client_done)
-
 struct client_read {};
 PARTITA_MESSAGE(client_read)
-struct client_values {
-    std::vector<std::string> values;
-};
-PARTITA_MESSAGE(client_values, values)
 
 // ---- notes, for the properties -----------------------------------------------------------------
 

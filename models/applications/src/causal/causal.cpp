@@ -6,7 +6,6 @@
 
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
-#include <partita/text/list.hpp>
 
 #include "../common/clients.hpp"
 #include "../common/members.hpp"
@@ -15,6 +14,10 @@
 
 namespace partita::causal_broadcast {
 namespace {
+
+using common::client_done;
+using common::client_values;
+using common::tell_again;
 
 constexpr std::string_view broadcaster_name = "causal";
 
@@ -32,16 +35,6 @@ struct client_broadcast {
 PARTITA_MESSAGE(client_broadcast, value, replies)
 struct client_read {};
 PARTITA_MESSAGE(client_read)
-struct client_done {};
-PARTITA_MESSAGE(client_done)
-struct client_values {
-    std::vector<std::string> values;
-};
-PARTITA_MESSAGE(client_values, values)
-
-// The retransmission timer.
-struct tell_again {};
-PARTITA_MESSAGE(tell_again)
 
 // Notes.
 struct message_made {
@@ -129,8 +122,7 @@ class broadcaster {
     }
 
     void on_message(context& self, const text& message) {
-        std::uint64_t& count = peer_clocks_[self.sender().node][message.from];
-        count = std::max(count, message.number());
+        common::advance(peer_clocks_[self.sender().node], message.from, message.number());
         order_.receive(message);
         while (const auto due = order_.take()) {
             deliver(self, *due);
@@ -192,32 +184,29 @@ class broadcaster {
 
 // ---- client commands ---------------------------------------------------------------------------
 
-/// How long a reply waits for something to answer.
+/// How long the command `reply` waits for a message from another node.
 constexpr duration reply_timeout = std::chrono::seconds(3);
 
 response run_broadcast(fiber_context& self, const command& request) {
     const bool replies = request.name == "reply";
-    const client_broadcast message{request.arguments[0], replies};
-    return common::ok_or_timeout(self.call<client_done>(
-        self.local(broadcaster_name), message, replies ? reply_timeout : common::local_timeout));
+    return common::call_local(self, broadcaster_name,
+                              client_broadcast{request.arguments[0], replies},
+                              replies ? reply_timeout : common::local_timeout);
 }
 
 response run_read(fiber_context& self, const command&) {
-    const auto found = self.call<client_values>(self.local(broadcaster_name), client_read{},
-                                                common::local_timeout);
-    return found ? response::ok("{" + joined(found->values, " ") + "}")
-                 : response::unknown("timeout");
+    return common::call_local<client_values>(self, broadcaster_name, client_read{});
 }
 
 // ---- properties --------------------------------------------------------------------------------
 
-using ids = std::set<message_id>;
+using message_ids = std::set<message_id>;
 
 /// The broadcasts and deliveries of a trial up to some event.
 struct delivery_log {
     std::set<node_id> up;
     std::map<message_id, std::string> values;
-    std::map<node_id, ids> delivered;
+    std::map<node_id, message_ids> delivered;
 
     void add(const trace& trace, const traced_event& event) {
         if (event.kind == event_kind::crash) up.erase(event.node);
@@ -238,16 +227,16 @@ delivery_log final_log(const trace& trace) {
     return log;
 }
 
-/// Does not use the protocol's clocks: all that a node has delivered precedes its later broadcasts.
-/// Up to the first violation, that includes all indirect predecessors.
+/// Ignores the protocol's clocks. The causes of a message are those that its sender had delivered.
+/// Up to the first violation, they include all indirect causes.
 std::optional<finding> delivers_in_causal_order(const evidence& trial) {
     delivery_log log;
-    std::map<message_id, ids> past;
+    std::map<message_id, message_ids> causes;
     for (const traced_event& event : trial.trace.events()) {
         if (const auto note = common::note_in<message_made>(trial.trace, event))
-            past[note->id] = log.delivered[event.node];
+            causes[note->id] = log.delivered[event.node];
         if (const auto note = common::note_in<message_delivered>(trial.trace, event)) {
-            for (const message_id& cause : past[note->id]) {
+            for (const message_id& cause : causes[note->id]) {
                 if (log.delivered[event.node].contains(cause)) continue;
                 return finding{"delivered before its cause",
                                event.node.name() + " delivered " + note->value + " before " +
@@ -261,7 +250,7 @@ std::optional<finding> delivers_in_causal_order(const evidence& trial) {
 }
 
 std::optional<finding> delivers_once(const evidence& trial) {
-    std::map<node_id, ids> delivered;
+    std::map<node_id, message_ids> delivered;
     for (const auto& [node, time, note] : trial.trace.notes<message_delivered>()) {
         if (delivered[node].insert(note.id).second) continue;
         return finding{"delivered twice", node.name() + " delivered " + note.value + " twice"};
@@ -313,7 +302,7 @@ std::optional<finding> delivers_acknowledged(const evidence& trial) {
 
 void start_node(node& here, const settings& settings) {
     std::vector<node_id> others;
-    if (!common::follows_overlay(settings)) others = common::other_nodes(here.id(), settings);
+    if (!common::follows_overlay(settings)) others = common::without(nodes_of(settings), here.id());
     here.spawn<broadcaster>(broadcaster_name, bug(settings), here.incarnation(), others);
     common::watch_members(here, settings, broadcaster_name);
 }

@@ -48,7 +48,7 @@ class causal_order {
         waiting_[{message.from, message.number()}] = message;
         if (bug_ != "receipt-counts") return;
         for (const auto& [node, count] : message.clock) {
-            if (node != message.from) clock_[node] = std::max(clock_[node], count);
+            if (node != message.from) common::advance(clock_, node, count);
         }
     }
 
@@ -75,11 +75,11 @@ class causal_order {
 
    private:
     /// Returns true if this is the sender's next message and its dependencies are delivered.
+    /// Requires: !has(message).
     [[nodiscard]] bool is_deliverable(const text& message) const {
-        const std::uint64_t next = common::count_of(clock_, message.from) + 1;
-        const bool is_next =
-            bug_ == "gaps-allowed" ? message.number() >= next : message.number() == next;
-        if (!is_next || bug_ == "fifo-only") return is_next;
+        const bool is_next = message.number() == common::count_of(clock_, message.from) + 1;
+        if (!is_next && bug_ != "gaps-allowed") return false;
+        if (bug_ == "fifo-only") return true;
         return std::ranges::all_of(message.clock, [&](const auto& each) {
             return each.first == message.from ||
                    each.second <= common::count_of(clock_, each.first);

@@ -24,21 +24,19 @@ struct node_outcome {
 
     [[nodiscard]] bool is_in_doubt() const { return vote == true && decisions.empty(); }
 };
-/// Two transactions with one id differ in their value.
+/// Includes the value, because a bug may reuse the id.
 using transaction_key = std::pair<transaction, std::string>;
 using outcomes = std::map<transaction_key, std::map<node_id, node_outcome>>;
 
 outcomes outcomes_in(const evidence& trial) {
     outcomes all;
-    for (const auto& each : trial.trace.notes<voted>()) {
-        node_outcome& record = all[{each.value.id, each.value.value}][each.node];
-        record.vote = each.value.yes;
-        record.voted_at = each.at;
+    for (const auto& [node, time, note] : trial.trace.notes<voted>()) {
+        node_outcome& record = all[{note.id, note.value}][node];
+        record.vote = note.yes;
+        record.voted_at = time;
     }
-    for (const auto& each : trial.trace.notes<decided>()) {
-        all[{each.value.id, each.value.value}][each.node].decisions.emplace_back(
-            each.at, each.value.committed);
-    }
+    for (const auto& [node, time, note] : trial.trace.notes<decided>())
+        all[{note.id, note.value}][node].decisions.emplace_back(time, note.committed);
     return all;
 }
 
@@ -68,14 +66,12 @@ std::optional<finding> agreement(const evidence& trial) {
 
 std::optional<finding> no_reversal(const evidence& trial) {
     std::map<std::pair<node_id, transaction>, bool> decisions;
-    for (const auto& each : trial.trace.notes<decided>()) {
-        const auto [first, is_new] =
-            decisions.try_emplace({each.node, each.value.id}, each.value.committed);
-        if (!is_new && first->second != each.value.committed)
-            return finding{"decision reversed", each.node.name() + " had " +
-                                                    decision_name(first->second) + " " +
-                                                    each.value.value + ", then " +
-                                                    decision_name(each.value.committed) + " it"};
+    for (const auto& [node, time, note] : trial.trace.notes<decided>()) {
+        const bool first = decisions.try_emplace({node, note.id}, note.committed).first->second;
+        if (first == note.committed) continue;
+        return finding{"decision reversed", node.name() + " had " + decision_name(first) + " " +
+                                                note.value + ", then " +
+                                                decision_name(note.committed) + " it"};
     }
     return std::nullopt;
 }
@@ -103,10 +99,11 @@ std::optional<finding> no_needless_abort(const evidence& trial) {
         const node_id origin = key.first.coordinator;
         const auto entry = by_node.find(origin);
         const bool crashed = common::contains(trial.crashed, origin);
-        const bool all =
+        const bool is_unanimous =
             by_node.size() == trial.nodes.size() &&
             std::ranges::all_of(by_node, [](const auto& each) { return each.second.vote == true; });
-        if (crashed || !all || entry == by_node.end() || entry->second.decisions.empty()) continue;
+        if (crashed || !is_unanimous || entry == by_node.end() || entry->second.decisions.empty())
+            continue;
         const auto& [time, committed] = entry->second.decisions.front();
         if (!committed && time < later(entry->second.voted_at, votes_time))
             return finding{"aborted for no reason", "all voted yes, and " + origin.name() +

@@ -1,6 +1,5 @@
 #include "atomic_node.hpp"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -24,10 +23,10 @@ std::string record_key(const transaction& id) {
     return std::string(record_prefix) + id.coordinator.name() + "/" + std::to_string(id.number);
 }
 
-/// Coordinator of the transactions that begin on this node and participant of all, with one record
-/// for both: a coordinator takes part as well, and votes first.
+/// Coordinates the transactions that begin on this node, and participates in all. One record serves
+/// both roles. The coordinator votes first.
 class committer {
-    struct collection {
+    struct vote_count {
         caller client;
         std::vector<node_id> yes;
     };
@@ -67,27 +66,26 @@ class committer {
     }
 
     static std::set<node_id> others(const context& self, const transaction_record& record) {
-        std::set<node_id> all = record.participants;
-        all.erase(self.node());
-        return all;
+        return common::without(record.participants, self.node());
+    }
+
+    /// Returns the record of a transaction that this node has not decided, or null.
+    transaction_record* undecided(const transaction& id) {
+        transaction_record* const record = common::lookup(records_, id);
+        return record != nullptr && record->now == transaction_status::prepared ? record : nullptr;
     }
 
     // ---- coordinator ---------------------------------------------------------------------------
 
     void on_message(context& self, const commit_all& request) {
         const transaction id{self.node(), ++last_number_};
-        if (!has("reused-number")) {
-            self.storage().put(number_key, std::to_string(last_number_));
-        }
+        if (!has("reused-number")) self.storage().put(number_key, std::to_string(last_number_));
         const std::set<node_id>& all = options_.nodes;
-        collecting_[id] = {self.caller(), {}};
-        vote(self, {id, request.value, all, transaction_status::prepared},
-             !request.against.contains(self.node()));
+        counting_[id] = {self.caller(), {}};
+        vote(self, {id, request.value, all}, !request.against.contains(self.node()));
         transaction_record& record = records_.at(id);
-        if (record.now == transaction_status::aborted) {
-            self.reply(self.caller(), outcome_told{false});
-            return;
-        }
+        if (record.now == transaction_status::aborted)
+            return self.reply(self.caller(), outcome_told{false});
         self.send_peers(others(self, record),
                         vote_request{id, request.value, all, request.against});
         self.send_after(votes_time, votes_due{id});
@@ -95,44 +93,46 @@ class committer {
 
     void on_message(context& self, const vote_cast& cast) {
         transaction_record* const record = common::lookup(records_, cast.id);
-        const auto open = collecting_.find(cast.id);
-        if (record == nullptr || open == collecting_.end()) return;
+        const auto open = counting_.find(cast.id);
+        if (record == nullptr || open == counting_.end()) return;
         if (record->now != transaction_status::prepared && !has("late-vote")) return;
         if (!cast.yes) return conclude(self, *record, false);
         auto& yes = open->second.yes;
         const node_id voter = self.sender().node;
-        if (!common::contains(yes, voter) || has("counted-votes")) {
-            yes.push_back(voter);
-        }
+        if (!common::contains(yes, voter) || has("counted-votes")) yes.push_back(voter);
         if (yes.size() + 1 >= record->participants.size()) conclude(self, *record, true);
     }
 
     void on_message(context& self, const votes_due& due) {
-        for (auto& [id, open] : collecting_) {
+        for (auto& [id, open] : counting_) {
             if (id != due.id && !has("shared-timer")) continue;
             transaction_record& record = records_.at(id);
             if (record.now != transaction_status::prepared) continue;
-            const bool most = 2 * (open.yes.size() + 1) > record.participants.size();
-            conclude(self, record, most && has("majority-commits"));
+            const bool has_majority = 2 * (open.yes.size() + 1) > record.participants.size();
+            conclude(self, record, has_majority && has("majority-commits"));
         }
     }
 
     /// Decides as coordinator, replies to the caller and announces the decision until acknowledged.
     void conclude(context& self, transaction_record& record, bool commits) {
         decide(self, record, commits);
-        if (const auto open = collecting_.find(record.id); open != collecting_.end()) {
-            self.reply(open->second.client, outcome_told{commits});
-        }
+        if (const vote_count* const open = common::lookup(counting_, record.id))
+            self.reply(open->client, outcome_told{commits});
         announce(self, record);
     }
 
     void announce(context& self, const transaction_record& record) {
-        const std::set<node_id> all = others(self, record);
-        self.send_peers(all, decision_order{record.id, record.value,
-                                            record.now == transaction_status::committed});
-        unacknowledged_[record.id] = all;
+        unacknowledged_[record.id] = others(self, record);
+        send_decision(self, record);
         if (!options_.resends || std::exchange(resending_, true)) return;
         self.send_after(acks_time, acks_due{});
+    }
+
+    /// Sends to the participants that have not acknowledged the decision.
+    void send_decision(context& self, const transaction_record& record) {
+        const bool commits = record.now == transaction_status::committed;
+        self.send_peers(unacknowledged_.at(record.id),
+                        decision_order{record.id, record.value, commits});
     }
 
     void on_message(context& self, const decision_ack& ack) {
@@ -141,15 +141,11 @@ class committer {
         found->second.erase(self.sender().node);
         if (!found->second.empty()) return;
         unacknowledged_.erase(found);
-        collecting_.erase(ack.id);
+        counting_.erase(ack.id);
     }
 
     void on_message(context& self, const acks_due&) {
-        for (const auto& [id, missing] : unacknowledged_) {
-            const transaction_record& record = records_.at(id);
-            self.send_peers(missing, decision_order{id, record.value,
-                                                    record.now == transaction_status::committed});
-        }
+        for (const auto& [id, missing] : unacknowledged_) send_decision(self, records_.at(id));
         resending_ = !unacknowledged_.empty();
         if (resending_) self.send_after(acks_time, acks_due{});
     }
@@ -160,8 +156,8 @@ class committer {
         const voted cast{record.id, record.value, yes};
         transaction_record& entry = records_[record.id] = std::move(record);
         const bool forgets = has("vote-in-memory") && entry.id.coordinator != self.node();
-        if (yes && !forgets)
-            persist(self, entry);  // a crash before this means that it did not vote
+        // A node that crashes before this write has not voted.
+        if (yes && !forgets) persist(self, entry);
         self.note(cast);
         if (!yes) decide(self, entry, false);
     }
@@ -182,27 +178,23 @@ class committer {
             return;
         }
         const bool yes = !request.against.contains(self.node());
-        vote(self, {request.id, request.value, request.participants, transaction_status::prepared},
-             yes);
+        vote(self, {request.id, request.value, request.participants}, yes);
         self.send(self.sender(), vote_cast{request.id, yes});
         if (yes) self.send_after(doubt_time, in_doubt{request.id});
     }
 
     /// An unknown transaction can only be aborted, because this node has not voted.
     void on_message(context& self, const decision_order& order) {
-        transaction_record* record = common::lookup(records_, order.id);
-        if (record == nullptr && !order.commits) {
-            record =
-                &(records_[order.id] = {order.id, order.value, {}, transaction_status::prepared});
-        }
-        if (record != nullptr && record->now == transaction_status::prepared)
+        if (!order.commits)
+            records_.try_emplace(order.id, transaction_record{order.id, order.value});
+        if (transaction_record* const record = undecided(order.id))
             decide(self, *record, order.commits);
         self.send(self.sender(), decision_ack{order.id});
     }
 
     void on_message(context& self, const in_doubt& due) {
-        transaction_record* const record = common::lookup(records_, due.id);
-        if (record == nullptr || record->now != transaction_status::prepared) return;
+        transaction_record* const record = undecided(due.id);
+        if (record == nullptr) return;
         if (has("impatient")) return decide(self, *record, false);
         self.send_peers(others(self, *record), decision_question{due.id, record->value});
         if (!has("one-question")) self.send_after(doubt_time, due);
@@ -210,23 +202,19 @@ class committer {
 
     /// A node that has not voted may abort unilaterally. A node in doubt does not reply.
     void on_message(context& self, const decision_question& question) {
-        transaction_record* record = common::lookup(records_, question.id);
-        if (record == nullptr) {
+        if (!records_.contains(question.id)) {
             if (has("waits-for-unknown")) return;
-            record = &(records_[question.id] = {
-                           question.id, question.value, {}, transaction_status::prepared});
-            decide(self, *record, false);
+            records_[question.id] = {question.id, question.value};
+            decide(self, records_.at(question.id), false);
         }
-        if (record->now == transaction_status::prepared) return;
-        const bool commits = record->now == transaction_status::committed;
-        if (commits || !has("forgotten-abort")) {
+        if (undecided(question.id) != nullptr) return;
+        const bool commits = records_.at(question.id).now == transaction_status::committed;
+        if (commits || !has("forgotten-abort"))
             self.send(self.sender(), decision_answer{question.id, commits});
-        }
     }
 
     void on_message(context& self, const decision_answer& reply) {
-        transaction_record* const record = common::lookup(records_, reply.id);
-        if (record != nullptr && record->now == transaction_status::prepared)
+        if (transaction_record* const record = undecided(reply.id))
             decide(self, *record, reply.commits);
     }
 
@@ -238,7 +226,7 @@ class committer {
     std::map<transaction, transaction_record> records_;
 
     // Coordinator state.
-    std::map<transaction, collection> collecting_;
+    std::map<transaction, vote_count> counting_;
     std::map<transaction, std::set<node_id>> unacknowledged_;
     bool resending_ = false;
 };

@@ -16,7 +16,7 @@ enum class transaction_status : std::uint8_t { prepared, aborted, committed };
 struct transaction_record {
     transaction id;
     std::string value;
-    std::set<node_id> participants;
+    std::set<node_id> participants{};
     transaction_status now = transaction_status::prepared;
 };
 PARTITA_MESSAGE(transaction_record, id, value, participants, now)

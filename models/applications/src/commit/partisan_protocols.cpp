@@ -1,6 +1,5 @@
 #include <partita/applications/commit.hpp>
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -66,7 +65,7 @@ class coordinator {
     }
 
     void on_message(context& self, const prepared& vote) {
-        coordination* const record = complete(self, vote.id, &coordination::votes);
+        coordination* const record = count_reply(self, vote.id, &coordination::votes);
         if (record == nullptr) return;
         if (!rules_.three_phases) return order_commit(self, vote.id, *record);
         record->now = phase::precommitting;
@@ -74,16 +73,16 @@ class coordinator {
     }
 
     void on_message(context& self, const precommit_ack& ack) {
-        if (coordination* const record = complete(self, ack.id, &coordination::precommits))
+        if (coordination* const record = count_reply(self, ack.id, &coordination::precommits))
             order_commit(self, ack.id, *record);
     }
 
     void on_message(context& self, const commit_ack& ack) {
-        if (complete(self, ack.id, &coordination::commits) != nullptr) open_.erase(ack.id);
+        if (count_reply(self, ack.id, &coordination::commits) != nullptr) open_.erase(ack.id);
     }
 
     void on_message(context& self, const abort_ack& ack) {
-        if (complete(self, ack.id, &coordination::aborts) != nullptr) open_.erase(ack.id);
+        if (count_reply(self, ack.id, &coordination::aborts) != nullptr) open_.erase(ack.id);
     }
 
     void on_message(context& self, const coordinator_timeout& timeout) {
@@ -124,15 +123,14 @@ class coordinator {
 
    private:
     /// Records a reply. Returns the transaction if no reply is missing, otherwise null.
-    [[nodiscard]] coordination* complete(context& self, const transaction& id,
-                                         std::uint64_t coordination::*missing) {
+    [[nodiscard]] coordination* count_reply(context& self, const transaction& id,
+                                            std::uint64_t coordination::*missing) {
         coordination* const record = common::lookup(open_, id);
         if (record == nullptr) return nullptr;
-        const std::vector<node_id>& all = record->participants;
-        const auto index = std::find(all.begin(), all.end(), self.sender().node) - all.begin();
-        std::uint64_t& left = record->*missing;
-        left &= ~(std::uint64_t{1} << index);  // a non-participant maps to an unused bit
-        return left == 0 ? record : nullptr;
+        const std::size_t index = common::index_of(record->participants, self.sender().node);
+        std::uint64_t& bits = record->*missing;
+        bits &= ~(std::uint64_t{1} << index);  // a non-participant maps to an unused bit
+        return bits == 0 ? record : nullptr;
     }
 
     static void order_commit(context& self, const transaction& id, coordination& record) {
@@ -335,8 +333,7 @@ class skeen : public coordinator {
     }
 
     void on_message(context& self, const decision_request& request) {
-        const auto found = participations_.find(request.id);
-        const state status = found == participations_.end() ? state::prepared : found->second;
+        const state status = common::at_or_default(participations_, request.id);
         const answer reply = status == state::committed ? answer::commit
                              : status == state::aborted ? answer::abort
                                                         : answer::uncertain;
@@ -346,7 +343,7 @@ class skeen : public coordinator {
     void on_message(context&, const decision&) {}  // the requester has no record to update
 
    private:
-    enum class state { prepared, precommitted, committed, aborted };
+    enum class state { prepared, precommitted, committed, aborted };  // unknown counts as prepared
 
     bool is_2019_;
     std::map<transaction, state> participations_;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <string_view>
@@ -8,6 +7,7 @@
 
 #include <partita/checkers/client_history.hpp>
 #include <partita/runtime/fiber_context.hpp>
+#include <partita/text/list.hpp>
 #include <partita/trials/application.hpp>
 
 /// Client helpers shared by several applications.
@@ -19,12 +19,30 @@ inline constexpr std::string_view not_found = "NOT FOUND";
 /// The timeout for calls to an actor on the client's node, which may be paused or down.
 inline constexpr duration local_timeout = std::chrono::seconds(20);
 
-/// The value of a parameter as an enumeration in the order of its choices.
-template <typename Choice>
-[[nodiscard]] Choice enum_parameter(const settings& settings, std::string_view parameter,
-                                    const std::vector<std::string>& choices) {
-    const auto found = std::find(choices.begin(), choices.end(), settings.value(parameter));
-    return static_cast<Choice>(found - choices.begin());
+// Replies of an actor to a client on its node, and the responses that they result in.
+struct client_done {};
+PARTITA_MESSAGE(client_done)
+struct client_value {
+    std::string value;
+};
+PARTITA_MESSAGE(client_value, value)
+struct client_values {
+    std::vector<std::string> values;
+};
+PARTITA_MESSAGE(client_values, values)
+
+inline response response_of(const client_done&) { return response::ok(); }
+inline response response_of(const client_value& reply) { return response::ok(reply.value); }
+inline response response_of(const client_values& reply) {
+    return response::ok("{" + joined(reply.values, " ") + "}");
+}
+
+/// Calls the named actor on the client's node. Returns unknown ("timeout") if it does not reply.
+template <described Reply = client_done, described Request>
+[[nodiscard]] response call_local(fiber_context& self, std::string_view actor,
+                                  const Request& request, duration timeout = local_timeout) {
+    const auto reply = self.call<Reply>(self.local(actor), request, timeout);
+    return reply ? response_of(*reply) : response::unknown("timeout");
 }
 
 /// Returns ok if there is a reply, otherwise unknown ("timeout").

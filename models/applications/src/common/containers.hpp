@@ -1,12 +1,27 @@
 #pragma once
 
 #include <algorithm>
+#include <set>
+#include <vector>
 
 namespace partita::common {
 
 template <typename Range, typename Value>
 [[nodiscard]] bool contains(const Range& range, const Value& value) {
     return std::find(range.begin(), range.end(), value) != range.end();
+}
+
+/// Returns the index of the first element equal to `value`, or the size if there is none.
+template <typename Range, typename Value>
+[[nodiscard]] std::size_t index_of(const Range& range, const Value& value) {
+    return static_cast<std::size_t>(std::find(range.begin(), range.end(), value) - range.begin());
+}
+
+/// Returns a copy of a set or vector without `value`.
+template <typename Container>
+[[nodiscard]] Container without(Container all, const typename Container::value_type& value) {
+    std::erase_if(all, [&](const auto& each) { return each == value; });
+    return all;
 }
 
 /// Returns a pointer to the value of `key`, or null if the map has none.

@@ -12,8 +12,8 @@ namespace partita::common {
 namespace {
 
 /// Requires: both lists are sorted.
-std::vector<node_id> without(const std::vector<node_id>& all,
-                             const std::vector<node_id>& exclusions) {
+std::vector<node_id> difference(const std::vector<node_id>& all,
+                                const std::vector<node_id>& exclusions) {
     std::vector<node_id> rest;
     std::set_difference(all.begin(), all.end(), exclusions.begin(), exclusions.end(),
                         std::back_inserter(rest));
@@ -44,14 +44,14 @@ class member_watch {
     /// `restarted` is a node with a new incarnation, or node_id{} for none.
     void notify(context& self, node_id restarted) {
         others_are peers;
-        peers.all = without(self.members(), {self.node()});
+        peers.all = without(self.members(), self.node());
         // With a partial view, all known members are neighbours.
         peers.near =
             here_.overlay().knows_all() ? neighbours_of(self.node(), self.members()) : peers.all;
-        peers.fresh = without(peers.near, last_.near);
+        peers.fresh = difference(peers.near, last_.near);
         if (contains(peers.near, restarted) && !contains(peers.fresh, restarted))
             peers.fresh.push_back(restarted);
-        peers.gone = without(last_.all, peers.all);
+        peers.gone = difference(last_.all, peers.all);
         if (peers.fresh.empty() && peers.gone.empty() && peers.near == last_.near) return;
         self.send(self.local(client_), peers);
         last_ = std::move(peers);

@@ -13,13 +13,13 @@
 /// Trace helpers shared by the properties of several applications.
 namespace partita::common {
 
-/// The note, if the event is one of that type.
+/// Returns the content of the event if it is a note of type T.
 template <described T>
 [[nodiscard]] std::optional<T> note_in(const trace& trace, const traced_event& event) {
+    if (event.kind != event_kind::note || event.type->hash != message_type_of<T>.hash)
+        return std::nullopt;
     T value{};
-    const bool is_one =
-        event.kind == event_kind::note && event.type->hash == message_type_of<T>.hash;
-    if (!is_one || !decode(trace.payload(event), value)) return std::nullopt;
+    if (!decode(trace.payload(event), value)) return std::nullopt;
     return value;
 }
 
@@ -34,7 +34,7 @@ template <described T>
     return last;
 }
 
-/// The nodes that are up in the end.
+/// Returns the nodes that are up at the end of the trial.
 [[nodiscard]] inline std::set<node_id> live_nodes(const evidence& trial) {
     std::set<node_id> up(trial.nodes.begin(), trial.nodes.end());
     for (const node_id each : trial.down) up.erase(each);

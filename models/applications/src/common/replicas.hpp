@@ -15,16 +15,11 @@
 
 #include "containers.hpp"
 
-/// Helpers shared by several applications: persistence, vector clocks and a retransmission timer.
+/// Helpers shared by replicas: peers, persistence, vector clocks and a retransmission timer.
 namespace partita::common {
 
-/// Returns all nodes except `self`, in order. Replicas do not use context::members(): a restarted
-/// node has updates to send before its overlay has found the others.
-[[nodiscard]] inline std::vector<node_id> other_nodes(node_id self, const settings& settings) {
-    std::vector<node_id> all = nodes_of(settings);
-    std::erase(all, self);
-    return all;
-}
+// Replicas take their peers from nodes_of(), not from context::members(): a restarted node has
+// updates to send before its overlay has found the others.
 
 /// Like nodes_of(), but all nodes of a trial share one list, to avoid quadratic memory.
 [[nodiscard]] inline std::shared_ptr<const std::vector<node_id>> shared_nodes_of(
@@ -43,22 +38,15 @@ namespace partita::common {
 /// fingers: Stoica et al. 2001). The relation is symmetric.
 [[nodiscard]] inline std::vector<node_id> neighbours_of(node_id self,
                                                         const std::vector<node_id>& nodes) {
-    constexpr std::size_t few = 16;
-    std::vector<node_id> result;
-    if (nodes.size() <= few) {
-        result = nodes;
-    } else {
-        const auto index =
-            static_cast<std::size_t>(std::find(nodes.begin(), nodes.end(), self) - nodes.begin());
-        for (std::size_t step = 1; step < nodes.size(); step *= 2) {
-            result.push_back(nodes[(index + step) % nodes.size()]);
-            result.push_back(nodes[(index + nodes.size() - step) % nodes.size()]);
-        }
-        std::sort(result.begin(), result.end());
-        result.erase(std::unique(result.begin(), result.end()), result.end());
+    constexpr std::size_t small_cluster_max = 16;
+    if (nodes.size() <= small_cluster_max) return without(nodes, self);
+    const std::size_t index = index_of(nodes, self);
+    std::set<node_id> result;
+    for (std::size_t step = 1; step < nodes.size(); step *= 2) {
+        result.insert(nodes[(index + step) % nodes.size()]);
+        result.insert(nodes[(index + nodes.size() - step) % nodes.size()]);
     }
-    std::erase(result, self);
-    return result;
+    return {result.begin(), result.end()};
 }
 
 // ---- values as bytes ---------------------------------------------------------------------------
@@ -99,6 +87,11 @@ void save(storage_port& disk, std::string_view key, const T& value) {
     disk.put(key, to_bytes(value));
     disk.sync();
 }
+/// Stores the number as decimal text and syncs the disk.
+inline void save_number(storage_port& disk, std::string_view key, std::uint64_t number) {
+    disk.put(key, std::to_string(number));
+    disk.sync();
+}
 /// Equal values have equal digests.
 template <typename T>
 [[nodiscard]] std::uint64_t digest_of(const T& value) {
@@ -118,16 +111,20 @@ using vector_clock = std::map<node_id, std::uint64_t>;
     return std::ranges::all_of(
         other, [&](const auto& each) { return each.second <= count_of(clock, each.first); });
 }
+/// Raises the count of `node` to at least `count`.
+inline void advance(vector_clock& clock, node_id node, std::uint64_t count) {
+    clock[node] = std::max(clock[node], count);
+}
 /// Takes the pointwise maximum.
 inline void join(vector_clock& clock, const vector_clock& other) {
-    for (const auto& [node, count] : other) clock[node] = std::max(clock[node], count);
+    for (const auto& [node, count] : other) advance(clock, node, count);
 }
 
 /// Identifies an action of a node, for properties only. Actors never act on it, so bugs in clocks
 /// and sequence numbers cannot affect it.
 struct deed {
     node_id node;
-    std::uint64_t life = 0;
+    std::uint64_t life = 0;    ///< the incarnation of the node
     std::uint64_t number = 0;  ///< within the incarnation
     auto operator<=>(const deed&) const = default;
 };
@@ -135,14 +132,17 @@ PARTITA_MESSAGE(deed, node, life, number)
 
 // ---- time --------------------------------------------------------------------------------------
 
-/// Sends Message to the actor that arms it, with exponential backoff up to a quarter of a trial's
-/// settling time.
+/// The usual message of a retransmission timer.
+struct tell_again {};
+PARTITA_MESSAGE(tell_again)
+
+/// Sends Message to the actor that arms it. The delay doubles each time, up to 8 s, which is about
+/// a quarter of a trial's settle phase.
 template <described Message>
 class backoff_timer {
    public:
     explicit backoff_timer(duration first) : initial_delay_(first), next_delay_(first) {}
 
-    /// Resets the backoff.
     void reset_backoff() { next_delay_ = initial_delay_; }
     [[nodiscard]] bool armed() const { return armed_; }
     /// Does nothing if already armed. `extra` is added to the delay.

@@ -7,7 +7,6 @@
 #include <partita/text/number.hpp>
 #include <partita/trials/clients.hpp>
 
-#include "../common/clients.hpp"
 #include "../common/notes.hpp"
 #include "replicas.hpp"
 
@@ -18,7 +17,7 @@ namespace {
 const std::vector<std::string> types{"g-counter", "pn-counter", "g-set", "or-set", "lww-register"};
 
 object_options options_of(const settings& settings) {
-    return {common::enum_parameter<object_type>(settings, "type", types),
+    return {static_cast<object_type>(common::index_of(types, settings.value("type"))),
             settings.is("transport", "op") ? transport_kind::op : transport_kind::state,
             bug(settings)};
 }
@@ -26,7 +25,7 @@ object_options options_of(const settings& settings) {
 // ---- client commands ---------------------------------------------------------------------------
 
 response update(fiber_context& self, request change) {
-    const auto reply = self.call<client_done, client_refused>(
+    const auto reply = self.call<common::client_done, client_refused>(
         self.local(replica_name), client_update{std::move(change)}, common::local_timeout);
     if (!reply) return response::unknown("timeout");
     if (const auto* refused = std::get_if<client_refused>(&*reply))
@@ -34,14 +33,14 @@ response update(fiber_context& self, request change) {
     return response::ok();
 }
 
-std::function<response(fiber_context&, const command&)> value_command(update_kind kind) {
+command_function value_command(update_kind kind) {
     return [kind](fiber_context& self, const command& input) {
         return update(self, {kind, input.arguments[0], 0});
     };
 }
 
 /// Amounts are 1 to 1,000,000, so that no sum overflows.
-std::function<response(fiber_context&, const command&)> amount_command(update_kind kind) {
+command_function amount_command(update_kind kind) {
     return [kind](fiber_context& self, const command& input) {
         const auto amount = parse_number<std::int64_t>(input.arguments[0], 1, 1'000'000);
         if (!amount) return response::fail("expected 1 to 1000000");
@@ -50,9 +49,7 @@ std::function<response(fiber_context&, const command&)> amount_command(update_ki
 }
 
 response read(fiber_context& self, const command&) {
-    const auto found =
-        self.call<client_value>(self.local(replica_name), client_read{}, common::local_timeout);
-    return found ? response::ok(found->value) : response::unknown("timeout");
+    return common::call_local<common::client_value>(self, replica_name, client_read{});
 }
 
 std::vector<command_definition> object_commands() {
@@ -98,22 +95,19 @@ update_history updates_of(const trace& trace) {
 std::optional<finding> value_is_as_specified(const evidence& trial) {
     const object_type type = options_of(trial.settings).type;
     const update_history all = updates_of(trial.trace);
-    std::map<update_ids, std::pair<node_id, std::string>> equal;
+    std::map<update_ids, std::pair<node_id, std::string>> first_values;
     for (const auto& [node, time, state] : trial.trace.notes<replica_holds>()) {
-        const auto [other, fresh] = equal.try_emplace(state.updates, node, state.value);
-        if (!fresh && other->second.second == state.value) continue;
+        const auto [entry, is_new] = first_values.try_emplace(state.updates, node, state.value);
+        const auto& [other, other_value] = entry->second;
+        if (!is_new && other_value == state.value) continue;
         const auto allowed = values_of(type, all, state.updates);
-        if (!allowed.contains(state.value)) {
-            return finding{"wrong value", node.name() + " held " + state.value +
-                                              ", and what it knew of makes " +
-                                              joined(allowed, " or ")};
-        }
-        if (!fresh) {
-            return finding{"equal updates, unequal values", node.name() + " held " + state.value +
-                                                                ", " + other->second.first.name() +
-                                                                " knew the same and held " +
-                                                                other->second.second};
-        }
+        const std::string prefix = node.name() + " held " + state.value + ", ";
+        if (!allowed.contains(state.value))
+            return finding{"wrong value",
+                           prefix + "and what it knew of makes " + joined(allowed, " or ")};
+        if (is_new) continue;
+        return finding{"equal updates, unequal values",
+                       prefix + other.name() + " knew the same and held " + other_value};
     }
     return std::nullopt;
 }
@@ -124,7 +118,7 @@ std::optional<finding> replicas_converge(const evidence& trial) {
     for (const auto& [node, state] : last) ids.insert(state.updates.begin(), state.updates.end());
     const update_history all = updates_of(trial.trace);
     for (const auto& [id, note] : all) {
-        if (last.contains(id.node)) ids.insert(id);  // it was on its disk
+        if (last.contains(id.node)) ids.insert(id);  // a live node has its own updates on disk
     }
     const auto allowed = values_of(options_of(trial.settings).type, all, ids);
     for (const auto& [node, state] : last) {
@@ -138,7 +132,7 @@ std::optional<finding> replicas_converge(const evidence& trial) {
     return std::nullopt;
 }
 
-/// `{a b}` as a list.
+/// Parses `{a b}`.
 history_value list_of(const std::string& braced) {
     history_values all;
     for (const std::string& each : words_in(braced.substr(1, braced.size() - 2)))

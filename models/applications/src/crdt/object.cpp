@@ -7,12 +7,19 @@
 namespace partita::crdt {
 namespace {
 
+/// The value of a register before the first write.
+constexpr std::string_view nothing = "nothing";
+
+std::string text_of(const std::set<std::string>& elements) {
+    return "{" + joined(elements, " ") + "}";
+}
+
 void keep_later(const object_options& options, written& current, const written& other) {
     const bool wins_tie = !options.has("no-tie-break") && other.by > current.by;
     if (other.time > current.time || (other.time == current.time && wins_tie)) current = other;
 }
 
-/// Each entry is written by its own node alone, and grows.
+/// Each entry only grows, and only its own node writes it.
 void merge_counts(const object_options& options, std::map<node_id, std::int64_t>& local,
                   const std::map<node_id, std::int64_t>& other) {
     for (const auto& [node, count] : other) {
@@ -97,7 +104,7 @@ void apply(const object_options& options, contents& state, const effect& effect)
                 return;
             }
             state.tagged[effect.by] = effect.asked.value;
-            state.seen[effect.by.node] = std::max(state.seen[effect.by.node], effect.by.number);
+            common::advance(state.seen, effect.by.node, effect.by.number);
             return;
         case update_kind::remove:
             for (const dot& tag : effect.observed) state.tagged.erase(tag);
@@ -118,10 +125,6 @@ void merge(const object_options& options, contents& local, const contents& other
     local.elements.insert(other.elements.begin(), other.elements.end());
     merge_tags(local, other);
     keep_later(options, local.last, other.last);
-}
-
-std::string text_of(const std::set<std::string>& elements) {
-    return "{" + joined(elements, " ") + "}";
 }
 
 std::string value_of(object_type type, const contents& state) {

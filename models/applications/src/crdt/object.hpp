@@ -29,7 +29,7 @@ struct object_options {
 
 enum class update_kind : std::uint8_t { increment, decrement, add, remove, write };
 
-/// What a client asks for.
+/// A client's update.
 struct request {
     update_kind what = update_kind::add;
     std::string value;        ///< of sets and the register
@@ -37,7 +37,7 @@ struct request {
 };
 PARTITA_MESSAGE(request, what, value, amount)
 
-/// The number of an update among those of its node, from 1; never used twice.
+/// Identifies an update by its node and a sequence number, from 1, that is never reused.
 struct dot {
     node_id node;
     std::uint64_t number = 0;
@@ -51,8 +51,8 @@ PARTITA_MESSAGE(dot, node, number)
 struct effect {
     dot by;
     request asked;
-    std::vector<dot> observed{};  ///< remove: the tags it takes away
-    std::uint64_t time = 0;       ///< write: by a Lamport clock
+    std::vector<dot> observed{};  ///< remove: the tags to delete
+    std::uint64_t time = 0;       ///< write: its Lamport time
 };
 PARTITA_MESSAGE(effect, by, asked, observed, time)
 
@@ -88,16 +88,13 @@ void apply(const object_options&, contents&, const effect&);
 void merge(const object_options&, contents&, const contents& other);
 /// Formats the value for a read: `7`, `{a b}`, `nothing`.
 [[nodiscard]] std::string value_of(object_type, const contents&);
-[[nodiscard]] std::string text_of(const std::set<std::string>& elements);
-/// What a register holds before it is written.
-inline constexpr std::string_view nothing = "nothing";
 
 // ---- the specification -------------------------------------------------------------------------
 
 using update_id = common::deed;
 using update_ids = std::set<update_id>;
 
-/// A note.
+/// A note: a replica accepted an update from its client.
 struct update_made {
     update_id id;
     request asked;

@@ -7,38 +7,74 @@
 namespace partita::crdt {
 namespace {
 
+using common::tell_again;
+
 constexpr std::string_view state_key = "crdt/state";
 
 std::string key_of(std::size_t position) { return "crdt/op/" + std::to_string(position); }
+
+/// The state and client operations that both transports share.
+class replica {
+   public:
+    replica(const object_options& options, std::uint64_t incarnation, std::vector<node_id> peers)
+        : options_(options), peers_(std::move(peers)), incarnation_(incarnation) {}
+
+    void on_message(context& self, const client_read&) {
+        self.reply(self.caller(), common::client_value{value_of(options_.type, state_.held)});
+    }
+
+   protected:
+    /// Returns the effect of an update and the note that announces it. If the update is invalid,
+    /// replies to the client and returns nullopt.
+    std::optional<std::pair<effect, update_made>> admit(context& self, const request& update) {
+        const effect change =
+            prepared(options_, state_.held, update, {self.node(), state_.dots_used + 1});
+        if (const auto reason = refusal(options_.type, change)) {
+            self.reply(self.caller(), client_refused{*reason});
+            return std::nullopt;
+        }
+        ++state_.dots_used;
+        const update_id id{self.node(), incarnation_, ++update_count_};
+        return std::pair(change, update_made{id, update, state_.updates});
+    }
+
+    void note_value(context& self) {
+        self.note(replica_holds{value_of(options_.type, state_.held), state_.updates});
+    }
+
+    object_options options_;
+    std::vector<node_id> peers_;
+    saved_state state_;
+    common::backoff_timer<tell_again> timer_{std::chrono::milliseconds(500)};
+
+   private:
+    std::uint64_t incarnation_;
+    std::uint64_t update_count_ = 0;  // in this incarnation
+};
 
 // ---- transport=state ---------------------------------------------------------------------------
 
 /// A replica that sends its whole state (state-based, CvRDT). It tolerates loss, delay and
 /// duplication: merging is idempotent, commutative and associative, and the state is resent until
 /// the peer reports an equal one.
-class state_replica {
+class state_replica : public replica {
    public:
     using accepts =
         messages<client_update, client_read, state_is, state_taken, tell_again, common::others_are>;
-
-    state_replica(const object_options& options, std::uint64_t incarnation,
-                  std::vector<node_id> others)
-        : options_(options), incarnation_(incarnation), peers_(std::move(others)) {}
+    using replica::on_message;
+    using replica::replica;
 
     void on_start(context& self) {
         state_ = common::load<saved_state>(self.storage(), state_key).value_or(saved_state{});
         if (options_.has("dots-forgotten")) state_.dots_used = 0;
         digest_ = common::digest_of(state_.held);
-        self.note(replica_holds{value_of(options_.type, state_.held), state_.updates});
-        arm_unless_equal(self);
+        note_value(self);
+        arm_if_pending(self);
     }
 
-    /// Persists the state, then notes the client's update, if any.
-    void persist(context& self, const update_made* client_note = nullptr) {
+    void persist(context& self) {
         digest_ = common::digest_of(state_.held);
         common::save(self.storage(), state_key, state_);
-        if (client_note != nullptr) self.note(*client_note);
-        self.note(replica_holds{value_of(options_.type, state_.held), state_.updates});
     }
 
     /// A peer that has not reported a digest is assumed to be empty.
@@ -55,31 +91,25 @@ class state_replica {
         }
     }
 
-    void arm_unless_equal(context& self) {
+    void arm_if_pending(context& self) {
         for (const node_id each : peers_) {
             if (!is_in_sync(each)) return timer_.arm(self);
         }
     }
 
     void on_message(context& self, const client_update& message) {
-        const effect change =
-            prepared(options_, state_.held, message.asked, {self.node(), state_.dots_used + 1});
-        if (const auto reason = refusal(options_.type, change))
-            return self.reply(self.caller(), client_refused{*reason});
-        ++state_.dots_used;
-        const update_id id{self.node(), incarnation_, ++update_count_};
-        const update_made client_note{id, message.asked, state_.updates};
+        const auto admission = admit(self, message.asked);
+        if (!admission) return;
+        const auto& [change, note] = *admission;
         apply(options_, state_.held, change);
-        state_.updates.insert(id);
-        persist(self, &client_note);
-        self.reply(self.caller(), client_done{});
+        state_.updates.insert(note.id);
+        persist(self);
+        self.note(note);
+        note_value(self);
+        self.reply(self.caller(), common::client_done{});
         timer_.reset_backoff();
         send_state(self);
-        arm_unless_equal(self);
-    }
-
-    void on_message(context& self, const client_read&) {
-        self.reply(self.caller(), client_value{value_of(options_.type, state_.held)});
+        arm_if_pending(self);
     }
 
     void on_message(context& self, const state_is& remote) {
@@ -88,20 +118,23 @@ class state_replica {
         merge(options_, state_.held, remote.held);
         state_.updates.insert(remote.updates.begin(), remote.updates.end());
         if (state_.held != before.held) timer_.reset_backoff();
-        if (state_.held != before.held || state_.updates != before.updates) persist(self);
+        if (state_.held != before.held || state_.updates != before.updates) {
+            persist(self);
+            note_value(self);
+        }
         self.send(self.sender(), state_taken{digest_});
-        arm_unless_equal(self);
+        arm_if_pending(self);
     }
 
     void on_message(context& self, const state_taken& remote) {
         digests_[self.sender().node] = remote.digest;
-        arm_unless_equal(self);
+        arm_if_pending(self);
     }
 
     void on_message(context& self, const tell_again&) {
         timer_.fired();
         send_state(self);
-        arm_unless_equal(self);
+        arm_if_pending(self);
     }
 
     /// Received only with dynamic membership.
@@ -112,14 +145,8 @@ class state_replica {
     }
 
    private:
-    object_options options_;
-    std::uint64_t incarnation_;
-    std::vector<node_id> peers_;
-    std::uint64_t update_count_ = 0;  // in this incarnation
-    saved_state state_;
-    std::uint64_t digest_ = 0;                  // of what state_ holds
-    std::map<node_id, std::uint64_t> digests_;  // of what others hold, as last heard
-    common::backoff_timer<tell_again> timer_{std::chrono::milliseconds(500)};
+    std::uint64_t digest_ = 0;                  // of state_.held
+    std::map<node_id, std::uint64_t> digests_;  // the last that each peer reported
 };
 
 // ---- transport=op ------------------------------------------------------------------------------
@@ -127,34 +154,29 @@ class state_replica {
 /// A replica that sends its updates (op-based, CmRDT). Each is applied once, in causal order.
 /// Updates are never discarded and are forwarded to peers that lack them, so they spread even if
 /// their origin fails.
-class op_replica {
+class op_replica : public replica {
    public:
     using accepts = messages<client_update, client_read, operation_is, operations_taken, tell_again,
                              common::others_are>;
-
-    op_replica(const object_options& options, std::uint64_t incarnation,
-               std::vector<node_id> others)
-        : options_(options), incarnation_(incarnation), peers_(std::move(others)) {}
+    using replica::on_message;
+    using replica::replica;
 
     void on_start(context& self) {
         while (const auto saved =
                    common::load<operation_is>(self.storage(), key_of(applied_.size() + 1))) {
             apply_update(*saved);
         }
-        dots_used_ = options_.has("dots-forgotten") ? 0 : common::count_of(clock_, self.node());
+        if (!options_.has("dots-forgotten"))
+            state_.dots_used = common::count_of(clock_, self.node());
         note_value(self);
         arm_if_pending(self);
     }
 
     void apply_update(const operation_is& update) {
-        apply(options_, contents_, update.what);
-        clock_[update.what.by.node] = std::max(clock_[update.what.by.node], update.what.by.number);
-        updates_.insert(update.id);
+        apply(options_, state_.held, update.what);
+        common::advance(clock_, update.what.by.node, update.what.by.number);
+        state_.updates.insert(update.id);
         applied_.push_back(update);
-    }
-
-    void note_value(context& self) {
-        self.note(replica_holds{value_of(options_.type, contents_), updates_});
     }
 
     void commit_update(context& self, const operation_is& update,
@@ -167,21 +189,14 @@ class op_replica {
     }
 
     void on_message(context& self, const client_update& message) {
-        const effect change =
-            prepared(options_, contents_, message.asked, {self.node(), dots_used_ + 1});
-        if (const auto reason = refusal(options_.type, change))
-            return self.reply(self.caller(), client_refused{*reason});
-        ++dots_used_;
-        const operation_is update{change, clock_, {self.node(), incarnation_, ++update_count_}};
-        const update_made client_note{update.id, message.asked, updates_};
-        commit_update(self, update, &client_note);
-        self.reply(self.caller(), client_done{});
+        const auto admission = admit(self, message.asked);
+        if (!admission) return;
+        const auto& [change, note] = *admission;
+        const operation_is update{change, clock_, note.id};
+        commit_update(self, update, &note);
+        self.reply(self.caller(), common::client_done{});
         self.send_peers(peers_, update);
         arm_if_pending(self);
-    }
-
-    void on_message(context& self, const client_read&) {
-        self.reply(self.caller(), client_value{value_of(options_.type, contents_)});
     }
 
     /// Returns true if all dependencies of the update have been applied.
@@ -192,18 +207,17 @@ class op_replica {
     }
 
     void commit_waiting(context& self) {
-        const auto due = [this](const auto& each) { return is_ready(each.second); };
-        for (auto next = std::ranges::find_if(waiting_, due); next != waiting_.end();
-             next = std::ranges::find_if(waiting_, due)) {
-            const operation_is update = next->second;
-            waiting_.erase(next);
-            commit_update(self, update);
+        for (;;) {
+            const auto next = std::ranges::find_if(
+                waiting_, [this](const auto& each) { return is_ready(each.second); });
+            if (next == waiting_.end()) return;
+            commit_update(self, waiting_.extract(next).mapped());
         }
     }
 
     void on_message(context& self, const operation_is& update) {
-        vector_clock& remote = peer_clocks_[self.sender().node];
-        remote[update.what.by.node] = std::max(remote[update.what.by.node], update.what.by.number);
+        common::advance(peer_clocks_[self.sender().node], update.what.by.node,
+                        update.what.by.number);
         if (!covers(clock_, update.what.by)) {
             waiting_[update.what.by] = update;
             commit_waiting(self);
@@ -243,18 +257,10 @@ class op_replica {
     }
 
    private:
-    object_options options_;
-    std::uint64_t incarnation_;
-    std::vector<node_id> peers_;
-    std::uint64_t update_count_ = 0;  // in this incarnation
-    std::uint64_t dots_used_ = 0;
-    contents contents_;
-    update_ids updates_;
     std::vector<operation_is> applied_;  // in this order; all on disk
     vector_clock clock_;                 // of applied_
     std::map<dot, operation_is> waiting_;
     std::map<node_id, vector_clock> peer_clocks_;  // last known
-    common::backoff_timer<tell_again> timer_{std::chrono::milliseconds(500)};
 };
 
 }  // namespace

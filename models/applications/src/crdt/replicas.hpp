@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "../common/clients.hpp"
 #include "../common/members.hpp"
 #include "object.hpp"
 
@@ -17,16 +18,10 @@ struct client_update {
 PARTITA_MESSAGE(client_update, asked)
 struct client_read {};
 PARTITA_MESSAGE(client_read)
-struct client_done {};
-PARTITA_MESSAGE(client_done)
 struct client_refused {
     std::string why;
 };
 PARTITA_MESSAGE(client_refused, why)
-struct client_value {
-    std::string value;
-};
-PARTITA_MESSAGE(client_value, value)
 
 // transport=state.
 struct state_is {
@@ -43,7 +38,7 @@ PARTITA_MESSAGE(state_taken, digest)
 // transport=op.
 struct operation_is {
     effect what;
-    vector_clock after;  ///< all that its origin had applied
+    vector_clock after;  ///< the updates that its origin had applied
     update_id id;
 };
 PARTITA_MESSAGE(operation_is, what, after, id)
@@ -53,18 +48,14 @@ struct operations_taken {
 };
 PARTITA_MESSAGE(operations_taken, applied)
 
-// The retransmission timer.
-struct tell_again {};
-PARTITA_MESSAGE(tell_again)
-
-// A note.
+/// A note: the value of a replica, and the updates that it includes.
 struct replica_holds {
     std::string value;
     update_ids updates;
 };
 PARTITA_MESSAGE(replica_holds, value, updates)
 
-/// What a replica with transport=state has on disk.
+/// A replica's state. With transport=state, this is also what it stores on disk.
 struct saved_state {
     contents held;
     std::uint64_t dots_used = 0;

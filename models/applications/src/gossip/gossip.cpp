@@ -5,7 +5,6 @@
 
 #include <partita/schedules/codec.hpp>
 
-#include "../common/clients.hpp"
 #include "../common/notes.hpp"
 #include "gossiper.hpp"
 
@@ -17,44 +16,33 @@ const std::vector<std::string> protocols{"direct-mail", "direct-mail-acked", "an
                                          "rumor-mongering"};
 
 gossip_options options_of(const settings& settings) {
-    return {common::enum_parameter<protocol_kind>(settings, "protocol", protocols),
+    return {static_cast<protocol_kind>(common::index_of(protocols, settings.value("protocol"))),
             *parse_duration(settings.value("certificates")), bug(settings),
             common::shared_nodes_of(settings)};
 }
 
 // ---- client commands ---------------------------------------------------------------------------
 
-template <described Request>
-response run_update(fiber_context& self, const Request& request) {
-    return common::ok_or_timeout(
-        self.call<client_done>(self.local(gossiper_name), request, common::local_timeout));
-}
-
 response run_put(fiber_context& self, const command& request) {
     const std::string& key = request.arguments[0];
     if (key.starts_with(message_prefix)) return response::fail("the key of a message");
     const bool deletes = request.name == "delete";
-    return run_update(self,
-                      client_put{key, deletes ? std::string() : request.arguments[1], deletes});
+    return common::call_local(self, gossiper_name,
+                              client_put{key, deletes ? "" : request.arguments[1], deletes});
 }
 
 response run_broadcast(fiber_context& self, const command& request) {
-    return run_update(self, client_broadcast{request.arguments[0]});
+    return common::call_local(self, gossiper_name, client_broadcast{request.arguments[0]});
 }
 
 response run_read(fiber_context& self, const command& request) {
-    const auto found = self.call<client_value>(
-        self.local(gossiper_name), client_read{request.arguments[0]}, common::local_timeout);
-    return found ? response::ok(found->value) : response::unknown("timeout");
+    return common::call_local<common::client_value>(self, gossiper_name,
+                                                    client_read{request.arguments[0]});
 }
 
 // ---- properties --------------------------------------------------------------------------------
 
-struct timed_update {
-    node_id node;
-    time_point at;
-    update_made note;
-};
+using timed_update = trace::noted<update_made>;
 
 /// The final state of a trial, derived from its notes.
 struct final_state {
@@ -64,18 +52,16 @@ struct final_state {
     std::map<node_id, items> contents;
     std::map<node_id, std::set<update_id>> delivered;
 
-    explicit final_state(const trace& trace) {
+    explicit final_state(const trace& trace) : updates(trace.notes<update_made>()) {
         for (const traced_event& each : trace.events()) {
             if (each.kind == event_kind::crash) up.erase(each.node);
             if (common::note_in<node_started>(trace, each)) up.insert(each.node);
-            if (auto update = common::note_in<update_made>(trace, each))
-                updates.push_back({each.node, each.at, std::move(*update)});
             if (auto note = common::note_in<node_holds>(trace, each))
                 contents[each.node][note->key] = std::move(note->content);
             if (const auto note = common::note_in<message_delivered>(trace, each))
                 delivered[each.node].insert(note->id);
         }
-        for (const timed_update& each : updates) keys.insert(each.note.key);
+        for (const timed_update& each : updates) keys.insert(each.value.key);
     }
 };
 
@@ -96,7 +82,7 @@ enum class writers : std::uint8_t { all, up };
 bool is_in_scope(writers scope, const final_state& notes, const std::string& key) {
     return scope == writers::all ||
            std::ranges::all_of(notes.updates, [&](const timed_update& each) {
-               return each.note.key != key || notes.up.contains(each.node);
+               return each.value.key != key || notes.up.contains(each.node);
            });
 }
 
@@ -106,9 +92,8 @@ std::optional<finding> nothing_is_created(const evidence& trial) {
         updates[each.value.content.id] = std::move(each.value);
     for (const auto& [node, time, note] : trial.trace.notes<node_holds>()) {
         if (note.content == item{}) continue;
-        const auto entry = updates.find(note.content.id);
-        if (entry != updates.end() && entry->second.key == note.key &&
-            entry->second.content.value == note.content.value)
+        const update_made* const origin = common::lookup(updates, note.content.id);
+        if (origin && origin->key == note.key && origin->content.value == note.content.value)
             continue;
         return finding{"holds what nobody wrote",
                        node.name() + " held " + note.key + " = " + note.content.value};
@@ -128,16 +113,16 @@ std::optional<finding> nothing_is_delivered_twice(const evidence& trial) {
 std::optional<finding> all_deliver(const evidence& trial, writers scope) {
     final_state notes(trial.trace);
     for (const timed_update& each : notes.updates) {
-        if (!each.note.message || !is_in_scope(scope, notes, each.note.key)) continue;
+        if (!each.value.message || !is_in_scope(scope, notes, each.value.key)) continue;
         const auto has = [&](node_id id) {
-            return notes.delivered[id].contains(each.note.content.id);
+            return notes.delivered[id].contains(each.value.content.id);
         };
         const bool is_required = notes.up.contains(each.node) || std::ranges::any_of(notes.up, has);
         if (!is_required) continue;
         const auto laggard = std::ranges::find_if_not(notes.up, has);
         if (laggard == notes.up.end()) continue;
         return finding{"not delivered by all", each.node.name() + " broadcast " +
-                                                   each.note.content.value + ", and " +
+                                                   each.value.content.value + ", and " +
                                                    laggard->name() + " never delivered it"};
     }
     return std::nullopt;
@@ -145,46 +130,45 @@ std::optional<finding> all_deliver(const evidence& trial, writers scope) {
 
 std::optional<finding> all_hold_the_same(const evidence& trial, writers scope) {
     const final_state notes(trial.trace);
+    if (notes.up.empty()) return std::nullopt;
+    const node_id first_node = *notes.up.begin();
     for (const std::string& key : notes.keys) {
-        if (!is_in_scope(scope, notes, key) || notes.up.empty()) continue;
-        const item& first = visible(notes, *notes.up.begin(), key);
+        if (!is_in_scope(scope, notes, key)) continue;
+        const item& first = visible(notes, first_node, key);
         for (const node_id each : notes.up) {
             const item& other = visible(notes, each, key);
             if (other.id == first.id) continue;
-            return finding{"nodes differ in the end", "of " + key + ", " +
-                                                          notes.up.begin()->name() + " holds " +
-                                                          display_value(first) + " and " +
-                                                          each.name() + " " + display_value(other)};
+            return finding{"nodes differ in the end", "of " + key + ", " + first_node.name() +
+                                                          " holds " + display_value(first) +
+                                                          " and " + each.name() + " " +
+                                                          display_value(other)};
         }
     }
     return std::nullopt;
 }
 
-/// Virtual clocks are synchronized, but simultaneous timestamps may be a few nanoseconds ahead.
-bool clearly_later(time_point one, time_point other) {
-    return one > other + std::chrono::microseconds(1);
-}
-
 /// Returns true if no live node updated the key later.
 bool may_be_last(const final_state& notes, const timed_update& update) {
+    // Virtual clocks are synchronized, but simultaneous timestamps may be a few nanoseconds ahead.
+    const time_point limit = update.at + std::chrono::microseconds(1);
     return std::ranges::none_of(notes.updates, [&](const timed_update& each) {
-        return each.note.key == update.note.key && notes.up.contains(each.node) &&
-               clearly_later(each.at, update.at);
+        return each.value.key == update.value.key && notes.up.contains(each.node) &&
+               each.at > limit;
     });
 }
 
-/// The values that a key may have in the end, as readers see them.
+/// Returns the values that a final read of the key may return.
 std::set<std::string> last_values(const final_state& notes, const std::string& key) {
     std::set<std::string> allowed;
-    bool by_any_up = false;
+    bool has_live_writer = false;
     for (const timed_update& each : notes.updates) {
-        if (each.note.key != key) continue;
-        by_any_up = by_any_up || notes.up.contains(each.node);
+        if (each.value.key != key) continue;
+        has_live_writer = has_live_writer || notes.up.contains(each.node);
         if (!may_be_last(notes, each)) continue;
-        const item& content = each.note.content;
+        const item& content = each.value.content;
         allowed.insert(content.deleted ? std::string(common::not_found) : content.value);
     }
-    if (!by_any_up) allowed.insert(std::string(common::not_found));
+    if (!has_live_writer) allowed.insert(std::string(common::not_found));
     return allowed;
 }
 

@@ -5,8 +5,6 @@
 #include <set>
 #include <utility>
 
-#include "../common/clients.hpp"
-
 namespace partita::gossip {
 namespace {
 
@@ -63,7 +61,7 @@ class gossiper {
     // ---- updates -------------------------------------------------------------------------------
 
     void update(context& self, const std::string& key, const std::string& value, bool deleted) {
-        const bool was_there = database_.at(key, self.now()).has_value();
+        const bool existed = database_.at(key, self.now()).has_value();
         const item content{value,
                            deleted,
                            database_.stamp(key, self.now()),
@@ -73,13 +71,13 @@ class gossiper {
         queue_mail(self, key);
         database_.merge(self.storage(), key, content, self.now());
         self.note(update_made{key, content, key.starts_with(message_prefix)});
-        note_item(self, key, was_there);
+        note_item(self, key, existed);
         spread(self, key, {});
     }
 
     void on_message(context& self, const client_put& put) {
         update(self, put.key, put.value, put.deletes);
-        self.reply(self.caller(), client_done{});
+        self.reply(self.caller(), common::client_done{});
     }
 
     void on_message(context& self, const client_broadcast& request) {
@@ -88,31 +86,31 @@ class gossiper {
         self.storage().put(messages_key, std::to_string(messages_));
         update(self, std::string(message_prefix) + self.node().name() + "/" + number, request.value,
                false);
-        self.reply(self.caller(), client_done{});
+        self.reply(self.caller(), common::client_done{});
     }
 
     void on_message(context& self, const client_read& request) {
         const auto found = database_.at(request.key, self.now());
-        const bool nothing = !found || found->deleted;
+        const bool is_absent = !found || found->deleted;
         self.reply(self.caller(),
-                   client_value{nothing ? std::string(common::not_found) : found->value});
+                   common::client_value{is_absent ? std::string(common::not_found) : found->value});
     }
 
     /// Returns true if the item was new.
     bool learn(context& self, const std::string& key, const item& content) {
-        const bool was_there = database_.at(key, self.now()).has_value();
+        const bool existed = database_.at(key, self.now()).has_value();
         const merge_result result = database_.merge(self.storage(), key, content, self.now());
         if (result == merge_result::ignored) return false;
-        note_item(self, key, was_there);
+        note_item(self, key, existed);
         // The sender of an obsolete item must also receive the certificate.
         spread(self, key, result == merge_result::reactivated ? node_id{} : self.sender().node);
         return result == merge_result::stored;
     }
 
-    void note_item(context& self, const std::string& key, bool was_there) {
+    void note_item(context& self, const std::string& key, bool existed) {
         const item content = database_.at(key, self.now()).value_or(item{});
         self.note(node_holds{key, content});
-        if (key.starts_with(message_prefix) && !was_there)
+        if (key.starts_with(message_prefix) && !existed)
             self.note(message_delivered{content.id, content.value});
     }
 
@@ -186,9 +184,9 @@ class gossiper {
 
     void on_message(context& self, const mail_again&) {
         mail_timer_.fired();
-        for (const auto& [owner, key] : unacknowledged_) {
+        for (const auto& [receiver, key] : unacknowledged_) {
             if (const auto content = database_.at(key, self.now()))
-                self.send(self.peer(owner), letter{key, *content});
+                self.send(self.peer(receiver), letter{key, *content});
         }
         if (!unacknowledged_.empty() && !options_.has("mailed-twice-only")) mail_timer_.arm(self);
     }
@@ -224,8 +222,7 @@ class gossiper {
 
     void on_message(context&, const rumor_heard& answer) {
         for (const std::string& key : answer.news) {
-            if (const auto found = hot_rumors_.find(key); found != hot_rumors_.end())
-                found->second = 0;
+            if (hot_rumors_.contains(key)) hot_rumors_[key] = 0;
         }
     }
 
@@ -238,8 +235,8 @@ class gossiper {
     void compare_with(context& self, const std::vector<node_id>& nodes, node_id source) {
         if (options_.mails()) return;
         for (const node_id each : nodes) {
-            const bool waits = common::contains(to_compare_, each);
-            if (each != source && each != self.node() && !waits) to_compare_.push_back(each);
+            const bool is_queued = common::contains(to_compare_, each);
+            if (each != source && each != self.node() && !is_queued) to_compare_.push_back(each);
         }
         self.random().shuffle(to_compare_);
         comparison_timer_.reset_backoff();
@@ -278,22 +275,19 @@ class gossiper {
         for (const auto& [key, content] : remote.held) (void)learn(self, key, content);
         const std::uint64_t digest = database_.digest(self.now());
         if (digest == common::digest_of(remote.held)) std::erase(to_compare_, self.sender().node);
-        if (remote.answer_wanted) {
-            self.send(self.sender(), database_is{database_.active(self.now()), false});
-        } else {
-            self.send(self.sender(), equal{digest});
-        }
+        if (!remote.answer_wanted) return self.send(self.sender(), equal{digest});
+        self.send(self.sender(), database_is{database_.active(self.now()), false});
     }
 
    private:
     gossip_options options_;
-    std::vector<node_id> neighbours_;  // not members(): see common::other_nodes
+    std::vector<node_id> neighbours_;  // not members(): see common/replicas.hpp
     std::uint64_t incarnation_;
     std::uint64_t update_count_ = 0;  // in this incarnation
     database database_;
     std::uint64_t messages_ = 0;  // broadcast here so far; on disk
 
-    std::set<std::pair<node_id, std::string>> unacknowledged_;  // unacknowledged mail; on disk
+    std::set<std::pair<node_id, std::string>> unacknowledged_;  // receiver and key; on disk
     common::backoff_timer<mail_again> mail_timer_{std::chrono::milliseconds(500)};
 
     std::map<std::string, int> hot_rumors_;  // consecutive useless contacts per rumor

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "../common/clients.hpp"
 #include "../common/members.hpp"
 #include "database.hpp"
 
@@ -25,12 +26,6 @@ struct client_read {
     std::string key;
 };
 PARTITA_MESSAGE(client_read, key)
-struct client_done {};
-PARTITA_MESSAGE(client_done)
-struct client_value {
-    std::string value;
-};
-PARTITA_MESSAGE(client_value, value)
 
 // Direct mail.
 struct letter {

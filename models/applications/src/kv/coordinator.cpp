@@ -35,7 +35,7 @@ class coordinator {
 
         bool storing = false;
         object content{};            // to be stored
-        std::set<node_id> stored{};  // owners that have it, or whose stand-in has
+        std::set<node_id> stored{};  // owners that have it, or whose fallback has it
         std::size_t acknowledged = 0;
         std::size_t needed = 0;
         std::set<node_id> replaced{};  // owners that a fallback node replaces
@@ -44,16 +44,16 @@ class coordinator {
         timer_id fallback_timer{};
         timer_id timeout_timer{};
     };
-    using operations = std::map<std::uint64_t, open_operation>;
 
    public:
     using accepts = messages<client_read, client_write, client_echo, object_found, object_stored,
                              late_replicas, operation_over>;
 
-    explicit coordinator(shared_view view) : view_(std::move(view)) {}
+    explicit coordinator(shared_view view) : view_(std::move(view)), options_(view_->options) {}
 
-    [[nodiscard]] operations::iterator find(const operation_number& id) {
-        return id.life == view_->incarnation ? open_.find(id.number) : open_.end();
+    /// Returns null if the operation is closed, or began in an earlier incarnation.
+    [[nodiscard]] open_operation* find(const operation_number& id) {
+        return id.life == view_->incarnation ? common::lookup(open_, id.number) : nullptr;
     }
 
     open_operation& begin(context& self, const std::string& key) {
@@ -63,7 +63,7 @@ class coordinator {
         result.client = self.caller();
         result.key = key;
         result.owners = view_->owners(key);
-        result.timeout_timer = self.send_after(view_->options.timeout, operation_over{number});
+        result.timeout_timer = self.send_after(options_.timeout, operation_over{number});
         return result;
     }
 
@@ -74,24 +74,23 @@ class coordinator {
     }
 
     void query_owners(context& self, open_operation& open) {
-        for (const node_id owner : open.owners) {
+        for (const node_id owner : open.owners)
             self.send(replica_on(owner), get_object{open.id, open.key});
-        }
     }
 
     void on_message(context& self, const object_found& reply) {
-        const auto it = find(reply.of);
-        if (it == open_.end()) return;
-        open_operation& open = it->second;
+        open_operation* const entry = find(reply.of);
+        if (entry == nullptr) return;
+        open_operation& open = *entry;
         const node_id replica = self.sender().node;
         if (!open.responders.insert(replica).second && !has("duplicate-acks")) return;
         open.answers.emplace_back(replica, reply.found);
         view_->clock.observe(reply.found);
-        const std::size_t needed = std::min(view_->options.read_quorum, open.owners.size());
+        const std::size_t needed = std::min(options_.read_quorum, open.owners.size());
         if (open.answers.size() <= needed)
-            open.found = folded(view_->options.versions, open.found, reply.found);
+            open.found = folded(options_.versions, open.found, reply.found);
         if (open.answers.size() == needed) on_read_quorum(self, open);
-        finish_if_complete(self, it);
+        finish_if_complete(self, open);
     }
 
     /// Called when a read quorum has replied.
@@ -100,7 +99,7 @@ class coordinator {
             common::join(past_[open.key], past_of(open.found));
             return write(self, open, written_last(open.found).time);
         }
-        if (view_->options.atomic && !has("no-write-back")) return write_back(self, open);
+        if (options_.atomic && !has("no-write-back")) return write_back(self, open);
         answer(self, open);
     }
 
@@ -109,7 +108,7 @@ class coordinator {
     void write_back(context& self, open_operation& open) {
         open.content = open.found;
         for (const auto& [node, content] : open.answers) {
-            if (covers(view_->options.versions, content, open.content)) open.stored.insert(node);
+            if (covers(options_.versions, content, open.content)) open.stored.insert(node);
         }
         open.acknowledged = open.stored.size();
         put(self, open);
@@ -126,16 +125,15 @@ class coordinator {
     void on_message(context& self, const client_write& request) {
         open_operation& open = begin(self, request.key);
         open.write = request;
-        open.fallback_timer =
-            self.send_after(view_->options.timeout / 2, late_replicas{open.id.number});
-        if (view_->options.atomic && !has("no-query")) return query_owners(self, open);
+        open.fallback_timer = self.send_after(options_.timeout / 2, late_replicas{open.id.number});
+        if (options_.atomic && !has("no-query")) return query_owners(self, open);
         write(self, open, 0);
     }
 
     void write(context& self, open_operation& open, std::int64_t latest) {
         const std::int64_t clock = view_->clock.next(self.now());
         // An atomic store uses one more than the latest time it has seen, instead of the clock.
-        last_time_ = view_->options.atomic ? after(std::max(last_time_, latest)) : clock;
+        last_time_ = options_.atomic ? after(std::max(last_time_, latest)) : clock;
         const timestamp time{last_time_, view_->incarnation, self.node()};
         version_vector& past = past_[open.key];
         // Use the clock, so that the count keeps increasing after a restart loses it.
@@ -143,8 +141,8 @@ class coordinator {
         count = std::max(count + 1, static_cast<std::uint64_t>(clock));
         version update{open.write->deletes ? "" : open.write->value, open.write->deletes, time,
                        past, 0};
-        if (view_->options.versions == versioning::timestamps) update.past.clear();
-        if (view_->options.checksum) seal(update, open.key);
+        if (options_.versions == versioning::timestamps) update.past.clear();
+        if (options_.checksum) seal(update, open.key);
         self.note(version_made{open.key, update});
         open.content = object{{std::move(update)}};
         put(self, open);
@@ -153,7 +151,7 @@ class coordinator {
     void put(context& self, open_operation& open) {
         open.storing = true;
         // Require at least one acknowledgement, so that a write to an empty ring cannot succeed.
-        open.needed = std::clamp<std::size_t>(view_->options.write_quorum, 1,
+        open.needed = std::clamp<std::size_t>(options_.write_quorum, 1,
                                               std::max<std::size_t>(open.owners.size(), 1));
         if (open.acknowledged >= open.needed) return answer(self, open);
         for (const node_id owner : open.owners) {
@@ -163,17 +161,17 @@ class coordinator {
     }
 
     void on_message(context& self, const object_stored& ack) {
-        const auto it = find(ack.of);
-        if (it == open_.end()) return;
-        open_operation& open = it->second;
+        open_operation* const entry = find(ack.of);
+        if (entry == nullptr) return;
+        open_operation& open = *entry;
         const bool is_hint = ack.hinted != node_id{};
         // A hint does not count toward the quorum in an atomic store, or if the coordinator keeps
         // it as a last resort.
-        if (is_hint && (!open.replaced.contains(ack.hinted) || view_->options.atomic)) return;
-        const bool fresh = open.stored.insert(is_hint ? ack.hinted : self.sender().node).second;
-        if (fresh || has("duplicate-acks")) ++open.acknowledged;
+        if (is_hint && (!open.replaced.contains(ack.hinted) || options_.atomic)) return;
+        const bool is_new = open.stored.insert(is_hint ? ack.hinted : self.sender().node).second;
+        if (is_new || has("duplicate-acks")) ++open.acknowledged;
         if (!open.answered && open.acknowledged >= open.needed) answer(self, open);
-        finish_if_complete(self, it);
+        finish_if_complete(self, open);
     }
 
     /// After half the timeout, fallback nodes replace owners that have not replied (Dynamo, 4.6).
@@ -185,11 +183,11 @@ class coordinator {
             open.needed = open.acknowledged;
             if (!open.answered && open.needed != 0) answer(self, open);
         }
-        if (!view_->options.handoff) return;
-        const auto others = view_->ring.fallbacks(open.key, view_->options.replicas);
-        auto next = others.begin();
+        if (!options_.handoff) return;
+        const auto fallbacks = view_->ring.fallbacks(open.key, options_.replicas);
+        auto next = fallbacks.begin();
         for (const node_id owner : open.owners) {
-            if (open.stored.contains(owner) || next == others.end()) continue;
+            if (open.stored.contains(owner) || next == fallbacks.end()) continue;
             open.replaced.insert(owner);
             send_hint(self, open, owner, *next++);
         }
@@ -209,15 +207,14 @@ class coordinator {
     }
 
     /// Closes the operation once no relevant reply is outstanding.
-    void finish_if_complete(context& self, operations::iterator entry) {
-        const open_operation& open = entry->second;
+    void finish_if_complete(context& self, const open_operation& open) {
         const bool all_known = open.responders.size() == open.owners.size();
         const bool all_stored = open.stored.size() == open.owners.size();
         if (!open.answered || !(open.write ? all_stored : all_known)) return;
         if (!open.write) repair_stale(self, open);
         self.cancel(open.timeout_timer);
         self.cancel(open.fallback_timer);
-        open_.erase(entry);
+        open_.erase(open_.find(open.id.number));
     }
 
     void on_message(context& self, const operation_over& timer) {
@@ -226,7 +223,7 @@ class coordinator {
         open_operation& open = it->second;
         if (!open.answered) self.reply(open.client, client_timeout{});
         if (!open.write) repair_stale(self, open);
-        if (open.write && open.storing && view_->options.handoff) {
+        if (open.write && open.storing && options_.handoff) {
             for (const node_id owner : open.owners) {
                 if (!open.stored.contains(owner)) send_hint(self, open, owner, self.node());
             }
@@ -235,25 +232,25 @@ class coordinator {
     }
 
     void repair_stale(context& self, const open_operation& open) {
-        if (!view_->options.repair) return;
-        const versioning mode = view_->options.versions;
+        if (!options_.repair) return;
+        const versioning mode = options_.versions;
         object latest;
         for (const auto& [node, content] : open.answers) latest = merged(mode, latest, content);
         for (const auto& [node, content] : open.answers) {
-            if (!covers(mode, content, latest)) {
+            if (!covers(mode, content, latest))
                 self.send(replica_on(node), repair_object{open.key, latest});
-            }
         }
     }
 
    private:
-    [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
+    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
 
     shared_view view_;
+    const store_options& options_;
     std::uint64_t last_number_ = 0;
     std::int64_t last_time_ = 0;
-    operations open_;
-    std::map<std::string, version_vector> past_;  // what clients here have seen or written
+    std::map<std::uint64_t, open_operation> open_;  // by number
+    std::map<std::string, version_vector> past_;    // by key: read or written by local clients
 };
 
 }  // namespace

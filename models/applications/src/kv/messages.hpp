@@ -5,9 +5,7 @@
 #include <string>
 #include <vector>
 
-#include <partita/runtime/context.hpp>
-#include <partita/runtime/message.hpp>
-
+#include "../common/clients.hpp"
 #include "ring.hpp"
 #include "versions.hpp"
 
@@ -36,8 +34,7 @@ struct client_value {
     object found;
 };
 PARTITA_MESSAGE(client_value, found)
-struct client_done {};
-PARTITA_MESSAGE(client_done)
+using common::client_done;
 struct client_echo {
     std::string text;
 };
@@ -133,7 +130,7 @@ struct ring_members {
 PARTITA_MESSAGE(ring_members, members)
 
 // Timers.
-struct late_replicas {
+struct late_replicas {  // half of the timeout has passed
     std::uint64_t number = 0;
 };
 PARTITA_MESSAGE(late_replicas, number)
@@ -141,7 +138,7 @@ struct operation_over {
     std::uint64_t number = 0;
 };
 PARTITA_MESSAGE(operation_over, number)
-struct pay_debts {};
+struct pay_debts {};  ///< resend the pending transfers
 PARTITA_MESSAGE(pay_debts)
 struct compare_again {};
 PARTITA_MESSAGE(compare_again)

@@ -8,7 +8,6 @@
 #include <partita/text/list.hpp>
 #include <partita/trials/clients.hpp>
 
-#include "../common/clients.hpp"
 #include "../common/notes.hpp"
 #include "messages.hpp"
 #include "ring.hpp"
@@ -16,6 +15,10 @@
 
 namespace partita::kv {
 namespace {
+
+bool is_write(const operation& each) {
+    return each.command.name == "write" || each.command.name == "delete";
+}
 
 // ---- convergence -------------------------------------------------------------------------------
 
@@ -47,14 +50,16 @@ class convergence {
             if (auto violation = find_divergence(each)) return violation;
         }
         for (const operation& each : trial_.history) {
-            const bool deletes = each.command.name == "delete";
-            if (each.response.kind != response_kind::ok) continue;
-            if (!deletes && each.command.name != "write") continue;
-            if (is_preserved(each, deletes) || may_be_lost(each.command)) continue;
+            if (!is_write(each) || each.response.kind != response_kind::ok) continue;
+            const node_id node(each.command.node);
+            const std::string& key = each.command.arguments[0];
+            const auto replicas = live_owners(node, key);
+            const object last = replicas.empty() ? object{} : objects_[replicas.front()][key];
+            if (is_preserved(each, last) || may_be_lost(node, key)) continue;
             return finding{
-                deletes ? "deleted value is back" : "acknowledged write lost",
+                each.command.name == "delete" ? "deleted value is back" : "acknowledged write lost",
                 "'" + to_text(each.command) + "' was acknowledged, but " +
-                    describe_replicas(live_owners(each.command), each.command.arguments[0])};
+                    describe_replicas(replicas, key)};
         }
         return std::nullopt;
     }
@@ -68,14 +73,10 @@ class convergence {
         const auto it = rings_.try_emplace(members, members, options_.partitions).first;
         return it->second.owners(key, options_.replicas);
     }
-    /// Returns the live owners.
     [[nodiscard]] std::vector<node_id> live_owners(node_id node, const std::string& key) {
         auto all = owners(node, key);
         std::erase_if(all, [this](node_id each) { return !up_.contains(each); });
         return all;
-    }
-    [[nodiscard]] std::vector<node_id> live_owners(const command& write) {
-        return live_owners(node_id(write.node), write.arguments[0]);
     }
     [[nodiscard]] std::optional<finding> find_divergence(node_id node) {
         for (const auto& [key, versions] : versions_) {
@@ -88,19 +89,16 @@ class convergence {
         return std::nullopt;
     }
     /// Returns true if a write quorum of nodes is down, or a crash erased volatile storage.
-    [[nodiscard]] bool may_be_lost(const command& write) {
-        const std::size_t quorum =
-            std::min(options_.write_quorum, owners(node_id(write.node), write.arguments[0]).size());
+    [[nodiscard]] bool may_be_lost(node_id node, const std::string& key) {
+        const std::size_t quorum = std::min(options_.write_quorum, owners(node, key).size());
         return (!options_.durable && !trial_.crashed.empty()) ||
                trial_.nodes.size() - up_.size() >= quorum;
     }
-    /// Returns true if the write is stored or superseded. An absent key satisfies a delete.
-    [[nodiscard]] bool is_preserved(const operation& write, bool deletes) {
-        const std::string& key = write.command.arguments[0];
-        const auto versions = versions_.find(key);
+    /// Returns true if `last` contains or supersedes the write. An absent key satisfies a delete.
+    [[nodiscard]] bool is_preserved(const operation& write, const object& last) const {
+        const bool deletes = write.command.name == "delete";
+        const auto versions = versions_.find(write.command.arguments[0]);
         if (versions == versions_.end()) return false;
-        const auto all = live_owners(write.command);
-        const object last = all.empty() ? object{} : objects_[all.front()][key];
         if (deletes && last.absent()) return true;
         return std::ranges::any_of(versions->second, [&](const trace::noted<version>& each) {
             // Values are unique; deletes are identified by their time.
@@ -108,7 +106,7 @@ class convergence {
                                             each.at <= write.responded
                                       : each.value.value == write.command.arguments[1];
             if (each.node != node_id(write.command.node)) return false;
-            return same && covers(options_.versions, last, each.value);
+            return same && covers(options_.versions, last, object{{each.value}});
         });
     }
     [[nodiscard]] std::string describe_replicas(const std::vector<node_id>& all,
@@ -124,8 +122,7 @@ class convergence {
     std::set<node_id> up_;
     std::map<node_id, roster> rosters_;
     std::map<node_id, std::map<std::string, object>> objects_;
-    std::map<std::string, std::vector<trace::noted<version>>>
-        versions_;  // by key, in creation order
+    std::map<std::string, std::vector<trace::noted<version>>> versions_;  // oldest first
     std::map<std::set<node_id>, ring> rings_;
 };
 
@@ -137,8 +134,7 @@ std::optional<finding> converges(const evidence& trial) { return convergence(tri
 // no effect. Reads that overlap a write of their key are not checked.
 
 bool writes(const operation& each, const std::string& key) {
-    return (each.command.name == "write" || each.command.name == "delete") &&
-           each.command.arguments[0] == key;
+    return is_write(each) && each.command.arguments[0] == key;
 }
 
 std::string value_written(const operation& each) {
@@ -180,31 +176,25 @@ std::string_view kind_of_difference(const operation& read, const history& all) {
     return read.response.value == common::not_found ? "stale read" : "value never written";
 }
 
-/// The times at which the network was partitioned.
-struct partition_period {
-    time_point begin;
-    time_point end = time_point::max();
-};
-
-std::vector<partition_period> partitions_in(const trace& trace) {
-    std::vector<partition_period> all;
-    const auto end_all = [&](time_point now) {
-        for (partition_period& each : all) each.end = std::min(each.end, now);
-    };
+/// Returns true if the network was partitioned at some time during the operation.
+bool overlaps_partition(const trace& trace, const operation& call) {
+    bool is_partitioned = false;
     for (const traced_event& each : trace.events()) {
+        if (each.at > call.responded) break;
+        if (each.at >= call.invoked && is_partitioned) return true;
         if (each.kind != event_kind::fault) continue;
         const std::string_view text = trace.text(each);
         const auto starts = [&](std::string_view prefix) { return text.starts_with(prefix); };
-        if (starts("fault partition") || starts("fault one_way")) all.push_back({each.at});
+        if (starts("fault partition") || starts("fault one_way")) is_partitioned = true;
         // Treat the end of one partition as the end of all. This can only omit violations.
         if (starts("fault end partition") || starts("fault end one_way") || starts("fault heal") ||
             starts("fault resolve_all"))
-            end_all(each.at);
+            is_partitioned = false;
     }
-    return all;
+    return is_partitioned;
 }
 
-std::optional<finding> reads_give_acknowledged(const evidence& trial) {
+std::optional<finding> reads_return_acknowledged(const evidence& trial) {
     for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response.kind != response_kind::ok) continue;
         const auto expected = expected_value(each, trial.history);
@@ -218,31 +208,18 @@ std::optional<finding> reads_give_acknowledged(const evidence& trial) {
 
 /// The A of CAP: no read times out while the network is partitioned.
 std::optional<finding> available_when_partitioned(const evidence& trial) {
-    const std::vector<partition_period> partitions = partitions_in(trial.trace);
     for (const operation& each : trial.history) {
         if (each.command.name != "read" || each.response != response::unknown("timeout")) continue;
-        for (const partition_period& period : partitions) {
-            if (period.begin > each.responded || period.end < each.invoked) continue;
-            return finding{"no quorum", "'" + to_text(each.command) +
-                                            "' timed out while the network was partitioned"};
-        }
+        if (!overlaps_partition(trial.trace, each)) continue;
+        return finding{"no quorum", "'" + to_text(each.command) +
+                                        "' timed out while the network was partitioned"};
     }
     return std::nullopt;
 }
 
-// ---- what is checked when ----------------------------------------------------------------------
+// ---- selection of properties -------------------------------------------------------------------
 
 using names = std::set<std::string, std::less<>>;
-
-/// An atomic, durable store with intersecting quorums is linearizable.
-names guaranteed_properties(const store_options& options) {
-    names all;
-    if (options.exchange) all.insert("eventual");
-    if (options.atomic && options.durable && quorums_intersect(options) &&
-        options.versions == versioning::timestamps)
-        all.insert("linearizable");
-    return all;
-}
 
 names selected_properties(const settings& settings) {
     const std::string& level = settings.value("consistency");
@@ -251,7 +228,14 @@ names selected_properties(const settings& settings) {
     if (level == "deck") return {"strong-reads", "available"};
     if (level == "sessions")
         return {"read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads"};
-    return guaranteed_properties(options_of(settings));
+    const store_options options = options_of(settings);
+    const bool quorums_intersect = options.read_quorum + options.write_quorum > options.replicas;
+    names guarantees;
+    if (options.exchange) guarantees.insert("eventual");
+    if (options.atomic && options.durable && quorums_intersect &&
+        options.versions == versioning::timestamps)
+        guarantees.insert("linearizable");
+    return guarantees;
 }
 
 // ---- checkers of histories ---------------------------------------------------------------------
@@ -306,7 +290,7 @@ std::vector<property> store_properties() {
                          "no client sees a write without what its writer had read"),
         selectable("eventual", "all owners converge, and no acknowledged write is lost", converges),
         selectable("strong-reads", "a read returns the last acknowledged value",
-                   reads_give_acknowledged),
+                   reads_return_acknowledged),
         selectable("available", "no read times out because the network is partitioned",
                    available_when_partitioned),
     };

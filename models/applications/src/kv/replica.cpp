@@ -29,12 +29,12 @@ class replica {
                              ring_changed, pay_debts, compare_again, damage>;
 
     replica(shared_view view, roster first)
-        : view_(std::move(view)), initial_roster_(std::move(first)) {}
+        : view_(std::move(view)), options_(view_->options), initial_roster_(std::move(first)) {}
 
     // ---- objects -------------------------------------------------------------------------------
 
     void on_start(context& self) {
-        store_ = local_store::recovered(self.storage(), view_->options.durable);
+        store_ = local_store::recovered(self.storage(), options_.durable);
         view_->set_roster(store_.members().value_or(initial_roster_));
         self.note(replica_started{view_->incarnation});
         self.note(ring_is{view_->members});
@@ -55,16 +55,11 @@ class replica {
     }
 
     [[nodiscard]] object verified(const object& content, std::string_view key) const {
-        return view_->options.checksum ? intact(content, key) : content;
+        return options_.checksum ? intact(content, key) : content;
     }
 
     [[nodiscard]] object content_of(std::string_view key) const {
         return verified(store_.at(key), key);
-    }
-
-    /// Returns the local object merged with `remote`.
-    [[nodiscard]] object merged_here(const std::string& key, const object& remote) const {
-        return merged(view_->options.versions, content_of(key), verified(remote, key));
     }
 
     void sync(context& self) {
@@ -76,9 +71,7 @@ class replica {
     }
 
     /// Stores the object and schedules a comparison with all other owners except `source`.
-    void store_object(context& self, const std::string& key, const object& content,
-                      node_id source) {
-        object value = content;
+    void store_object(context& self, const std::string& key, object value, node_id source) {
         if (has("no-tombstone") &&
             std::ranges::all_of(value.siblings, [](const version& each) { return each.deleted; })) {
             value = {};
@@ -94,6 +87,13 @@ class replica {
         }
     }
 
+    /// Merges an object from `source` into the local one.
+    void merge_object(context& self, const std::string& key, const object& remote,
+                      node_id source = {}) {
+        store_object(self, key, merged(options_.versions, content_of(key), verified(remote, key)),
+                     source);
+    }
+
     void on_message(context& self, const get_object& request) {
         self.send(actor_id::named(self.sender().node, coordinator_name),
                   object_found{request.of, content_of(request.key)});
@@ -101,7 +101,7 @@ class replica {
 
     void on_message(context& self, const put_object& put) {
         if (put.hinted == node_id{}) {
-            store_object(self, put.key, merged_here(put.key, put.content), node_id{});
+            merge_object(self, put.key, put.content);
         } else {
             queue_transfer(self, put.hinted, put.key, verified(put.content, put.key));
             sync(self);
@@ -112,9 +112,8 @@ class replica {
     }
 
     void on_message(context& self, const repair_object& repair) {
-        store_object(self, repair.key,
-                     has("blind-repair") ? repair.content : merged_here(repair.key, repair.content),
-                     node_id{});
+        if (has("blind-repair")) return store_object(self, repair.key, repair.content, node_id{});
+        merge_object(self, repair.key, repair.content);
     }
 
     void on_message(context& self, const echo& request) {
@@ -147,7 +146,12 @@ class replica {
         const object* const pending = store_.find_transfer(receiver, key);
         store_.add_transfer(
             self.storage(), receiver, key,
-            pending == nullptr ? update : merged(view_->options.versions, *pending, update));
+            pending == nullptr ? update : merged(options_.versions, *pending, update));
+    }
+
+    void send_transfer(context& self, node_id receiver, const std::string& key,
+                       const object& content) {
+        self.send(self.peer(receiver), hand_over{key, content, view_->members}, on_transfer);
     }
 
     /// Syncs once for all keys, because a sync costs the same for one key as for thousands.
@@ -157,11 +161,8 @@ class replica {
             queue_transfer(self, receiver, key, content_of(key));
         sync(self);
         arm_transfer(self);
-        for (const auto& [receiver, key] : all) {
-            self.send(self.peer(receiver),
-                      hand_over{key, store_.transfers().at(receiver).at(key), view_->members},
-                      on_transfer);
-        }
+        for (const auto& [receiver, key] : all)
+            send_transfer(self, receiver, key, *store_.find_transfer(receiver, key));
     }
 
     /// Transfers keys that this node does not own to their owners, then drops them.
@@ -171,10 +172,7 @@ class replica {
             for (const node_id owner : view_->owners(key)) due.emplace_back(owner, key);
         }
         if (!has("hasty-hand-over")) return start_transfers(self, due);
-        for (const auto& [owner, key] : due) {
-            self.send(self.peer(owner), hand_over{key, content_of(key), view_->members},
-                      on_transfer);
-        }
+        for (const auto& [owner, key] : due) send_transfer(self, owner, key, content_of(key));
         for (const std::string& key : keys) drop_if_moved(self, key);
     }
 
@@ -200,8 +198,7 @@ class replica {
         const auto transfers = store_.transfers();
         for (const auto& [receiver, pending] : transfers) {
             for (const auto& [key, content] : pending) {
-                self.send(self.peer(receiver), hand_over{key, content, view_->members},
-                          on_transfer);
+                send_transfer(self, receiver, key, content);
                 if (has("forgetful-hint")) store_.remove_transfer(self.storage(), receiver, key);
             }
         }
@@ -210,8 +207,7 @@ class replica {
 
     void on_message(context& self, const hand_over& message) {
         merge_roster(self, message.members);
-        store_object(self, message.key, merged_here(message.key, message.content),
-                     self.sender().node);
+        merge_object(self, message.key, message.content, self.sender().node);
         self.send(self.sender(), handed_over{message.key, common::digest_of(message.content)},
                   on_transfer);
     }
@@ -220,16 +216,16 @@ class replica {
         const node_id receiver = self.sender().node;
         const object* const pending = store_.find_transfer(receiver, ack.key);
         if (pending == nullptr || common::digest_of(*pending) != ack.digest) return;
-        // Not synced: after a crash it is only offered once more.
+        // Not synced: a crash only causes the key to be sent again.
         store_.remove_transfer(self.storage(), receiver, ack.key);
         drop_if_moved(self, ack.key);
         reply_to_waiting(self);
     }
 
-    // ---- comparison of what replicas hold ------------------------------------------------------
+    // ---- comparison of replicas ----------------------------------------------------------------
 
     void compare_with(context& self, node_id peer) {
-        if (!view_->options.exchange || peer == self.node()) return;
+        if (!options_.exchange || peer == self.node()) return;
         to_compare_.insert(peer);
         comparing_.erase(peer);  // an outstanding comparison is now stale
         comparison_timer_.reset_backoff();
@@ -287,8 +283,7 @@ class replica {
         const node_id peer = self.sender().node;
         if (comparing_.erase(peer) != 0) to_compare_.erase(peer);
         merge_roster(self, answer.members);
-        for (const auto& [key, content] : answer.mine)
-            store_object(self, key, merged_here(key, content), peer);
+        for (const auto& [key, content] : answer.mine) merge_object(self, key, content, peer);
         std::vector<key_transfer> due;
         for (const std::string& key : answer.wanted) {
             if (!content_of(key).absent()) due.emplace_back(peer, key);
@@ -298,7 +293,7 @@ class replica {
 
     // ---- the ring ------------------------------------------------------------------------------
 
-    /// Keys move as soon as a node learns of it.
+    /// Applies a change of the roster, and starts to transfer the keys whose owners changed.
     void merge_roster(context& self, const roster& update) {
         roster members = view_->members;
         members.merge(update);
@@ -315,7 +310,7 @@ class replica {
                 moving.push_back(key);
                 continue;
             }
-            const auto old = before.owners(key, view_->options.replicas);
+            const auto old = before.owners(key, options_.replicas);
             for (const node_id owner : view_->owners(key)) {
                 const bool is_new = !common::contains(old, owner);
                 if (is_new && owner != self.node()) due.emplace_back(owner, key);
@@ -349,19 +344,19 @@ class replica {
 
     void reply_to_waiting(context& self) {
         if (!store_.transfers().empty()) return;
-        for (const caller& each : std::exchange(waiting_, {})) {
+        for (const caller& each : std::exchange(waiting_, {}))
             self.reply(each, ring_members{view_->members});
-        }
     }
 
    private:
     /// The initial retry interval for hand-off and comparison.
     static constexpr duration initial_delay = std::chrono::seconds(1);
 
-    [[nodiscard]] bool has(bug defect) const { return view_->options.planted == defect; }
+    [[nodiscard]] bool has(bug defect) const { return options_.planted == defect; }
 
     shared_view view_;
-    roster initial_roster_;  // the ring of a node that has no other on disk
+    const store_options& options_;
+    roster initial_roster_;  // used if there is no roster on disk
     local_store store_;
     std::set<node_id> to_compare_;  // peers not compared with since the last change
     std::set<node_id> comparing_;   // those with an outstanding request

@@ -3,24 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "../common/containers.hpp"
-
 namespace partita::kv {
 namespace {
 
 using token = std::pair<std::uint64_t, node_id>;  // position on the circle, owner
 
-std::vector<token> tokens_of(const std::set<node_id>& members) {
-    std::vector<token> all;
-    for (const node_id member : members) {
-        for (std::uint64_t i = 0; i < ring::tokens; ++i) {
-            all.emplace_back(mix_bits(member.bits() ^ mix_bits(i)), member);
-        }
-    }
-    std::sort(all.begin(), all.end());
-    return all;
-}
-
+/// Returns all `members` nodes in the order of their first token clockwise from `start`.
 std::vector<node_id> walk(const std::vector<token>& circle, std::uint64_t start,
                           std::size_t members) {
     const auto first = std::lower_bound(circle.begin(), circle.end(), token{start, node_id{}});
@@ -36,11 +24,15 @@ std::vector<node_id> walk(const std::vector<token>& circle, std::uint64_t start,
 }  // namespace
 
 ring::ring(const std::set<node_id>& members, std::size_t partitions) : preferences_(partitions) {
-    const std::vector<token> circle = tokens_of(members);
-    const std::uint64_t arc = UINT64_MAX / partitions;
-    for (std::size_t i = 0; i < partitions; ++i) {
-        preferences_[i] = walk(circle, i * arc, members.size());
+    std::vector<token> circle;
+    for (const node_id member : members) {
+        for (std::uint64_t i = 0; i < tokens; ++i)
+            circle.emplace_back(mix_bits(member.bits() ^ mix_bits(i)), member);
     }
+    std::ranges::sort(circle);
+    const std::uint64_t arc = UINT64_MAX / partitions;
+    for (std::size_t i = 0; i < partitions; ++i)
+        preferences_[i] = walk(circle, i * arc, members.size());
 }
 
 std::size_t ring::partition_of(std::string_view key) const {

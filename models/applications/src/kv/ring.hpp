@@ -9,6 +9,8 @@
 
 #include <partita/runtime/message.hpp>
 
+#include "../common/containers.hpp"
+
 namespace partita::kv {
 
 /// Whether a node belongs to the ring, as of its latest known change.
@@ -30,10 +32,7 @@ struct roster {
         }
         return result;
     }
-    [[nodiscard]] bool has(node_id id) const {
-        const auto found = all.find(id);
-        return found != all.end() && found->second.belongs;
-    }
+    [[nodiscard]] bool has(node_id id) const { return common::at_or_default(all, id).belongs; }
     void set(node_id id, bool belongs) {
         standing& local = all[id];
         if (local.belongs != belongs) local = {local.change + 1, belongs};

@@ -1,15 +1,10 @@
 #include "store.hpp"
 
-#include <algorithm>
-#include <memory>
-#include <optional>
-
 #include <partita/applications/kv.hpp>
 #include <partita/runtime/channel_options.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 
-#include "../common/clients.hpp"
 #include "messages.hpp"
 
 namespace partita::kv {
@@ -80,7 +75,7 @@ response run_leave(fiber_context& self, const command&) {
     if (!reply) return response::unknown("timeout");
     if (reply->members.has(self.node())) return response::fail("the last member");
     const auto result = announce(self, reply->members);
-    if (result && result->members().empty()) {  // the last ones left at the same time
+    if (result && result->members().empty()) {  // the last members left concurrently
         (void)self.call<ring_members>(self.local(replica_name), admit_node{self.node()},
                                       ring_timeout);
         return response::fail("the last member");
@@ -147,12 +142,12 @@ std::vector<command_definition> store_commands() {
 // ---- parameters --------------------------------------------------------------------------------
 
 std::vector<parameter> store_parameters() {
-    const std::vector<std::string> few{"1", "2", "3", "4", "5"};
+    const std::vector<std::string> counts{"1", "2", "3", "4", "5"};
     const std::vector<std::string> on_off{"on", "off"};
     return {
-        {"replicas", "3", "how many nodes hold a key (N)", few},
-        {"r", "2", "replicas that must answer a read", few},
-        {"w", "2", "replicas that must acknowledge a write", few},
+        {"replicas", "3", "how many nodes hold a key (N)", counts},
+        {"r", "2", "replicas that must answer a read", counts},
+        {"w", "2", "replicas that must acknowledge a write", counts},
         {"ring", "16", "partitions of the ring", {"8", "16", "32", "64", "128"}},
         {"timeout", "4s", "the timeout of a read or write", {"500ms", "1s", "2s", "4s", "10s"}},
         {"versions",
@@ -222,23 +217,21 @@ std::string shown_read(const store_model& state, const command& request, const r
 }
 
 store_options options_of(const settings& settings) {
-    store_options result;
-    result.replicas = settings.number("replicas");
-    result.read_quorum = settings.number("r");
-    result.write_quorum = settings.number("w");
-    result.partitions = settings.number("ring");
-    result.timeout = *parse_duration(settings.value("timeout"));
-    result.versions =
-        settings.is("versions", "vectors") ? versioning::vectors : versioning::timestamps;
-    result.atomic = settings.is("atomic", "on");
-    result.repair = settings.is("repair", "on");
-    result.handoff = settings.is("handoff", "on");
-    result.exchange = settings.is("exchange", "on");
-    result.durable = settings.is("storage", "durable");
-    result.checksum = settings.is("checksum", "on");
-    result.joined = settings.is("joined", "all");
-    result.planted = bug(settings);
-    return result;
+    return {.replicas = settings.number("replicas"),
+            .read_quorum = settings.number("r"),
+            .write_quorum = settings.number("w"),
+            .partitions = settings.number("ring"),
+            .timeout = *parse_duration(settings.value("timeout")),
+            .versions =
+                settings.is("versions", "vectors") ? versioning::vectors : versioning::timestamps,
+            .atomic = settings.is("atomic", "on"),
+            .repair = settings.is("repair", "on"),
+            .handoff = settings.is("handoff", "on"),
+            .exchange = settings.is("exchange", "on"),
+            .durable = settings.is("storage", "durable"),
+            .checksum = settings.is("checksum", "on"),
+            .joined = settings.is("joined", "all"),
+            .planted = bug(settings)};
 }
 
 application store() {

@@ -14,7 +14,7 @@
 #include "ring.hpp"
 #include "versions.hpp"
 
-/// What the parts of the application have in common.
+/// Declarations shared by the coordinator, the replica and the properties.
 namespace partita::kv {
 
 /// The parameters of a store, read once when a node starts.
@@ -36,13 +36,7 @@ struct store_options {
 };
 [[nodiscard]] store_options options_of(const settings&);
 
-/// Returns true if every read quorum intersects every write quorum.
-[[nodiscard]] inline bool quorums_intersect(const store_options& options) {
-    return options.read_quorum + options.write_quorum > options.replicas;
-}
-
-/// What the actors of one node share: the replica, which changes it, and the coordinator. Both are
-/// spawned on one thread of the node and stay there.
+/// State shared by the replica and the coordinator of one node. Both run on the same thread.
 struct node_view {
     store_options options;
     std::uint64_t incarnation = 0;

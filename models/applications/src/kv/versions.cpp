@@ -13,7 +13,7 @@
 namespace partita::kv {
 namespace {
 
-/// Whether everything in `older` is in `newer`; equal vectors include each other.
+/// Like common::includes, but `newer` must also have each node whose count is 0.
 bool includes(const version_vector& newer, const version_vector& older) {
     return std::ranges::all_of(older, [&](const auto& each) {
         const auto found = newer.find(each.first);
@@ -48,10 +48,9 @@ object maximal(std::vector<version> all) {
     return result;
 }
 
-std::uint64_t checksum_of(const version& value, const std::string& key) {
-    version copy = value;
-    copy.check = 0;
-    return name_hash(common::to_bytes(key) + common::to_bytes(copy)) | 1U;  // never 0
+std::uint64_t checksum_of(version value, std::string_view key) {
+    value.check = 0;
+    return name_hash(common::to_bytes(std::string(key)) + common::to_bytes(value)) | 1U;  // never 0
 }
 
 }  // namespace
@@ -67,10 +66,6 @@ object folded(versioning mode, const object& before, const object& next) {
     if (before.absent() || next.absent()) return merged(mode, before, next);
     if (written_last(before).none() || written_last(next).none()) return next;
     return merged(mode, before, next);
-}
-
-bool covers(versioning mode, const object& holder, const version& one) {
-    return covers(mode, holder, object{{one}});
 }
 
 bool covers(versioning mode, const object& holder, const object& other) {
@@ -112,16 +107,12 @@ std::int64_t write_clock::next(time_point now) {
     return last_ = std::max<std::int64_t>(after(last_), now.time_since_epoch().count());
 }
 
-void seal(version& value, std::string_view key) {
-    value.check = checksum_of(value, std::string(key));
-}
+void seal(version& value, std::string_view key) { value.check = checksum_of(value, key); }
 
-object intact(const object& content, std::string_view key) {
-    object result;
-    for (const version& each : content.siblings) {
-        if (each.check == checksum_of(each, std::string(key))) result.siblings.push_back(each);
-    }
-    return result;
+object intact(object content, std::string_view key) {
+    std::erase_if(content.siblings,
+                  [&](const version& it) { return it.check != checksum_of(it, key); });
+    return content;
 }
 
 }  // namespace partita::kv

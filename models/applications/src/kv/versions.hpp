@@ -1,21 +1,19 @@
 #pragma once
 
-#include <compare>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "../common/replicas.hpp"
 
-/// What a key holds, and which of two versions is the later. Pure: no actor, no clock.
+/// The versions of a key and their order. These functions use no actor, clock or disk.
 namespace partita::kv {
 
 /// The time of a write. Incarnation and node break ties, so timestamps are unique.
 struct timestamp {
     std::int64_t time = 0;   ///< from 1; 0: none, which is earlier than any
-    std::uint64_t life = 0;  ///< of the writer; see node::incarnation
+    std::uint64_t life = 0;  ///< the incarnation of the writer
     node_id writer;
     [[nodiscard]] bool none() const { return time == 0; }
     auto operator<=>(const timestamp&) const = default;
@@ -55,13 +53,12 @@ enum class versioning : std::uint8_t { timestamps, vectors };
 /// earlier ones and is replaced by the next. This is Partisan's rule; it lets one corrupted replica
 /// win.
 [[nodiscard]] object folded(versioning, const object& before, const object& next);
-/// Whether the object holds that version or later ones: merging it in would change nothing.
-[[nodiscard]] bool covers(versioning, const object&, const version&);
-[[nodiscard]] bool covers(versioning, const object&, const object&);
+/// Returns true if merging `other` into `holder` would change nothing.
+[[nodiscard]] bool covers(versioning, const object& holder, const object& other);
 
 /// Returns the join of the siblings' version vectors.
 [[nodiscard]] version_vector past_of(const object&);
-/// The latest timestamp; none if nothing is there.
+/// Returns the latest timestamp, or none() for an absent object.
 [[nodiscard]] timestamp written_last(const object&);
 /// Formats an object for a client: the value, siblings as `1 | 2`, or NOT FOUND.
 [[nodiscard]] std::string text_of(const object&);
@@ -84,6 +81,6 @@ class write_clock {
 /// Sets the checksum, which covers the version and its key.
 void seal(version&, std::string_view key);
 /// Returns the object without the versions whose checksum is wrong or missing.
-[[nodiscard]] object intact(const object&, std::string_view key);
+[[nodiscard]] object intact(object, std::string_view key);
 
 }  // namespace partita::kv

@@ -144,10 +144,8 @@ class no_far_link final : public two_places {
 
    protected:
     [[nodiscard]] const peer_address* worst() const override {
-        const auto nearer = [this](const peer_address& one, const peer_address& other) {
-            return distance_to(one) < distance_to(other);
-        };
-        const auto farthest = std::ranges::max_element(view(), nearer);
+        const auto farthest = std::ranges::max_element(
+            view(), {}, [this](const peer_address& it) { return distance_to(it); });
         return farthest == view().end() || !distance_to(*farthest) ? nullptr : &*farthest;
     }
     void look_for_islands() override {}
@@ -166,8 +164,7 @@ class youngest_first final : public cyclon {
 
    protected:
     [[nodiscard]] entry take_partner() override {
-        const auto youngest = std::ranges::min_element(
-            entries(), [](const entry& one, const entry& other) { return one.age < other.age; });
+        const auto youngest = std::ranges::min_element(entries(), {}, &entry::age);
         const entry partner = *youngest;
         entries().erase(youngest);
         return partner;

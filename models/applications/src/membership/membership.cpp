@@ -29,8 +29,10 @@ struct node_views {
 };
 PARTITA_MESSAGE(node_views, belongs, neighbours, known, waits)
 
+/// The sampling timer.
 struct look {};
 PARTITA_MESSAGE(look)
+/// Asks the node to join or leave.
 struct belong {
     bool does = true;
 };
@@ -47,8 +49,7 @@ class view_sampler {
     void on_start(context& self) { on_message(self, look{}); }
     void on_message(context& self, const look&) {
         const overlay& routes = node_->overlay();
-        constexpr duration pause = std::chrono::seconds(1);
-        self.send_after(pause, look{});
+        self.send_after(std::chrono::seconds(1), look{});
         const membership_strategy* const strategy = routes.strategy();
         const bool waits = strategy == nullptr || overlay_state_of(*node_).is_moving;
         node_views sample{belongs_, routes.neighbours(), {}, waits};
@@ -211,25 +212,21 @@ std::optional<finding> promises_are_kept(const evidence& trial, const promises& 
     return std::nullopt;
 }
 
-/// All events of the trial count, of which most are messages of the overlay.
+/// Counts all events of the trial. Most are messages of the overlay.
 std::optional<finding> is_quiet(const evidence& trial) {
     // All nodes join again after each overlay switch.
     const double limit = 5'000 * static_cast<double>(1 + common::overlay_switches(trial).size());
-    constexpr double least_minutes = 1;
     if (trial.trace.events().empty()) return std::nullopt;
     const duration time = trial.trace.events().back().at.time_since_epoch();
     const double minutes = std::chrono::duration<double, std::ratio<60>>(time).count();
     const double events = static_cast<double>(trial.trace.size()) /
-                          static_cast<double>(trial.nodes.size()) /
-                          std::max(minutes, least_minutes);
+                          static_cast<double>(trial.nodes.size()) / std::max(minutes, 1.0);
     if (events <= limit) return std::nullopt;
     return finding{"too much is said",
                    std::to_string(std::lround(events)) + " events a minute on each node"};
 }
 
 application_builder membership_application(std::function<promises(const settings&)> limits) {
-    trial_bounds bounds;
-    bounds.settle_max = std::chrono::minutes(2);  // several rounds of what a strategy repeats
     return define_application("membership")
         .about("nodes that only maintain an overlay, with any membership strategy")
         .nodes({.least = 2, .most = 1'000, .usual = 8})
@@ -253,7 +250,8 @@ application_builder membership_application(std::function<promises(const settings
                 })
         .always("quiet", "at most 5,000 events per node and minute, plus 5,000 per overlay switch",
                 is_quiet)
-        .bounds(bounds);
+        // Long enough for several of a strategy's periodic rounds.
+        .bounds({.settle_max = std::chrono::minutes(2)});
 }
 
 /// If all nodes fit into one view, Cyclon's shuffles copy entries instead of exchanging them,
@@ -261,9 +259,9 @@ application_builder membership_application(std::function<promises(const settings
 bool forgets(const settings& settings) {
     const std::string& overlay = settings.value("overlay");
     if (!overlay.starts_with("cyclon")) return false;
-    const std::size_t sign = std::min(overlay.size(), overlay.find(':'));
-    const auto options = parse_options(
-        std::string_view(overlay).substr(std::min(sign + 1, overlay.size())), cyclon_options{});
+    const std::size_t colon = overlay.find(':');
+    const auto options =
+        parse_options(colon == overlay.npos ? "" : overlay.substr(colon + 1), cyclon_options{});
     return options && options->view + 3 <= settings.number("nodes");
 }
 

@@ -28,7 +28,7 @@ struct request {
 PARTITA_MESSAGE(request, client, kind, key, value)
 
 enum class entry_kind : std::uint8_t { nothing, request, members };
-/// One entry of the log. A request changes the registers, members the configuration.
+/// One entry of the log. Depending on `kind`, it changes the registers or the configuration.
 struct entry {
     term_number term = 0;
     entry_kind kind = entry_kind::nothing;
@@ -38,7 +38,7 @@ struct entry {
 };
 PARTITA_MESSAGE(entry, term, kind, request, members)
 
-/// The entries of one server, from index 1. Nothing is ever compacted: a trial is short.
+/// The entries of one server, from index 1. Never compacted, because trials are short.
 class log {
    public:
     log() = default;
@@ -48,7 +48,7 @@ class log {
     [[nodiscard]] const std::vector<entry>& entries() const { return entries_; }
     /// Requires: 1 <= index <= last().
     [[nodiscard]] const entry& at(log_index index) const { return entries_[index - 1]; }
-    /// 0 where there is no entry.
+    /// Returns 0 if there is no such entry.
     [[nodiscard]] term_number term_at(log_index index) const {
         return index == 0 || index > last() ? 0 : entries_[index - 1].term;
     }
@@ -57,7 +57,7 @@ class log {
     [[nodiscard]] bool matches(log_index index, term_number term) const {
         return index <= last() && term_at(index) == term;
     }
-    /// The last entry with members at or before `limit`; 0 = none.
+    /// Returns the index of the last configuration entry at or before `limit`, or 0.
     [[nodiscard]] log_index members_before(log_index limit) const {
         log_index index = std::min(limit, last());
         while (index > 0 && entries_[index - 1].kind != entry_kind::members) --index;
@@ -72,7 +72,7 @@ class log {
     std::vector<entry> entries_;
 };
 
-/// The end of a log. Of two, the later term wins, then the longer log (paper, 5.4.1).
+/// The end of a log. Ordered by term, then by length (paper, 5.4.1).
 struct log_end {
     term_number term = 0;
     log_index index = 0;

@@ -4,13 +4,11 @@
 #include <map>
 #include <set>
 
-#include <partita/checkers/check.hpp>
 #include <partita/checkers/linearizability.hpp>
 #include <partita/runtime/node.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 
-#include "../common/clients.hpp"
 #include "../common/notes.hpp"
 #include "replica.hpp"
 
@@ -36,8 +34,8 @@ template <described Request>
             self.call<client_answer>(actor_id::named(target, replica_name), message, attempt_max);
         if (!answer) {
             self.send(self.local(replica_name), leader_silent{target});
-            const auto it = std::ranges::find(all, target);
-            target = it == all.end() || it + 1 == all.end() ? all.front() : *(it + 1);
+            const std::size_t next = common::index_of(all, target) + 1;
+            target = next < all.size() ? all[next] : all.front();
         } else if (answer->kind == answer_kind::elsewhere) {
             // Follow a first hint at once; later ones may lead in a circle. Without a hint, wait
             // for an election.
@@ -77,7 +75,7 @@ response run_campaign(fiber_context& self, const command&) {
     return response::ok("does not lead");
 }
 
-/// The abstract state: the servers that were asked to leave. It only keeps workloads sensible.
+/// The model state: the servers whose removal was requested. Used only to generate workloads.
 using removed_servers = std::set<std::string>;
 
 /// At most two servers are removed at a time.
@@ -95,13 +93,16 @@ void note_change(removed_servers& removed, const command& input, const response&
 
 std::string number(std::uint64_t value) { return std::to_string(value); }
 
+/// Requires: a write or append.
+std::string describe(const request& input) {
+    return (input.kind == request_kind::write ? "write " : "append ") + input.key + " " +
+           input.value;
+}
+
 std::string describe(const entry& entry) {
-    std::string text = "nothing";
-    if (entry.kind == entry_kind::members) text = "members";
+    std::string text = entry.kind == entry_kind::members ? "members" : "nothing";
     for (const node_id each : entry.members) text += " " + each.name();
-    const bool writes = entry.request.kind == request_kind::write;
-    if (entry.kind == entry_kind::request)
-        text = (writes ? "write " : "append ") + entry.request.key + " " + entry.request.value;
+    if (entry.kind == entry_kind::request) text = describe(entry.request);
     return "'" + text + "' of term " + number(entry.term);
 }
 
@@ -109,17 +110,16 @@ std::string describe(const entry& entry) {
 
 std::optional<finding> one_leader_per_term(const evidence& trial) {
     std::map<term_number, node_id> leaders;
-    for (const auto& each : trial.trace.notes<elected>()) {
-        const auto [first, is_new] = leaders.try_emplace(each.value.term, each.node);
+    for (const auto& [node, time, note] : trial.trace.notes<elected>()) {
+        const auto [first, is_new] = leaders.try_emplace(note.term, node);
         if (is_new) continue;
-        return finding{"two leaders in a term", first->second.name() + " and " + each.node.name() +
-                                                    " were elected in term " +
-                                                    number(each.value.term)};
+        return finding{"two leaders in a term", first->second.name() + " and " + node.name() +
+                                                    " were elected in term " + number(note.term)};
     }
     return std::nullopt;
 }
 
-/// What was committed by a leader of an earlier term has to be in the log.
+/// A new leader's log must contain every entry that was committed in an earlier term.
 std::optional<finding> leaders_are_complete(const evidence& trial) {
     std::map<log_index, applied> committed;
     for (const traced_event& event : trial.trace.events()) {
@@ -141,14 +141,13 @@ std::optional<finding> leaders_are_complete(const evidence& trial) {
 
 std::optional<finding> all_apply_the_same(const evidence& trial) {
     std::map<log_index, std::pair<node_id, entry>> first;
-    for (const auto& each : trial.trace.notes<applied>()) {
-        const auto [slot, is_new] = first.try_emplace(each.value.index, each.node, each.value.what);
-        const auto& [origin, original] = slot->second;
-        if (is_new || original == each.value.what) continue;
+    for (const auto& [node, time, note] : trial.trace.notes<applied>()) {
+        const auto& [origin, original] =
+            first.try_emplace(note.index, node, note.what).first->second;
+        if (original == note.what) continue;
         return finding{"two entries applied at an index",
                        origin.name() + " applied " + describe(original) + " at " +
-                           number(each.value.index) + ", " + each.node.name() + " " +
-                           describe(each.value.what)};
+                           number(note.index) + ", " + node.name() + " " + describe(note.what)};
     }
     return std::nullopt;
 }
@@ -185,7 +184,7 @@ std::optional<finding> operations_are_linearizable(const evidence& trial) {
 struct last_state {
     bool is_up = true;
     configuration members;
-    log_index reached = 0;
+    log_index applied_index = 0;
 };
 
 std::map<node_id, last_state> last_states(const evidence& trial) {
@@ -198,7 +197,7 @@ std::map<node_id, last_state> last_states(const evidence& trial) {
         if (auto config = common::note_in<configured>(trial.trace, event))
             state.members = config->members;
         if (const auto note = common::note_in<applied>(trial.trace, event))
-            state.reached = note->index;
+            state.applied_index = note->index;
     }
     return all;
 }
@@ -208,10 +207,8 @@ std::map<node_id, last_state> last_states(const evidence& trial) {
 bool majorities_are_up(const std::map<node_id, last_state>& all) {
     return std::ranges::all_of(all, [&](const auto& each) {
         const configuration& members = each.second.members;
-        const auto down = std::ranges::count_if(members, [&](node_id id) {
-            const auto found = all.find(id);
-            return found == all.end() || !found->second.is_up;
-        });
+        const auto down = std::ranges::count_if(
+            members, [&](node_id id) { return !all.contains(id) || !all.at(id).is_up; });
         return 2 * static_cast<std::size_t>(down) < std::max<std::size_t>(members.size(), 1);
     });
 }
@@ -219,16 +216,15 @@ bool majorities_are_up(const std::map<node_id, last_state>& all) {
 std::optional<finding> members_converge(const evidence& trial) {
     const auto all = last_states(trial);
     if (!majorities_are_up(all)) return std::nullopt;
-    const auto furthest = std::ranges::max_element(
-        all, [](const auto& a, const auto& b) { return a.second.reached < b.second.reached; });
-    for (const node_id id : furthest->second.members) {
-        const auto found = all.find(id);
-        if (found == all.end()) continue;  // a client added a nonexistent server
-        const last_state& state = found->second;
-        if (!state.is_up || state.reached == furthest->second.reached) continue;
-        return finding{"a member lags behind", id.name() + " applied " + number(state.reached) +
-                                                   " entries, " + furthest->first.name() + " " +
-                                                   number(furthest->second.reached)};
+    const auto& [furthest, latest] =
+        *std::ranges::max_element(all, {}, [](const auto& it) { return it.second.applied_index; });
+    for (const node_id id : latest.members) {
+        const last_state* const state = common::lookup(all, id);
+        if (state == nullptr) continue;  // a client added a nonexistent server
+        if (!state->is_up || state->applied_index == latest.applied_index) continue;
+        return finding{"a member lags behind",
+                       id.name() + " applied " + number(state->applied_index) + " entries, " +
+                           furthest.name() + " " + number(latest.applied_index)};
     }
     return std::nullopt;
 }
@@ -237,11 +233,10 @@ std::optional<finding> members_converge(const evidence& trial) {
 
 /// Returns the first `members` nodes.
 configuration first_members(const settings& settings) {
-    const std::vector<node_id> all = nodes_of(settings);
-    const bool is_subset = !settings.is("members", "all");
-    const std::size_t count =
-        is_subset ? std::min(settings.number("members"), all.size()) : all.size();
-    return {all.begin(), all.begin() + static_cast<std::ptrdiff_t>(count)};
+    std::vector<node_id> all = nodes_of(settings);
+    if (!settings.is("members", "all"))
+        all.resize(std::min(settings.number("members"), all.size()));
+    return {all.begin(), all.end()};
 }
 
 void start_node(node& here, const settings& settings) {
@@ -288,11 +283,10 @@ std::vector<command_definition> register_commands() {
 
 std::string describe_applied(const applied& note) {
     const request& input = note.what.request;
-    const std::string suffix = " at index " + std::to_string(note.index);
+    const std::string suffix = " at index " + number(note.index);
     if (note.what.kind == entry_kind::members) return "applies new members" + suffix;
     if (note.what.kind == entry_kind::nothing || input.kind == request_kind::read) return "";
-    const std::string verb = input.kind == request_kind::write ? "write " : "append ";
-    return "applies " + verb + input.key + " " + input.value + suffix;
+    return "applies " + describe(input) + suffix;
 }
 
 std::vector<property> raft_properties() {
@@ -331,8 +325,7 @@ application service() {
         .clients_most(3)
         .bounds({.settle_max = std::chrono::seconds(15)})
         .workload({"n1 write x a", "n2 append x b", "n3 read x"})
-        .tells<elected>(
-            [](const elected& it) { return "leads in term " + std::to_string(it.term); })
+        .tells<elected>([](const elected& it) { return "leads in term " + number(it.term); })
         .tells<applied>(describe_applied)
         .sometimes("leader-changes", "a second leader is elected",
                    [](const evidence& trial) { return trial.trace.notes<elected>().size() > 1; })

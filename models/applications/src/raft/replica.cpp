@@ -6,7 +6,6 @@
 #include <partita/runtime/node.hpp>
 #include <partita/runtime/node_events.hpp>
 
-#include "../common/clients.hpp"
 #include "../common/replicas.hpp"
 
 namespace partita::raft {
@@ -37,10 +36,9 @@ class replica {
     explicit replica(server::options options) : options_(std::move(options)) {}
 
     void on_start(context& self) {
-        const storage_port& disk = self.storage();
-        server_ = server(
-            options_, common::load<ballot>(disk, ballot_key).value_or(ballot{}),
-            log(common::load<std::vector<entry>>(disk, log_key).value_or(std::vector<entry>{})));
+        const auto state = common::load<ballot>(self.storage(), ballot_key);
+        const auto entries = common::load<std::vector<entry>>(self.storage(), log_key);
+        server_ = server(options_, state.value_or(ballot{}), entries ? log(*entries) : log());
         self.monitor_nodes();
         process_output(self);
     }
@@ -133,9 +131,8 @@ class replica {
     /// Writes the persistent state (paper, figure 2: currentTerm, votedFor, log[]).
     void persist(context& self, const server_output& output) {
         storage_port& disk = self.storage();
-        if (output.ballot_changed && options_.planted != "ballot-in-memory") {
+        if (output.ballot_changed && options_.planted != "ballot-in-memory")
             common::save(disk, ballot_key, server_.ballot());
-        }
         if (output.log_changed) {
             disk.put(log_key, common::to_bytes(server_.log().entries()));
             if (options_.planted != "log-in-memory") disk.sync();
@@ -161,14 +158,12 @@ class replica {
 
     /// Applies the entry and replies to its client, if it is waiting on this server.
     void apply(context& self, const entry& item) {
-        if (const auto change = changes_.extract(applied_)) {
+        if (const auto change = changes_.extract(applied_))
             answer(self, change.mapped(), answer_kind::done);
-        }
         if (item.kind != entry_kind::request) return;
         registers_.apply(item.request, options_.planted != "no-sessions");
-        if (const auto pending = requests_.extract(item.request.client)) {
+        if (const auto pending = requests_.extract(item.request.client))
             answer(self, pending.mapped(), answer_kind::done);
-        }
     }
 
     void answer_reads(context& self, const server_output& output) {
@@ -242,19 +237,6 @@ class replica {
 };
 
 }  // namespace
-
-void registers::apply(const request& input, bool sessions) {
-    const bool is_new = done_.insert(input.client).second;
-    if (sessions && !is_new) return;
-    std::string& value = values_[input.key];
-    if (input.kind == request_kind::write) value.clear();
-    value += input.value;
-}
-
-std::string registers::value_of(const std::string& key) const {
-    const auto found = values_.find(key);
-    return found == values_.end() ? std::string(common::not_found) : found->second;
-}
 
 void spawn_replica(node& here, const server::options& options) {
     here.spawn<replica>(replica_name, options);

@@ -143,7 +143,7 @@ void server::add(entry item) {
     replicate();
 }
 
-/// A new leader knows nothing of its followers: they all get a first, empty append.
+/// A new leader does not know its followers' logs, so it probes each with an empty append.
 bool server::lacks_entries(const follower_state& follower) const {
     return follower.probing || follower.match < log_.last();
 }
@@ -159,9 +159,8 @@ void server::replicate() {
 void server::send_append(node_id id, follower_state& follower) {
     const log_end previous{log_.term_at(follower.next - 1), follower.next - 1};
     append message{ballot_.term, previous, {}, commit_};
-    if (!follower.probing && follower.next <= log_.last()) {
+    if (!follower.probing && follower.next <= log_.last())
         message.entries.push_back(log_.at(follower.next));
-    }
     follower.in_flight = true;
     send(id, std::move(message));
 }
@@ -210,12 +209,11 @@ void server::on_refused(follower_state& follower, const appended& answer) {
     follower.in_flight = false;
 }
 
-/// The last index that a majority has.
+/// Returns the highest index that a majority has stored.
 log_index server::majority_index() const {
     std::vector<log_index> all;
-    for (const node_id each : members_) {
+    for (const node_id each : members_)
         all.push_back(each == options_.self ? log_.last() : followers_.at(each).match);
-    }
     std::sort(all.begin(), all.end(), std::greater<>());
     return all[all.size() / 2];
 }
@@ -223,8 +221,8 @@ log_index server::majority_index() const {
 /// Only entries of this term commit by counting; earlier ones commit with them (paper, 5.4.2).
 void server::advance_commit() {
     const log_index index = majority_index();
-    const bool of_term = log_.term_at(index) == ballot_.term || has("commit-by-counting");
-    if (index <= commit_ || !of_term) return;
+    const bool is_current_term = log_.term_at(index) == ballot_.term || has("commit-by-counting");
+    if (index <= commit_ || !is_current_term) return;
     commit_ = index;
     start_read_rounds();
 }
@@ -265,9 +263,8 @@ bool server::merge(const append& message) {
 
 // ---- reads -------------------------------------------------------------------------------------
 
-// Linearizable reads without an entry in the log (thesis, 6.4): a leader that has committed an
-// entry of its own term makes sure that a majority still follows it, and then answers with what is
-// committed.
+// Reads are linearizable without a log entry (thesis, 6.4). A leader that has committed an entry of
+// its own term confirms that a majority still follows it, and then reads the committed state.
 
 void server::read(std::uint64_t token, bool leased) {
     if (leased && committed_in_term() && is_confirmed_since(ended_round_ + 1))
@@ -358,7 +355,8 @@ change_outcome server::change(node_id peer, bool joins) {
         ensure_entry_of_term();
         return change_outcome::retry_later;
     }
-    if (members_index_ > commit_ && !has("two-changes")) return change_outcome::retry_later;
+    const bool is_changing = log_.members_before(log_.last()) > commit_;
+    if (is_changing && !has("two-changes")) return change_outcome::retry_later;
     if (members_.contains(peer) == joins) return change_outcome::unchanged;
     if (peer == options_.self) return change_outcome::refused;
     configuration config = members_;
@@ -375,7 +373,6 @@ node_id server::redirect_target() const {
 
 /// Updates the members and followers. Call after each change of log or leader.
 void server::update_configuration() {
-    members_index_ = log_.members_before(log_.last());
     const configuration& latest = members_at(log_.last());
     output_.members_changed = output_.members_changed || latest != members_;
     members_ = latest;

@@ -21,7 +21,7 @@ struct follower_state {
     std::uint64_t round = 0;  ///< last confirmed read round
     bool probing = true;      ///< match unknown, so send no entries (as in LogCabin)
     bool in_flight = false;   ///< an append awaits its reply
-    bool answered = false;    ///< since the last beat
+    bool answered = false;    ///< since the last heartbeat
 };
 
 using server_message =
@@ -51,8 +51,8 @@ enum class change_outcome : std::uint8_t { unchanged, begun, retry_later, refuse
 /// The consensus module of one Raft server (Ongaro and Ousterhout, 2014), a pure state machine:
 /// inputs change it, and take_output() returns the effects to execute. It uses no clock or disk.
 ///
-/// Invariants: the term never falls; one vote a term; an entry at or below the commit index never
-/// changes.
+/// Invariants: the term never decreases; the server votes at most once per term; an entry at or
+/// below the commit index never changes.
 class server {
    public:
     struct options {
@@ -153,11 +153,10 @@ class server {
     raft::ballot ballot_;
     raft::log log_;
     configuration members_;
-    log_index members_index_ = 0;  ///< the log index of members_
     log_index commit_ = 0;
     role role_ = role::follower;
     node_id leader_;
-    bool awake_ = false;  ///< as a follower: there is, or may be, something outstanding
+    bool awake_ = false;  ///< as a follower or candidate: the election timer runs
     std::uint32_t failures_ = 0;
     configuration votes_;
     std::map<node_id, follower_state> followers_;

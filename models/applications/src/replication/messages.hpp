@@ -7,7 +7,6 @@
 #include <vector>
 
 #include <partita/runtime/context.hpp>
-#include <partita/runtime/message.hpp>
 
 namespace partita::replication {
 
@@ -20,9 +19,9 @@ struct request_number {
 };
 PARTITA_MESSAGE(request_number, origin, life, number)
 
-/// One write in the order that the primary gave it.
+/// One write in the primary's log.
 struct entry {
-    std::uint64_t place = 0;  ///< in that order, from 1
+    std::uint64_t place = 0;  ///< the log index, from 1
     request_number by;
     std::string key;
     std::string value;
@@ -41,14 +40,15 @@ PARTITA_MESSAGE(view, epoch, primary, members)
 
 /// The persistent state of a replica.
 struct replica_state {
-    std::uint64_t promised = 0;  ///< no message of an earlier epoch is obeyed
+    std::uint64_t promised = 0;  ///< messages of earlier epochs are rejected
     view now;                    ///< the view that `log` belongs to
     std::vector<entry> log;
     std::uint64_t committed = 0;  ///< all members had the entries up to here
     bool operator==(const replica_state&) const = default;
+    [[nodiscard]] std::uint64_t last_index() const { return log.empty() ? 0 : log.back().place; }
     /// The highest-ranked log contains every write that all members of a view had.
     [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> rank() const {
-        return {now.epoch, log.empty() ? 0 : log.back().place};
+        return {now.epoch, last_index()};
     }
 };
 PARTITA_MESSAGE(replica_state, promised, now, log, committed)

@@ -42,9 +42,7 @@ response run_write(fiber_context& self, const command& request) {
 
 /// Returns the replica whose log a view change would choose. Requires: `up` is not empty.
 const std::pair<const node_id, replica_is>& newest_of(const std::map<node_id, replica_is>& up) {
-    return *std::ranges::max_element(up, [](const auto& one, const auto& other) {
-        return one.second.known.rank() < other.second.known.rank();
-    });
+    return *std::ranges::max_element(up, {}, [](const auto& it) { return it.second.known.rank(); });
 }
 
 std::optional<finding> linearizable(const evidence& trial) {
@@ -52,7 +50,7 @@ std::optional<finding> linearizable(const evidence& trial) {
                                         common::register_history(trial.history)));
 }
 
-/// How many writes of one value to one key there were.
+/// Returns the number of writes with the same key and value as `write`.
 std::ptrdiff_t equal_writes(const history& all, const command& write) {
     return std::ranges::count_if(all, [&](const operation& each) {
         return each.command.name == write.name && each.command.arguments == write.arguments;
@@ -64,15 +62,15 @@ std::optional<finding> check_log(const evidence& trial, node_id node,
                                  const std::vector<entry>& log) {
     for (const operation& each : trial.history) {
         if (each.command.name != "write") continue;
-        const auto times = std::ranges::count_if(log, [&](const entry& item) {
+        const auto copies = std::ranges::count_if(log, [&](const entry& item) {
             return item.key == each.command.arguments[0] && item.value == each.command.arguments[1];
         });
         command plain = each.command;
         plain.background = false;
         const std::string text = "'" + to_text(plain) + "'";
-        if (times == 0 && each.response.kind == response_kind::ok)
+        if (copies == 0 && each.response.kind == response_kind::ok)
             return finding{"acknowledged write lost", node.name() + " has no " + text};
-        if (times > equal_writes(trial.history, each.command))
+        if (copies > equal_writes(trial.history, each.command))
             return finding{"write done twice", node.name() + " did " + text + " twice"};
     }
     return std::nullopt;
@@ -102,9 +100,8 @@ std::optional<finding> converged(const evidence& trial) {
     if (!enough) return std::nullopt;
     const replica_state& newest = newest_of(up).second.known;
     const auto primary = up.find(newest.now.primary);
-    if (primary != up.end() && !newest.log.empty() &&
-        primary->second.known.committed < newest.log.back().place) {
-        return finding{"stuck write", "place " + std::to_string(newest.log.back().place) + " of " +
+    if (primary != up.end() && primary->second.known.committed < newest.last_index()) {
+        return finding{"stuck write", "place " + std::to_string(newest.last_index()) + " of " +
                                           newest.now.primary.name() + " is still not committed"};
     }
     for (const auto& [node, note] : up) {

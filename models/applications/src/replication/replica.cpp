@@ -15,7 +15,7 @@ namespace partita::replication {
 namespace {
 
 constexpr std::string_view state_key = "primary-backup/state";
-constexpr int tries_max = 4;               // then the client has given up
+constexpr int tries_max = 4;               // the client has timed out by then
 constexpr int tries_before_suspicion = 2;  // then the primary is suspected
 
 constexpr std::chrono::milliseconds join_grace{100};  // for more than a majority to join an epoch
@@ -55,10 +55,10 @@ class replica {
         : options_(options), nodes_(std::move(nodes)), incarnation_(incarnation) {}
 
     void on_start(context& self) {
+        index_ = common::index_of(nodes_, self.node());
         state_.now = {0, nodes_.front(), {nodes_.begin(), nodes_.end()}};
-        if (auto state = common::load<replica_state>(self.storage(), state_key)) {
+        if (auto state = common::load<replica_state>(self.storage(), state_key))
             state_ = std::move(*state);
-        }
         self.note(replica_is{state_});
         if (is_changing_view()) arm_election(self);
         if (!leads(self)) return;
@@ -67,15 +67,11 @@ class replica {
     }
 
     [[nodiscard]] std::set<node_id> others(const context& self) const {
-        std::set<node_id> all(nodes_.begin(), nodes_.end());
-        all.erase(self.node());
-        return all;
+        return common::without(std::set(nodes_.begin(), nodes_.end()), self.node());
     }
 
     [[nodiscard]] std::set<node_id> backups(const context& self) const {
-        std::set<node_id> all = state_.now.members;
-        all.erase(self.node());
-        return all;
+        return common::without(state_.now.members, self.node());
     }
 
     /// Returns the last committed value.
@@ -125,10 +121,8 @@ class replica {
 
     void on_message(context& self, const answered& reply) {
         if (reply.by.life != incarnation_) return;
-        const auto found = pending_.find(reply.by.number);
-        if (found == pending_.end()) return;
-        self.reply(found->second.client, reply);
-        pending_.erase(found);
+        if (const auto request = pending_.extract(reply.by.number))
+            self.reply(request.mapped().client, reply);
     }
 
     void on_message(context& self, const forward_again& due) {
@@ -160,29 +154,24 @@ class replica {
 
     void serve(context& self, const forward& request) {
         if (request.reads) return serve_read(self, request);
-        serve_write(self, request);
-    }
-
-    void serve_write(context& self, const forward& request) {
         const auto it = std::ranges::find(state_.log, request.by, &entry::by);
         if (it != state_.log.end() && !has("double-apply")) {
             if (it->place <= state_.committed) answer(self, request.by, {});
             return;
         }
-        const entry item{last_index() + 1, request.by, request.key, request.value};
+        const entry item{state_.last_index() + 1, request.by, request.key, request.value};
         state_.log.push_back(item);
         writes_[item.place];
         save(self);
         self.send_peers(backups(self), replicate{state_.now.epoch, item});
         if (options_.retries()) arm_retry(self);
-        complete(self);
+        commit_writes(self);
     }
 
     /// Without view changes the primary is fixed, so a read needs no confirmation.
     void serve_read(context& self, const forward& request) {
-        if (!options_.changes_views() || has("unconfirmed-read")) {
+        if (!options_.changes_views() || has("unconfirmed-read"))
             return answer(self, request.by, value_of(request.key));
-        }
         reads_.try_emplace(request.by, open_read{request.key, {}});
         self.send_peers(backups(self), confirm{state_.now.epoch, request.by});
         arm_retry(self);
@@ -192,11 +181,11 @@ class replica {
     void on_message(context& self, const replicated& ack) {
         if (ack.epoch != state_.now.epoch || !leads(self)) return;
         count_reply(self.sender().node, ack.place);
-        complete(self);
+        commit_writes(self);
     }
 
     void count_reply(node_id backup, std::uint64_t index) {
-        silent_[backup] = 0;
+        missed_retries_[backup] = 0;
         for (auto& [position, each] : writes_) {
             if (position > index) break;
             const bool is_new = !common::contains(each.replies, backup);
@@ -204,8 +193,8 @@ class replica {
         }
     }
 
-    /// In order: an entry is committed with all before it.
-    void complete(context& self) {
+    /// Commits, in log order, the writes that all members have acknowledged.
+    void commit_writes(context& self) {
         const std::size_t needed = has("early-commit") ? 0 : state_.now.members.size() - 1;
         for (auto it = writes_.begin();
              it != writes_.end() && it->second.replies.size() >= needed;) {
@@ -222,7 +211,7 @@ class replica {
     void on_message(context& self, const confirmed& ack) {
         const auto found = reads_.find(ack.reader);
         if (ack.epoch != state_.now.epoch || !leads(self) || found == reads_.end()) return;
-        silent_[self.sender().node] = 0;
+        missed_retries_[self.sender().node] = 0;
         found->second.confirmers.insert(self.sender().node);
         finish_reads(self);
     }
@@ -250,7 +239,7 @@ class replica {
                 self.send(self.peer(each), probe{});
             } else if (resend(self, each)) {
                 waits = true;
-                suspects = ++silent_[each] > tries_before_suspicion || suspects;
+                suspects = ++missed_retries_[each] > tries_before_suspicion || suspects;
             }
         }
         if (suspects && options_.changes_views()) {
@@ -266,23 +255,20 @@ class replica {
             self.send(self.peer(backup), install{state_.now, state_.log, state_.committed});
             return true;
         }
-        bool any = false;
+        bool has_sent = false;
         for (const entry& each : state_.log) {
             const auto it = writes_.find(each.place);
             if (it == writes_.end()) continue;
-            const auto& replies = it->second.replies;
-            if (common::contains(replies, backup) && !has("never-forgotten")) {
-                continue;
-            }
-            it->second.retried = any = true;
+            if (common::contains(it->second.replies, backup) && !has("never-forgotten")) continue;
+            it->second.retried = has_sent = true;
             self.send(self.peer(backup), replicate{state_.now.epoch, each});
         }
         for (const auto& [reader, each] : reads_) {
             if (each.confirmers.contains(backup)) continue;
-            any = true;
+            has_sent = true;
             self.send(self.peer(backup), confirm{state_.now.epoch, reader});
         }
-        return any;
+        return has_sent;
     }
 
     void arm_retry(context& self) {
@@ -304,30 +290,27 @@ class replica {
 
     void on_message(context& self, const replicate& order) {
         if (!is_current(self, order.epoch)) return;
-        const std::uint64_t next = last_index() + 1;
+        const std::uint64_t next = state_.last_index() + 1;
         if (order.what.place == next || (order.what.place > next && has("arrival-order")) ||
             (order.what.place < next && has("retry-overwrites"))) {
             state_.log.push_back(order.what);
             save(self);
         }
-        if (order.what.place > last_index()) return;  // the one before is missing
-        self.send(self.sender(), replicated{order.epoch, last_index()});
+        if (order.what.place > state_.last_index()) return;  // an earlier entry is missing
+        self.send(self.sender(), replicated{order.epoch, state_.last_index()});
     }
 
     void on_message(context& self, const confirm& question) {
-        if (is_current(self, question.epoch)) {
+        if (is_current(self, question.epoch))
             self.send(self.sender(), confirmed{question.epoch, question.reader});
-        }
     }
 
     // ---- changes of view -----------------------------------------------------------------------
 
-    /// Each epoch has one node that may be its primary.
-    [[nodiscard]] std::uint64_t next_epoch(const context& self, std::uint64_t floor) const {
-        const auto index = std::find(nodes_.begin(), nodes_.end(), self.node()) - nodes_.begin();
-        const auto slot = static_cast<std::uint64_t>(index);
+    /// Returns this node's first epoch after `floor`. Each epoch has one possible primary.
+    [[nodiscard]] std::uint64_t next_epoch(std::uint64_t floor) const {
         std::uint64_t next = floor + 1;
-        while (next % nodes_.size() != slot) ++next;
+        while (next % nodes_.size() != index_) ++next;
         return next;
     }
 
@@ -335,7 +318,7 @@ class replica {
         writes_.clear();
         reads_.clear();
         installed_.clear();
-        silent_.clear();
+        missed_retries_.clear();
         candidacy_.reset();
     }
 
@@ -347,18 +330,17 @@ class replica {
         for (const entry& each : state_.log) {
             if (each.place > state_.committed) writes_[each.place];
         }
-        read_barrier_ = last_index();
+        read_barrier_ = state_.last_index();
     }
 
     void arm_election(context& self) {
         if (std::exchange(election_armed_, true)) return;
-        const auto index = std::find(nodes_.begin(), nodes_.end(), self.node()) - nodes_.begin();
-        self.send_after(retry_time + stagger * index, elect{});
+        self.send_after(retry_time + stagger * static_cast<std::int64_t>(index_), elect{});
     }
 
     void begin_election(context& self, std::uint64_t floor) {
         step_down();
-        state_.promised = next_epoch(self, std::max({floor, latest_epoch_, state_.promised}));
+        state_.promised = next_epoch(std::max({floor, latest_epoch_, state_.promised}));
         save(self);
         candidacy_ = candidacy{state_.promised, {{self.node(), state_}}};
         self.send_peers(others(self), join_epoch{state_.promised});
@@ -372,9 +354,8 @@ class replica {
         if (!candidacy_ || latest_epoch_ > state_.promised)
             return begin_election(self, latest_epoch_);
         for (const node_id each : others(self)) {
-            if (!candidacy_->joined.contains(each)) {
+            if (!candidacy_->joined.contains(each))
                 self.send(self.peer(each), join_epoch{candidacy_->epoch});
-            }
         }
         arm_election(self);
     }
@@ -395,9 +376,8 @@ class replica {
         if (!candidacy_ || candidacy_->epoch != reply.epoch) return;
         candidacy_->joined[self.sender().node] = reply.known;
         if (candidacy_->joined.size() == nodes_.size()) return form_view(self);
-        if (candidacy_->joined.size() == majority()) {
+        if (candidacy_->joined.size() == majority())
             self.send_after(join_grace, enough_joined{reply.epoch});
-        }
     }
 
     void on_message(context& self, const enough_joined& due) {
@@ -415,12 +395,12 @@ class replica {
         }
         state_.log = best->log;
         state_.now = std::move(next);
-        state_.committed = std::min(state_.committed, last_index());
+        state_.committed = std::min(state_.committed, state_.last_index());
         save(self);
         open_log();
         self.send_peers(backups(self), install{state_.now, state_.log, state_.committed});
         arm_retry(self);
-        complete(self);
+        commit_writes(self);
         dispatch_pending(self);
     }
 
@@ -431,7 +411,7 @@ class replica {
             state_ = {order.next.epoch, order.next, order.log, order.committed};
             save(self);
         }
-        self.send(self.sender(), installed{order.next.epoch, last_index()});
+        self.send(self.sender(), installed{order.next.epoch, state_.last_index()});
         dispatch_pending(self);
     }
 
@@ -439,8 +419,7 @@ class replica {
         if (ack.epoch != state_.now.epoch || !leads(self)) return;
         installed_.insert(self.sender().node);
         count_reply(self.sender().node, ack.place);
-        if (has("no-recheck")) return;
-        complete(self);
+        if (!has("no-recheck")) commit_writes(self);
     }
 
     // ---- probes --------------------------------------------------------------------------------
@@ -459,11 +438,11 @@ class replica {
 
     /// The bug acks-alone: the primary drops silent members without a view change.
     void drop_silent(context& self) {
-        for (const auto& [each, times] : silent_) {
+        for (const auto& [each, times] : missed_retries_) {
             if (times > tries_before_suspicion) state_.now.members.erase(each);
         }
         save(self);
-        complete(self);
+        commit_writes(self);
     }
 
    private:
@@ -473,14 +452,12 @@ class replica {
     [[nodiscard]] bool leads(const context& self) const {
         return state_.now.primary == self.node() && !is_changing_view();
     }
-    /// Joined an epoch that has no view yet.
+    /// Returns true if this node has joined an epoch that has no view yet.
     [[nodiscard]] bool is_changing_view() const { return state_.promised > state_.now.epoch; }
-    [[nodiscard]] std::uint64_t last_index() const {
-        return state_.log.empty() ? 0 : state_.log.back().place;
-    }
 
     replica_options options_;
     std::vector<node_id> nodes_;
+    std::size_t index_ = 0;  // of this node in nodes_
     std::uint64_t incarnation_;
     replica_state state_;
 
@@ -490,13 +467,13 @@ class replica {
     // Primary state.
     std::map<std::uint64_t, open_write> writes_;  // by place
     std::map<request_number, open_read> reads_;
-    std::uint64_t read_barrier_ = 0;  // reads wait until this place is committed
-    std::set<node_id> installed_;     // members that installed the view
-    std::map<node_id, int> silent_;   // unanswered retries per backup
+    std::uint64_t read_barrier_ = 0;         // reads wait until this place is committed
+    std::set<node_id> installed_;            // members that installed the view
+    std::map<node_id, int> missed_retries_;  // by backup
     bool retry_armed_ = false;
 
     std::optional<candidacy> candidacy_;
-    std::uint64_t latest_epoch_ = 0;  // the latest epoch
+    std::uint64_t latest_epoch_ = 0;  // the highest that a peer reported
     bool election_armed_ = false;
 };
 

@@ -2,12 +2,10 @@
 
 #include <sqlite3.h>
 
-#include <algorithm>
 #include <array>
 #include <chrono>
 #include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include <partita/runtime/node.hpp>
@@ -61,11 +59,12 @@ struct execute {
 PARTITA_MESSAGE(execute, statement, arguments)
 struct executed {
     bool done = false;
-    std::string answer;  ///< the first value, or what went wrong
+    std::string answer;  ///< the first value of the result, or the error
 };
 PARTITA_MESSAGE(executed, done, answer)
 
-/// What the database holds if the transaction under way is committed.
+// Notes.
+/// The contents of the database if the current transaction commits.
 struct committing {
     std::string contents;
 };
@@ -73,7 +72,7 @@ PARTITA_MESSAGE(committing, contents)
 struct committed {};
 PARTITA_MESSAGE(committed)
 struct recovered {
-    std::string check;  ///< `ok`, or what is wrong
+    std::string check;  ///< the result of the integrity check: `ok` or an error
     std::string contents;
 };
 PARTITA_MESSAGE(recovered, check, contents)
@@ -136,9 +135,8 @@ class database_actor {
         }
         result.done = code == SQLITE_DONE;
         if (!result.done) result.answer = sqlite3_errmsg(database_);
-        constexpr int basic = 0xff;  // of an extended code
-        if (const int error = code & basic;
-            error == SQLITE_IOERR || error == SQLITE_FULL || error == SQLITE_CANTOPEN)
+        const int error = code & 0xff;  // without the bits of an extended code
+        if (error == SQLITE_IOERR || error == SQLITE_FULL || error == SQLITE_CANTOPEN)
             disk_failed_ = true;
         sqlite3_finalize(handle);
         return result;
@@ -178,8 +176,8 @@ std::optional<finding> durable(const evidence& trial) {
         if (!recovery) continue;
         const std::string& found = recovery->contents;
         const std::string& last = state.acknowledged.back();
-        if (found != last && std::ranges::count(state.pending, found) == 0) {
-            const bool older = std::ranges::count(state.acknowledged, found) != 0;
+        if (found != last && !common::contains(state.pending, found)) {
+            const bool older = common::contains(state.acknowledged, found);
             return finding{older ? "lost transaction" : "half a transaction",
                            event.node.name() + " holds " + found + ", but had committed " + last};
         }
