@@ -1,19 +1,128 @@
 #include <partita/applications/processes.hpp>
 
 #include <algorithm>
+#include <filesystem>
+#include <fstream>
 
 #include <partita/partita.hpp>
+#include <partita/processes/process_actor.hpp>
+#include <partita/text/encoding.hpp>
 #include <partita/text/quote.hpp>
+#include <partita/text/shell_words.hpp>
 #include <partita/trials/account.hpp>
 #include <partita/trials/clients.hpp>
 #include <partita/trials/live_trial.hpp>
 #include <partita/trials/printed_history.hpp>
 
-#include "cluster_file.hpp"
-
 namespace partita {
 namespace detail {
 namespace {
+
+// ---- the cluster file --------------------------------------------------------------------------
+
+enum class process_role { server, client, final_client };
+
+struct cluster_process {
+    process_role role = process_role::server;
+    network_host host;
+    partita::program program;
+};
+
+struct cluster_file {
+    std::vector<cluster_process> processes;
+    const history_checker* checker = nullptr;  ///< null: only exit codes count
+
+    [[nodiscard]] std::vector<node_id> nodes_with(process_role role) const {
+        std::vector<node_id> nodes;
+        for (const cluster_process& each : processes) {
+            if (each.role == role) nodes.push_back(each.host.node);
+        }
+        return nodes;
+    }
+};
+
+using word_list = std::vector<std::string>;
+
+auto bad_input(std::string message) { return fail(error_code::bad_input, std::move(message)); }
+
+result<void> set_checker(cluster_file& cluster, const word_list& words) {
+    if (cluster.checker != nullptr) return bad_input("a second check: expected one");
+    for (const history_checker& each : history_checkers()) {
+        const std::string name = lower_case(shell_line(words));
+        if (name != each.model && name != each.model + " " + each.consistency) continue;
+        cluster.checker = &each;
+        return {};
+    }
+    return bad_input("unknown check " + shown(shell_line(words)) +
+                     ": expected MODEL [CONSISTENCY] from `check --list`");
+}
+
+result<void> add_process(cluster_file& cluster, process_role role, std::string name,
+                         const program& target) {
+    constexpr std::size_t processes_max = 254;
+    if (cluster.processes.size() == processes_max) return bad_input("more than 254 programs");
+    const std::size_t servers = cluster.nodes_with(process_role::server).size();
+    const node_id id(role == process_role::server
+                         ? "n" + std::to_string(servers + 1)
+                         : "c" + std::to_string(cluster.processes.size() - servers + 1));
+    if (name.empty()) name = id.name();
+    if (name.size() > 63 || name == "localhost" || name[0] < 'a' ||
+        name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_.") != std::string::npos)
+        return bad_input("found " + shown(name) + ", expected a host name such as db-1");
+    if (std::ranges::any_of(cluster.processes,
+                            [&](const auto& it) { return it.host.name == name; }))
+        return bad_input("the name " + name + " is used twice");
+    cluster.processes.push_back({role, {name, id}, target});
+    return check_program(target);
+}
+
+result<void> add_line(cluster_file& cluster, const word_list& words, const std::string& directory) {
+    const auto colon =
+        std::ranges::find_if(words, [](const auto& it) { return it.ends_with(':'); });
+    if (colon != words.end()) {
+        word_list label(words.begin(), colon + 1);
+        label.back().pop_back();
+        std::erase(label, "");
+        const std::string key = label.empty() || label.size() > 2 ? "" : lower_case(label[0]);
+        const std::string name = label.size() == 2 ? lower_case(label[1]) : "";
+        const program target{{colon + 1, words.end()}, directory};
+        if (key == "node") return add_process(cluster, process_role::server, name, target);
+        if (key == "client") return add_process(cluster, process_role::client, name, target);
+        if (key == "final") return add_process(cluster, process_role::final_client, name, target);
+        if (key == "check" && name.empty()) return set_checker(cluster, target.command);
+    }
+    return bad_input(
+        "found " + shown(shell_line(words)) +
+        ", expected `node NAME: COMMAND`, `client: COMMAND`, `final: COMMAND` or `check: MODEL`");
+}
+
+/// Also checks that the programs exist. Errors name the line.
+result<cluster_file> read_cluster_file(const std::string& path) {
+    std::error_code status;
+    const std::uintmax_t size = std::filesystem::file_size(original_path(path), status);
+    if (status) return bad_input(path + ": " + status.message());
+    if (size > 1 << 20) return bad_input(path + ": a cluster file has at most 1 MiB");
+    std::ifstream file(original_path(path), std::ios::binary);
+    const auto lines =
+        decode_text({std::istreambuf_iterator<char>(file), {}}).and_then([&](const auto& it) {
+            return shell_words(it.text, path);
+        });
+    if (!lines) return tl::unexpected(lines.error());
+    if (lines->empty() || lower_case(shell_line(lines->front().words)) != "app processes")
+        return bad_input(path + ": expected `app processes` as the first line");
+    cluster_file cluster;
+    const std::string directory = std::filesystem::path(path).parent_path() / ".";
+    for (auto line = lines->begin() + 1; line != lines->end(); ++line) {
+        if (const auto outcome = add_line(cluster, line->words, directory); !outcome)
+            return bad_input(path + ":" + std::to_string(line->number) + ": " +
+                             outcome.error().message);
+    }
+    if (cluster.nodes_with(process_role::server).empty())
+        return bad_input(path + ": expected a line `node NAME: COMMAND`");
+    return cluster;
+}
+
+// ---- the application ---------------------------------------------------------------------------
 
 struct program_start {
     std::string name;
@@ -87,8 +196,8 @@ result<void> check_cluster(const settings& parameters) {
     if (!cluster) return tl::unexpected(cluster.error());
     const std::size_t count = cluster->nodes_with(process_role::server).size();
     if (count == parameters.number("nodes")) return {};
-    return fail(error_code::bad_input, path + " has " + std::to_string(count) + " nodes, not " +
-                                           parameters.value("nodes"));
+    return bad_input(path + " has " + std::to_string(count) + " nodes, not " +
+                     parameters.value("nodes"));
 }
 
 void start_process(node& here, const settings& parameters) {
