@@ -1,4 +1,4 @@
-// What the applications of all workloads share: parameters, nodes, final reads and properties.
+// The parts that all workloads share: parameters, nodes, final reads and properties.
 
 #include <partita/applications/maelstrom.hpp>
 

@@ -140,7 +140,7 @@ class program_node final : public process_actor {
         write(self, request);
     }
 
-    /// Ignores what is not the reply to an open request, as Maelstrom's clients do.
+    /// Ignores a message that is not the reply to an open request, as Maelstrom's clients do.
     void answer_client(context& self, const message& reply) {
         const json_reader body(reply.body, "body");
         const auto request = open_.find(reply.destination);

@@ -30,7 +30,7 @@ std::string label_word(const std::string& type) {
         const bool is_letter = (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z');
         if (!is_letter && !is_digit(each) && each != '-') each = '_';
     }
-    // The runtime would take these for its own.
+    // These are the names of messages that the runtime itself handles.
     for (const char* each : {"down", "monitor_request", "request_failed", "undelivered",
                              "actor_exit_signal", "actor_unlink_request"}) {
         if (word == each) word += '_';

@@ -4,7 +4,7 @@
 
 namespace partita::maelstrom {
 
-/// What distinguishes the application of one workload from the others.
+/// The commands and checks of one Maelstrom workload.
 struct workload {
     std::string name;
     std::string about;
