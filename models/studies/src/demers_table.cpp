@@ -26,7 +26,7 @@ struct rumour {};
 PARTITA_MESSAGE(rumour)
 /// Requests the rumour.
 struct pull {
-    bool needy = false;  ///< it knew nothing when the cycle began
+    bool needy = false;  ///< the sender lacked the rumour when the cycle began
 };
 PARTITA_MESSAGE(pull, needy)
 struct feedback {
@@ -69,8 +69,9 @@ class monger {
     void on_message(context& self, const new_cycle&) {
         if (compares(epidemic_->mode)) return compare(self);
         if (epidemic_->mode == variant::pull_feedback_counter) {
-            count_pulls();
-            self.send(partner(self), pull{!knew(self)});
+            // All pulls in one cycle count as one contact (footnote to table 3).
+            if (std::exchange(was_pulled_, false)) count_contact(std::exchange(was_needed_, false));
+            self.send(partner(self), pull{!knew_before_cycle(self)});
             return wait_for_next(self);
         }
         if (!infective_) return;
@@ -82,13 +83,13 @@ class monger {
     }
     void on_message(context& self, const rumour&) {
         ++epidemic_->arrived;
-        const bool useful = !knew(self);
+        const bool useful = !knew_before_cycle(self);
         if (!knows_) learn(self);
         if (epidemic_->mode == variant::push_feedback_counter)
             self.send(self.sender(), feedback{useful});
     }
     void on_message(context& self, const pull& request) {
-        if (!infective_ || !knew(self)) return;
+        if (!infective_ || !knew_before_cycle(self)) return;
         ++epidemic_->sent;
         was_pulled_ = true;
         was_needed_ = was_needed_ || request.needy;
@@ -110,8 +111,8 @@ class monger {
     [[nodiscard]] static std::int64_t cycle_of(const context& self) {
         return self.now().time_since_epoch() / cycle;
     }
-    [[nodiscard]] bool knew(const context& self) const {
-        return knows_ && learned_ < cycle_of(self);
+    [[nodiscard]] bool knew_before_cycle(const context& self) const {
+        return knows_ && learned_in_cycle_ < cycle_of(self);
     }
     [[nodiscard]] actor_id partner(context& self) const {
         const std::vector<node_id>& nodes = epidemic_->nodes;
@@ -125,15 +126,11 @@ class monger {
     }
     void learn(context& self) {
         knows_ = infective_ = true;
-        learned_ = cycle_of(self);
+        learned_in_cycle_ = cycle_of(self);
         ++epidemic_->informed;
         ++epidemic_->infective;
-        epidemic_->last = std::max(epidemic_->last, learned_);
+        epidemic_->last = std::max(epidemic_->last, learned_in_cycle_);
         if (!acts_every_cycle()) wait_for_next(self);
-    }
-    /// All pulls in one cycle count as one contact (footnote to table 3).
-    void count_pulls() {
-        if (std::exchange(was_pulled_, false)) count_contact(std::exchange(was_needed_, false));
     }
     void count_contact(bool useful) {
         useless_ = useful ? 0 : useless_ + 1;
@@ -146,10 +143,10 @@ class monger {
     epidemic* epidemic_;
     bool knows_ = false;
     bool infective_ = false;
-    std::int64_t learned_ = 0;
+    std::int64_t learned_in_cycle_ = 0;
     std::uint32_t useless_ = 0;
     bool was_pulled_ = false;  // in this cycle
-    bool was_needed_ = false;  // by one that was needy
+    bool was_needed_ = false;  // by a node that lacked the rumour
 };
 
 epidemic spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t seed,
@@ -173,32 +170,6 @@ epidemic spread(variant mode, std::uint32_t k, std::size_t nodes, std::uint64_t 
     return all;
 }
 
-void make_comparisons(const study_options& options) {
-    struct line {
-        std::string label;
-        variant mode;
-        double expected;
-        double band;
-    };
-    const std::size_t nodes = options.scaled(10'000);
-    const std::size_t runs = options.scaled(30);
-    workspace space;
-    for (const line& each : {line{"push", variant::compare_push, 23.8, 0.9},
-                             line{"pull", variant::compare_pull, 17.6, 1},
-                             line{"push and pull", variant::compare_both, 11.5, 0.6}}) {
-        double last = 0;
-        for (std::size_t run = 0; run < runs; ++run) {
-            const std::uint64_t seed = mix_bits(options.seed * 1000 + run);
-            last += static_cast<double>(spread(each.mode, 0, nodes, seed, space).last);
-        }
-        // log2 n + ln n + O(1), which is 22.5; the others have no closed form there.
-        options.row({each.label + ": cycles until all have it",
-                     each.mode == variant::compare_push ? "22.5 + c" : "",
-                     each.expected - each.band, each.expected + each.band,
-                     last / static_cast<double>(runs), 1});
-    }
-}
-
 /// Published values, and tolerances for the mean of 300 runs.
 struct line {
     std::uint32_t k;
@@ -215,7 +186,7 @@ std::string format_number(double value) {
     return text;
 }
 
-void make_rumours(const study_options& options, variant mode, const std::vector<line>& lines) {
+void add_rumour_rows(const study_options& options, variant mode, const std::vector<line>& lines) {
     const std::size_t runs = options.scaled(300);
     workspace space;
     for (const line& each : lines) {
@@ -245,51 +216,57 @@ void make_rumours(const study_options& options, variant mode, const std::vector<
 
 }  // namespace
 
-constinit const published_table rumours_push_table{
-    .name = "rumours-push",
-    .about = "rumour mongering among 1,000 nodes: push, feedback, counter; 300 runs",
-    .source = "Demers et al., PODC 1987, table 1",
-    .make = [](const study_options& options) {
-        make_rumours(options, variant::push_feedback_counter,
-                     {{1, 0.18, 0.12, 1.7, 16.8, 0.4},
-                      {2, 0.037, 0.12, 3.3, 16.9, 0.4},
-                      {3, 0.011, 0.12, 4.5, 17.4, 0.4},
-                      {4, 0.0036, 0.3, 5.6, 17.5, 0.4},
-                      {5, 0.0012, 0.3, 6.7, 17.7, 0.4}});
-    }};
+void make_rumours_push(const study_options& options) {
+    add_rumour_rows(options, variant::push_feedback_counter,
+                    {{1, 0.18, 0.12, 1.7, 16.8, 0.4},
+                     {2, 0.037, 0.12, 3.3, 16.9, 0.4},
+                     {3, 0.011, 0.12, 4.5, 17.4, 0.4},
+                     {4, 0.0036, 0.3, 5.6, 17.5, 0.4},
+                     {5, 0.0012, 0.3, 6.7, 17.7, 0.4}});
+}
 
-constinit const published_table rumours_blind_table{
-    .name = "rumours-blind",
-    .about = "rumour mongering among 1,000 nodes: push, blind, coin",
-    .source = "Demers et al., PODC 1987, table 2",
-    .make = [](const study_options& options) {
-        make_rumours(options, variant::push_blind_coin,
-                     // With k = 1 this is a random walk until it revisits a node: 39.3 steps, with
-                     // a standard error of 1.2 over 300 runs.
-                     {{1, 0.96, 0.1, 0.04, 38, 4},
-                      {2, 0.20, 0.1, 1.6, 33, 1.5},
-                      {3, 0.060, 0.1, 2.8, 32, 1.5},
-                      {4, 0.021, 0.1, 3.9, 32, 1.5},
-                      {5, 0.008, 0.4, 4.9, 32, 1.5}});
-    }};
+void make_rumours_blind(const study_options& options) {
+    add_rumour_rows(options, variant::push_blind_coin,
+                    // With k = 1 this is a random walk until it revisits a node: 39.3 steps, with
+                    // a standard error of 1.2 over 300 runs.
+                    {{1, 0.96, 0.1, 0.04, 38, 4},
+                     {2, 0.20, 0.1, 1.6, 33, 1.5},
+                     {3, 0.060, 0.1, 2.8, 32, 1.5},
+                     {4, 0.021, 0.1, 3.9, 32, 1.5},
+                     {5, 0.008, 0.4, 4.9, 32, 1.5}});
+}
 
-constinit const published_table rumours_pull_table{
-    .name = "rumours-pull",
-    .about = "rumour mongering among 1,000 nodes: pull, feedback, counter",
-    .source = "Demers et al., PODC 1987, table 3",
-    .make =
-        [](const study_options& options) {
-            make_rumours(options, variant::pull_feedback_counter,
-                         {{1, 3.1e-2, 0.08, 2.7, 17.6, 0.5},
-                          {2, 5.8e-4, 0.3, 4.5, 15.4, 0.5},
-                          {3, 4.0e-6, 11.5, 6.1, 14.0, 0.5}});
-        },
-};
+void make_rumours_pull(const study_options& options) {
+    add_rumour_rows(options, variant::pull_feedback_counter,
+                    {{1, 3.1e-2, 0.08, 2.7, 17.6, 0.5},
+                     {2, 5.8e-4, 0.3, 4.5, 15.4, 0.5},
+                     {3, 4.0e-6, 11.5, 6.1, 14.0, 0.5}});
+}
 
-constinit const published_table anti_entropy_table{
-    .name = "anti-entropy",
-    .about = "anti-entropy among 10,000 nodes, with one partner per cycle; 30 runs",
-    .source = "Demers et al., PODC 1987, section 1.3",
-    .make = make_comparisons};
+void make_anti_entropy(const study_options& options) {
+    struct comparison {
+        std::string label;
+        variant mode;
+        double expected;
+        double band;
+    };
+    const std::size_t nodes = options.scaled(10'000);
+    const std::size_t runs = options.scaled(30);
+    workspace space;
+    for (const comparison& each : {comparison{"push", variant::compare_push, 23.8, 0.9},
+                                   comparison{"pull", variant::compare_pull, 17.6, 1},
+                                   comparison{"push and pull", variant::compare_both, 11.5, 0.6}}) {
+        double last = 0;
+        for (std::size_t run = 0; run < runs; ++run) {
+            const std::uint64_t seed = mix_bits(options.seed * 1000 + run);
+            last += static_cast<double>(spread(each.mode, 0, nodes, seed, space).last);
+        }
+        // The paper gives a closed form only for push: log2 n + ln n + O(1).
+        options.row({each.label + ": cycles until all have it",
+                     each.mode == variant::compare_push ? "22.5 + c" : "",
+                     each.expected - each.band, each.expected + each.band,
+                     last / static_cast<double>(runs), 1});
+    }
+}
 
 }  // namespace partita

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <array>
 #include <string>
 #include <vector>
 
@@ -51,10 +50,31 @@ void add_unrepaired(const study_options& options, const view_graph& views, rando
     }
 }
 
-void make_views(const study_options& options) {
+struct crash_level {
+    int percent;
+    std::string_view published;
+    double least;
+    double healed = 0;             ///< delivery rate that counts as recovery, %; 0: not measured
+    std::string_view cycles = {};  ///< until recovery, as published (section 5.3, figure 4)
+};
+
+/// Figure 2 of the paper, read by eye.
+constexpr crash_level levels[] = {{10, "100", 99.9},
+                                  {20, "100", 99.9},
+                                  {30, "100", 99.9},
+                                  {40, "100", 99.9},
+                                  {50, "100", 99.9, 100, "1..2"},
+                                  {60, "100", 99.9},
+                                  {70, "100", 99.9},
+                                  {80, "99.9", 99.5, 100, "1..2"},
+                                  {90, "99.9", 98, 99, "4"},
+                                  {95, "91", 80}};
+
+}  // namespace
+
+void make_hyparview(const study_options& options) {
     overlay_study study = study_of(options, "hyparview");
-    study.join_all();
-    study.run(warm_up);
+    warm_up(study);
     const view_graph views = study.views();
     options.add("nodes with five neighbours, %", "nearly all", 99.5, 100,
                 100 * views.share_with_degree(5), 2);
@@ -84,31 +104,10 @@ void make_views(const study_options& options) {
     add_unrepaired(options, views, study.random());
 }
 
-struct crash_level {
-    int percent;
-    std::string_view published;
-    double least;
-    double healed = 0;             ///< delivery rate that counts as recovery, %; 0: not measured
-    std::string_view cycles = {};  ///< until then: section 5.3 and figure 4
-};
-
-/// Figure 2 of the paper, read by eye.
-constexpr std::array levels{crash_level{10, "100", 99.9},
-                            crash_level{20, "100", 99.9},
-                            crash_level{30, "100", 99.9},
-                            crash_level{40, "100", 99.9},
-                            crash_level{50, "100", 99.9, 100, "1..2"},
-                            crash_level{60, "100", 99.9},
-                            crash_level{70, "100", 99.9},
-                            crash_level{80, "99.9", 99.5, 100, "1..2"},
-                            crash_level{90, "99.9", 98, 99, "4"},
-                            crash_level{95, "91", 80}};
-
-void make_crashes(const study_options& options) {
+void make_hyparview_crashes(const study_options& options) {
     for (const crash_level& each : levels) {
         overlay_study study = study_of(options, "hyparview");
-        study.join_all();
-        study.run(warm_up);
+        warm_up(study);
         study.crash(each.percent / 100.0);
         // Let nodes replace lost neighbours before the first message.
         study.run_for(std::chrono::seconds(1));
@@ -127,19 +126,5 @@ void make_crashes(const study_options& options) {
                      static_cast<double>(cycles), 0});
     }
 }
-
-}  // namespace
-
-constinit const published_table hyparview_views_table{
-    .name = "hyparview",
-    .about = "10,000 nodes after 50 cycles: views, paths, and what a flood costs",
-    .source = "Leitao, Pereira, Rodrigues, DSN 2007, table 1 and section 5",
-    .make = make_views};
-
-constinit const published_table hyparview_crashes_table{
-    .name = "hyparview-crashes",
-    .about = "delivery rate among 10,000 nodes after 10 to 95 % crash at once",
-    .source = "Leitao, Pereira, Rodrigues, DSN 2007, figure 2",
-    .make = make_crashes};
 
 }  // namespace partita

@@ -7,7 +7,6 @@
 
 #include <partita/runtime/context.hpp>
 #include <partita/runtime/node.hpp>
-#include <partita/text/digest_table.hpp>
 
 namespace partita {
 namespace {
@@ -30,12 +29,27 @@ PARTITA_MESSAGE(broadcast_word, number)
 
 constexpr std::string_view flooder_name = "flooder";
 
-/// Returns the number in a message of type Word, or 0 for any other message.
+/// Returns the number in a message of this type, or 0 for any other message.
 template <described Message>
 std::uint64_t number_in(const envelope& message) {
     Message body;
     const bool is_one = *message.type == message_type_of<Message>;
     return is_one && decode(message.payload, body) ? body.number : 0;
+}
+
+template <described Message>
+void send_to_flooder(running_node& host, const Message& message) {
+    host.spawn_fiber(
+        "", [message](fiber_context& self) { self.send(self.local(flooder_name), message); });
+}
+
+/// Runs until the counter `messages` stays the same for a whole `interval`.
+void run_until_silent(world& nodes, duration interval, const std::size_t& messages) {
+    std::size_t before = 0;
+    do {
+        before = messages;
+        nodes.run_for(interval);
+    } while (messages != before);
 }
 
 /// `study` must outlive the world.
@@ -63,14 +77,13 @@ class overlay_study::flooder {
         : study_(&study), routes_(&routes) {}
 
     void on_message(context& self, const flood_word& message) {
-        const bool begins = self.sender().node == self.node();
-        if (!begins) ++study_->flood_.messages;
+        flood_result& result = study_->flood_;
+        if (self.sender().node != self.node()) ++result.messages;
         if (message.number <= last_) return;
         last_ = message.number;
-        ++study_->flood_.delivered;
-        study_->flood_.parents[study_->place_of(self.node())] =
-            study_->place_of(self.sender().node);
-        study_->flood_.hops = std::max<std::size_t>(study_->flood_.hops, message.hops);
+        ++result.delivered;
+        result.parents[study_->place_of(self.node())] = study_->place_of(self.sender().node);
+        result.hops = std::max<std::size_t>(result.hops, message.hops);
         for (const node_id each : routes_->neighbours()) {
             if (each != self.sender().node && each != self.node())
                 self.send(self.peer(each), flood_word{message.number, message.hops + 1});
@@ -88,7 +101,7 @@ class overlay_study::flooder {
     std::uint64_t last_ = 0;
 };
 
-/// Counts what a broadcast of the runtime costs, which its actors do not see.
+/// Counts the messages of a runtime broadcast, most of which are invisible to actors.
 class overlay_study::watcher final : public observer {
    public:
     explicit watcher(const overlay_study& study) : study_(&study) {}
@@ -220,33 +233,17 @@ view_graph overlay_study::known() {
 overlay_study::flood_result overlay_study::flood(view_graph::place source) {
     flood_ = {};
     flood_.parents.assign(names_.size(), view_graph::unreached);
-    running_node& first = *world_.find(names_[source]);
-    const flood_word word{++floods_, 0};
-    first.spawn_fiber("",
-                      [word](fiber_context& self) { self.send(self.local(flooder_name), word); });
-    // Run until a whole interval passes without a delivery.
-    for (std::size_t before = 0; before != flood_.messages || before == 0;) {
-        before = flood_.messages;
-        world_.run_for(options_.silence);
-        if (flood_.messages == 0) break;  // the source has no live neighbour
-    }
+    send_to_flooder(*world_.find(names_[source]), flood_word{++floods_, 0});
+    run_until_silent(world_, options_.silence, flood_.messages);
     return flood_;
 }
 
 overlay_study::broadcast_result overlay_study::broadcast(view_graph::place source,
                                                          duration silence) {
-    const broadcast_asked request{++floods_};
-    watcher_->begin(request.number, source);
-    world_.find(names_[source])->spawn_fiber("", [request](fiber_context& self) {
-        self.send(self.local(flooder_name), request);
-    });
-    const broadcast_result& result = watcher_->totals();
-    std::size_t before = 0;
-    do {
-        before = result.messages;
-        world_.run_for(silence);
-    } while (result.messages != before);
-    return result;
+    watcher_->begin(++floods_, source);
+    send_to_flooder(*world_.find(names_[source]), broadcast_asked{floods_});
+    run_until_silent(world_, silence, watcher_->totals().messages);
+    return watcher_->totals();
 }
 
 double overlay_study::reliability(std::size_t floods) {

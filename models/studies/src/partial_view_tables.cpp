@@ -1,7 +1,9 @@
-// Cyclon's and SCAMP's views.
+// The views of Cyclon and SCAMP, and plain gossip over them: each node forwards a message once to a
+// few random members of its view, without failure detection.
 
-#include <array>
+#include <algorithm>
 #include <cmath>
+#include <numeric>
 #include <string>
 
 #include "tables.hpp"
@@ -9,7 +11,11 @@
 namespace partita {
 namespace {
 
-double standard_deviation(const std::vector<std::size_t>& numbers) {
+/// Returns the standard deviation of the in-degrees after 200 cycles.
+double in_degree_deviation(const study_options& options, std::string_view overlay) {
+    overlay_study study = study_of(options, overlay);
+    warm_up(study, 200);
+    const std::vector<std::size_t> numbers = study.known().in_degrees();
     const auto count = static_cast<double>(numbers.size());
     double sum = 0;
     double squares = 0;
@@ -26,11 +32,10 @@ bool has_dead_entries(overlay_study& study) {
     return views.without(study.gone()).edges() < views.edges();
 }
 
-std::size_t cycles_until_clean(const study_options& options, const std::string& text) {
+std::size_t cycles_until_clean(const study_options& options, std::string_view overlay) {
     constexpr std::size_t limit = 300;
-    overlay_study study = study_of(options, text);
-    study.join_all();
-    study.run(50);
+    overlay_study study = study_of(options, overlay);
+    warm_up(study);
     study.crash(0.5);
     std::size_t cycles = 0;
     while (cycles < limit && has_dead_entries(study)) {
@@ -40,10 +45,37 @@ std::size_t cycles_until_clean(const study_options& options, const std::string& 
     return cycles;
 }
 
+/// Returns the percentage of live nodes that each message reaches, sorted.
+std::vector<double> delivery_rates(overlay_study& study, const view_graph& views,
+                                   std::size_t fanout, std::size_t messages) {
+    const std::vector<bool> down = study.gone();
+    const auto up = static_cast<double>(study.up());
+    std::vector<double> all;
+    for (; messages > 0; --messages) {
+        const std::size_t reached = views.gossip(study.any_up(), fanout, down, study.random());
+        all.push_back(100 * static_cast<double>(reached) / up);
+    }
+    std::sort(all.begin(), all.end());
+    return all;
+}
+
+double mean_of(const std::vector<double>& numbers) {
+    return std::accumulate(numbers.begin(), numbers.end(), 0.0) /
+           static_cast<double>(numbers.size());
+}
+
+struct fanout_line {
+    std::size_t fanout;
+    std::string_view published;  ///< figure 1, read by eye
+    double least;
+    double most;
+};
+
+}  // namespace
+
 void make_cyclon(const study_options& options) {
     overlay_study study = study_of(options, "cyclon:view=35,shuffle=14,connected=0");
-    study.join_all();
-    study.run(50);
+    warm_up(study);
     const view_graph views = study.known();
     const view_graph links = views.undirected();
     options.add("path length, mean", "2.60426", 2.58, 2.63, links.mean_path(30, study.random()), 3);
@@ -51,18 +83,30 @@ void make_cyclon(const study_options& options) {
                 3);
     options.add("clustering", "0.006836", 0.0065, 0.0072, links.clustering(), 5);
 
-    std::array<double, 2> spreads{};
-    for (const bool basic : {false, true}) {
-        const std::string text = std::string("cyclon:connected=0") + (basic ? ",basic=yes" : "");
-        overlay_study other = study_of(options, text);
-        other.join_all();
-        other.run(200);
-        spreads[basic ? 1 : 0] = standard_deviation(other.known().in_degrees());
-    }
-    options.add("20 known: deviation of in-degrees", "", 1.2, 1.8, spreads[0], 2);
-    options.add("times as much by the basic shuffle", "", 2, 10, spreads[1] / spreads[0], 2);
+    const double enhanced = in_degree_deviation(options, "cyclon:connected=0");
+    const double basic = in_degree_deviation(options, "cyclon:connected=0,basic=yes");
+    options.add("20 known: deviation of in-degrees", "", 1.2, 1.8, enhanced, 2);
+    options.add("times as much by the basic shuffle", "", 2, 10, basic / enhanced, 2);
     options.add("half crash: cycles until all know only who is up", "", 1, 60,
                 static_cast<double>(cycles_until_clean(options, "cyclon:connected=0")), 0);
+}
+
+void make_cyclon_gossip(const study_options& options) {
+    overlay_study study = study_of(options, "cyclon:view=35,shuffle=14,connected=0");
+    warm_up(study);
+    const view_graph before = study.known();
+    for (const fanout_line& each :
+         {fanout_line{4, "98.4", 98, 98.8}, fanout_line{5, "99.5", 99.3, 99.7},
+          fanout_line{6, "99.8", 99.7, 99.9}}) {
+        options.row({"to " + std::to_string(each.fanout) + " each: delivered, %",
+                     std::string(each.published), each.least, each.most,
+                     mean_of(delivery_rates(study, before, each.fanout, 30)), 2});
+    }
+    study.crash(0.5);
+    const std::vector<double> after = delivery_rates(study, study.known(), 4, 60);
+    // Some messages die out in the first hops, so the median is more informative than the mean.
+    options.add("half crash, to 4 each: mean, %", "73", 65, 82, mean_of(after), 1);
+    options.add("half crash, to 4 each: median, %", "", 79, 83, after[after.size() / 2], 1);
 }
 
 void make_scamp(const study_options& options) {
@@ -85,18 +129,17 @@ void make_scamp(const study_options& options) {
     }
 }
 
-}  // namespace
-
-constinit const published_table cyclon_table{
-    .name = "cyclon",
-    .about = "10,000 nodes: graph properties, and cycles until crashed nodes leave all views",
-    .source = "Voulgaris, Gavidia, van Steen, JNSM 2005; Leitao et al., DSN 2007, table 1",
-    .make = make_cyclon};
-
-constinit const published_table scamp_table{
-    .name = "scamp",
-    .about = "10,000 nodes that join through any other: views of (c + 1) ln n",
-    .source = "Ganesh, Kermarrec, Massoulie, NGC 2001",
-    .make = make_scamp};
+void make_scamp_gossip(const study_options& options) {
+    overlay_study study = study_of(options, "scamp:copies=4");
+    study.join_all(overlay_study::contact::any);
+    const view_graph views = study.views();
+    const double formula = 5 * std::log(static_cast<double>(study.names().size()));
+    options.add("view, mean, c = 4: share of 5 ln n", "1", 0.8, 1.05, views.mean_degree() / formula,
+                3);
+    options.add("to 4 each: delivered, %", "96.3", 95, 97.5,
+                mean_of(delivery_rates(study, views, 4, 30)), 2);
+    options.add("to all of the view: delivered, %", "", 100, 100,
+                mean_of(delivery_rates(study, views, views.size(), 5)), 3);
+}
 
 }  // namespace partita

@@ -1,4 +1,4 @@
-// What broadcasts over the runtime's trees cost, on its HyParView.
+// The cost of the runtime's tree broadcasts on HyParView.
 //
 // With many senders the paper reports 50 to 75 hops to the last node; we measure 16. Equal link
 // delays produce a shortest-path tree from the first sender, in which no path exceeds twice the
@@ -17,12 +17,15 @@ namespace {
 struct broadcast_sums {
     double count = 0;
     double delivered = 0;  ///< share of the nodes that are up
+    double delivered_min = 1;
     double redundancy = 0;
     double hops = 0;
 
     void add(const overlay_study::broadcast_result& each, std::size_t up) {
         ++count;
-        delivered += static_cast<double>(each.delivered) / static_cast<double>(up);
+        const double share = static_cast<double>(each.delivered) / static_cast<double>(up);
+        delivered += share;
+        delivered_min = std::min(delivered_min, share);
         redundancy += each.redundancy();
         hops += static_cast<double>(each.hops);
     }
@@ -50,13 +53,14 @@ void add_single_sender(const study_options& options, overlay_study& study) {
     options.add("  hops to the last", "8 to 10", 7, 10, static_cast<double>(second.hops), 0);
 }
 
-void make_costs(const study_options& options) {
+}  // namespace
+
+void make_plumtree(const study_options& options) {
     constexpr std::size_t broadcasts = 50;
     broadcast_options plain;
     plain.shorter_by = 0;
     overlay_study study = study_of(options, "hyparview", plain);
-    study.join_all();
-    study.run(warm_up);
+    warm_up(study);
     add_single_sender(options, study);
     // Broadcast once per cycle from a random node.
     broadcast_sums many;
@@ -70,38 +74,20 @@ void make_costs(const study_options& options) {
 }
 
 /// 50 nodes crash in each of 100 cycles.
-void make_churn(const study_options& options) {
+void make_plumtree_churn(const study_options& options) {
     constexpr std::size_t cycles = 100;
-    overlay_study study = study_of(options, "hyparview", {});
-    study.join_all();
-    study.run(warm_up);
+    overlay_study study = study_of(options, "hyparview");
+    warm_up(study);
     broadcast_sums all;
-    double least = 1;
     const std::size_t nodes = study.up();
     for (std::size_t number = 1; number <= cycles; ++number) {
         study.crash_some(study.up() - (nodes - nodes / 2 * number / cycles));
         study.run(1);
         const auto each = study.broadcast();
         all.add(each, study.up());
-        least =
-            std::min(least, static_cast<double>(each.delivered) / static_cast<double>(study.up()));
     }
     options.add("delivered, %", "100", 99.9, 100, 100 * all.delivered / all.count, 3);
-    options.add("delivered, %, the worst of them", "100", 99.9, 100, 100 * least, 3);
+    options.add("delivered, %, the worst of them", "100", 99.9, 100, 100 * all.delivered_min, 3);
 }
-
-}  // namespace
-
-constinit const published_table plumtree_table{
-    .name = "plumtree",
-    .about = "10,000 nodes: what a broadcast costs once its tree has grown",
-    .source = "Leitao, Pereira, Rodrigues, SRDS 2007, table 1 and figure 2",
-    .make = make_costs};
-
-constinit const published_table plumtree_churn_table{
-    .name = "plumtree-churn",
-    .about = "50 of 10,000 nodes crash in each of 100 cycles, and a broadcast still reaches all",
-    .source = "Leitao, Pereira, Rodrigues, SRDS 2007, the experiments with failures",
-    .make = make_churn};
 
 }  // namespace partita

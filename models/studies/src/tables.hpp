@@ -7,25 +7,26 @@
 
 namespace partita {
 
-/// Cycles before anything is measured, as in the papers on HyParView and Plumtree.
-inline constexpr std::size_t warm_up = 50;
-
 /// Returns a study of 10,000 nodes, scaled, on an overlay such as `cyclon:view=35`.
 [[nodiscard]] overlay_study study_of(const study_options&, std::string_view overlay,
                                      const broadcast_options& = {});
 
-extern const published_table hyparview_views_table;
-extern const published_table hyparview_crashes_table;
-extern const published_table plumtree_table;
-extern const published_table plumtree_churn_table;
-extern const published_table cyclon_table;
-extern const published_table scamp_table;
-extern const published_table cyclon_gossip_table;
-extern const published_table scamp_gossip_table;
-extern const published_table xbot_table;
-extern const published_table rumours_push_table;
-extern const published_table rumours_blind_table;
-extern const published_table rumours_pull_table;
-extern const published_table anti_entropy_table;
+/// Joins all nodes and runs `cycles`. The papers on HyParView and Plumtree measure after 50.
+void warm_up(overlay_study&, std::size_t cycles = 50);
+
+// One function for each of published_tables().
+void make_hyparview(const study_options&);
+void make_hyparview_crashes(const study_options&);
+void make_xbot(const study_options&);
+void make_plumtree(const study_options&);
+void make_plumtree_churn(const study_options&);
+void make_cyclon(const study_options&);
+void make_cyclon_gossip(const study_options&);
+void make_scamp(const study_options&);
+void make_scamp_gossip(const study_options&);
+void make_rumours_push(const study_options&);
+void make_rumours_blind(const study_options&);
+void make_rumours_pull(const study_options&);
+void make_anti_entropy(const study_options&);
 
 }  // namespace partita

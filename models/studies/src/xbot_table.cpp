@@ -38,11 +38,12 @@ std::unique_ptr<overlay> make_node(const peer_spec& self, std::uint64_t incarnat
     return make_strategy_overlay(std::move(strategy), self, incarnation, {});
 }
 
+}  // namespace
+
 void make_xbot(const study_options& options) {
     overlay_study study(
         {.nodes = options.scaled(10'000), .overlay = make_node, .seed = options.seed});
-    study.join_all();
-    study.run(100);
+    warm_up(study, 100);
     const view_graph views = study.views();
     double distance = 0;
     for (view_graph::place from = 0; from < views.size(); ++from) {
@@ -57,13 +58,5 @@ void make_xbot(const study_options& options) {
     options.add("path length, mean", "", 6.3, 7.2, views.mean_path(30, study.random()), 3);
     options.add("flood: delivered, %", "100", 100, 100, 100 * study.reliability(5), 3);
 }
-
-}  // namespace
-
-constinit const published_table xbot_table{
-    .name = "xbot",
-    .about = "10,000 nodes in a square exchange neighbours for nearer ones, for 100 cycles",
-    .source = "Leitao, Marques, Pereira, Rodrigues, SRDS 2009",
-    .make = make_xbot};
 
 }  // namespace partita
