@@ -219,7 +219,9 @@ TEST_F(socket_nodes_of_several_threads, hold_messages_back_and_send_them_by_thei
             return true;
         });
     }
-    const auto connections = n2_->count().accepted;
+    constexpr std::uint64_t connections = 10;  // four for each declared channel, two built in
+    ASSERT_TRUE(eventually([&] { return n2_->count().accepted >= connections; }))
+        << n2_->count().accepted;
     const auto to = readers(received);
     send_numbers(to, 49, wide);
     const std::size_t senders = threads * to.size();
