@@ -7,8 +7,9 @@
 
 namespace partita {
 
-using detail::pending;
 using detail::pending_kind;
+
+constexpr duration reconnect_delay = std::chrono::seconds(1);
 
 void world::connectivity::connect(node_id self, const peer_spec& peer) {
     if (options_.fate) return;
@@ -34,31 +35,27 @@ void world::connectivity::open(std::uint32_t from, std::uint32_t to) {
     const std::uint64_t attempt = table_.begin(from, to);
     if (attempt == 0) return;
     world_.after(detection_time(), [this, from, to, attempt] {
-        if (!hears(from, to) || !hears(to, from)) return void(table_.close(from, to));
+        if (!hear_each_other(from, to)) return void(table_.close(from, to));
         if (!table_.complete(from, to, attempt)) return;
         // A silence that ended the last connection in one direction may still last in the other.
         silences_.erase({from, to});
         silences_.erase({to, from});
-        notify_peer_up(from, to);
-        notify_peer_up(to, from);
+        notify(from, pending_kind::peer_up, hosts_[to].id, duration{0});
+        notify(to, pending_kind::peer_up, hosts_[from].id, duration{0});
     });
 }
 
 void world::connectivity::disconnect(node_id self, node_id peer) {
-    constexpr duration retry = std::chrono::seconds(1);
     const auto index = world_.find_index(peer);
     if (!index) return;
     const std::uint32_t from = world_.host_index(self);
     const std::uint32_t to = *index;
     table_.unwant(from, to);
     const bool peer_wants = table_.wants(to, from);
-    if (!table_.up(from, to)) {
-        if (!peer_wants) table_.close(from, to);
-        return;
-    }
-    table_.close(from, to);
+    if (peer_wants && !table_.up(from, to)) return;  // the peer's attempt continues
+    if (!table_.close(from, to)) return;
     notify_peer_down(peer, self);
-    if (peer_wants) world_.after(retry, [this, from, to] { open(to, from); });
+    if (peer_wants) world_.after(reconnect_delay, [this, from, to] { open(to, from); });
 }
 
 void world::connectivity::release(node_id self, node_id peer) {
@@ -80,35 +77,33 @@ bool world::connectivity::hears(std::uint32_t listener, std::uint32_t speaker) c
 void world::connectivity::links_changed() {
     if (options_.fate) return;  // the recording contains the disconnections
     for (const auto& [one, other] : table_.all_up()) {
-        listen(one, other);
-        listen(other, one);
+        track_silence(one, other);
+        track_silence(other, one);
     }
     for (std::uint32_t target = 0; target < hosts_.size(); ++target) {
         for (const node_id watcher : hosts_[target].watched_by)
-            listen(world_.host_index(watcher), target);
+            track_silence(world_.host_index(watcher), target);
     }
-    constexpr duration retry = std::chrono::seconds(1);
     for (const auto& [from, to] : table_.missing()) {
-        if (hosts_[to].running && hears(from, to) && hears(to, from))
-            world_.after(retry, [this, one = from, other = to] { open(one, other); });
+        if (hosts_[to].running && hear_each_other(from, to))
+            world_.after(reconnect_delay, [this, one = from, other = to] { open(one, other); });
     }
 }
 
 /// On sockets a message needs a connection. Without this, a node could hear from a peer that it
 /// believes to be down, and never learn of that peer's next crash.
 void world::connectivity::reconnect(std::uint32_t from, std::uint32_t to) {
-    if (!hosts_[to].running || !hears(from, to) || !hears(to, from)) return;
+    if (!hosts_[to].running || !hear_each_other(from, to)) return;
     open(from, to);
     open(to, from);
 }
 
 /// Records the start of a silence, or clears it when it ends.
-void world::connectivity::listen(std::uint32_t listener, std::uint32_t speaker) {
+void world::connectivity::track_silence(std::uint32_t listener, std::uint32_t speaker) {
     const std::pair<std::uint32_t, std::uint32_t> ends{listener, speaker};
     if (hears(listener, speaker)) return void(silences_.erase(ends));
-    const auto [entry, is_new] = silences_.try_emplace(ends, silence_count_ + 1);
-    if (!is_new) return;
-    ++silence_count_;
+    if (silences_.contains(ends)) return;
+    silences_[ends] = ++silence_count_;
     world_.after(silence_max, [this, listener, speaker, since = silence_count_] {
         time_out(listener, speaker, since);
     });
@@ -129,13 +124,11 @@ void world::connectivity::time_out(std::uint32_t listener, std::uint32_t speaker
     if (was_connected) notify_peer_down(silent.id, listener_id, true);
 }
 
-void world::connectivity::notify_peer_up(std::uint32_t watcher, std::uint32_t peer_id) {
-    pending event;
-    event.kind = pending_kind::peer_up;
-    event.host = watcher;
-    event.incarnation = hosts_[watcher].incarnation;
-    event.subject = hosts_[peer_id].id.bits();
-    world_.push(world_.now_, std::move(event));
+/// Queues a notification about `peer` for the current incarnation of `watcher`.
+void world::connectivity::notify(std::uint32_t watcher, pending_kind kind, node_id peer,
+                                 duration delay) {
+    world_.push(later(world_.now_, delay),
+                {kind, watcher, hosts_[watcher].incarnation, peer.bits(), nullptr});
 }
 
 void world::connectivity::peer_up_at(host& machine, node_id peer_id) {
@@ -161,21 +154,15 @@ void world::connectivity::watch(node_id watcher, node_id target) {
     host& machine = hosts_[*index];
     // A node that has never started does not count as down.
     if (!machine.running && machine.started) return notify_peer_down(watcher, target);
-    if (std::find(machine.watched_by.begin(), machine.watched_by.end(), watcher) ==
-        machine.watched_by.end()) {
-        machine.watched_by.push_back(watcher);
-        if (options_.passes) listen(world_.host_index(watcher), *index);
-    }
+    if (std::ranges::find(machine.watched_by, watcher) != machine.watched_by.end()) return;
+    machine.watched_by.push_back(watcher);
+    if (options_.passes) track_silence(world_.host_index(watcher), *index);
 }
 
 void world::connectivity::notify_peer_down(node_id watcher, node_id peer, bool silent) {
     if (options_.fate) return;
-    pending event;
-    event.kind = silent ? pending_kind::peer_silent : pending_kind::peer_down;
-    event.host = world_.host_index(watcher);
-    event.incarnation = hosts_[event.host].incarnation;
-    event.subject = peer.bits();
-    world_.push(later(world_.now_, detection_time()), std::move(event));
+    const pending_kind kind = silent ? pending_kind::peer_silent : pending_kind::peer_down;
+    notify(world_.host_index(watcher), kind, peer, detection_time());
 }
 
 duration world::connectivity::detection_time() const {

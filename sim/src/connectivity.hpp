@@ -31,9 +31,12 @@ class world::connectivity final : public connection_port {
    private:
     void open(std::uint32_t from, std::uint32_t to);
     [[nodiscard]] bool hears(std::uint32_t listener, std::uint32_t speaker) const;
-    void listen(std::uint32_t listener, std::uint32_t speaker);
+    [[nodiscard]] bool hear_each_other(std::uint32_t one, std::uint32_t other) const {
+        return hears(one, other) && hears(other, one);
+    }
+    void track_silence(std::uint32_t listener, std::uint32_t speaker);
     void time_out(std::uint32_t listener, std::uint32_t speaker, std::uint64_t silence_id);
-    void notify_peer_up(std::uint32_t watcher, std::uint32_t peer_id);
+    void notify(std::uint32_t watcher, detail::pending_kind, node_id peer, duration delay);
     [[nodiscard]] duration detection_time() const;
 
     world& world_;

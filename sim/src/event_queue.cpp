@@ -4,30 +4,15 @@
 
 namespace partita::detail {
 
-void event_queue::ring::grow() {
-    std::vector<entry> larger(entries_.empty() ? 64 : entries_.size() * 2);
-    const std::size_t count = tail_ - head_;
-    for (std::size_t index = 0; index < count; ++index)
-        larger[index] = std::move(entries_[(head_ + index) & mask()]);
-    entries_ = std::move(larger);
-    head_ = 0;
-    tail_ = count;
-}
-
-void event_queue::ring::clear() {
-    for (; !empty(); pop()) front().what.message.reset();
-    head_ = tail_ = 0;
-}
-
 std::uint64_t event_queue::push(time_point time, time_point now, pending&& event) {
     const moment due{time.time_since_epoch().count(), ++sequence_};
     ++live_;
     next_.reset();
     if (event.kind > pending_kind::local) return push_cancellable(due, std::move(event));
     if (time == now) {
-        now_.push(due, std::move(event));
-    } else if (ordered_.empty() || ordered_.back().when.at <= due.at) {
-        ordered_.push(due, std::move(event));
+        now_.push({due, std::move(event)});
+    } else if (ordered_.empty() || ordered_.back().due.at <= due.at) {
+        ordered_.push({due, std::move(event)});
     } else {
         return push_cancellable(due, std::move(event));
     }
@@ -42,7 +27,7 @@ std::uint64_t event_queue::push_cancellable(moment due, pending&& event) {
     const std::uint32_t index = free_.back();
     free_.pop_back();
     slot& cell = slots_[index];
-    cell.what = std::move(event);
+    cell.event = std::move(event);
     cell.used = true;
     heap_push({due, index, cell.generation});
     return std::uint64_t{cell.generation} << 32 | index;
@@ -53,7 +38,7 @@ pending event_queue::release(slot& cell, std::uint32_t index) {
     ++cell.generation;
     free_.push_back(index);
     --live_;
-    return std::move(cell.what);
+    return std::move(cell.event);
 }
 
 void event_queue::cancel(std::uint64_t ticket) {
@@ -73,62 +58,58 @@ void event_queue::compact() {
     cancelled_ = 0;
 }
 
-void event_queue::drop_stale() {
+event_queue::container event_queue::find_next_container() {
     while (!heap_.empty() && stale(heap_.front())) {
         heap_pop();
         if (cancelled_ > 0) --cancelled_;
     }
-}
-
-event_queue::lane event_queue::find_next_lane() {
-    drop_stale();
     const moment* minimum = nullptr;
-    lane source = lane::now;
-    const auto offer = [&](lane candidate, const moment& due) {
+    container source = container::now;
+    const auto offer = [&](container candidate, const moment& due) {
         if (minimum != nullptr && !due.before(*minimum)) return;
         minimum = &due;
         source = candidate;
     };
-    if (!now_.empty()) offer(lane::now, now_.front().when);
-    if (!ordered_.empty()) offer(lane::ordered, ordered_.front().when);
-    if (!heap_.empty()) offer(lane::heap, heap_.front().when);
+    if (!now_.empty()) offer(container::now, now_.front().due);
+    if (!ordered_.empty()) offer(container::ordered, ordered_.front().due);
+    if (!heap_.empty()) offer(container::heap, heap_.front().due);
     return source;
 }
 
 time_point event_queue::next_time() {
-    const lane source = next_lane();
-    const moment& next = source == lane::heap  ? heap_.front().when
-                         : source == lane::now ? now_.front().when
-                                               : ordered_.front().when;
+    const container source = next_container();
+    const moment& next = source == container::heap  ? heap_.front().due
+                         : source == container::now ? now_.front().due
+                                                    : ordered_.front().due;
     return time_point(duration(next.at));
 }
 
 const pending& event_queue::next() {
-    const lane source = next_lane();
-    return source == lane::heap ? slots_[heap_.front().slot].what
-                                : (source == lane::now ? now_ : ordered_).front().what;
+    const container source = next_container();
+    return source == container::heap ? slots_[heap_.front().slot].event
+                                     : (source == container::now ? now_ : ordered_).front().event;
 }
 
 pending event_queue::pop(time_point& time) {
-    const lane source = next_lane();
+    const container source = next_container();
     next_.reset();
-    if (source == lane::heap) {
+    if (source == container::heap) {
         const key next = heap_.front();
         heap_pop();
-        time = time_point(duration(next.when.at));
+        time = time_point(duration(next.due.at));
         return release(slots_[next.slot], next.slot);
     }
-    ring& queue = source == lane::now ? now_ : ordered_;
+    ring<entry>& queue = source == container::now ? now_ : ordered_;
     entry& next = queue.front();
-    time = time_point(duration(next.when.at));
+    time = time_point(duration(next.due.at));
     queue.pop();
     --live_;
-    return std::move(next.what);
+    return std::move(next.event);
 }
 
 bool event_queue::only_timers() const {
     return now_.empty() && ordered_.empty() && std::ranges::none_of(slots_, [](const slot& each) {
-               return each.used && each.what.kind != pending_kind::timer;
+               return each.used && each.event.kind != pending_kind::timer;
            });
 }
 
@@ -139,12 +120,12 @@ std::vector<const envelope*> event_queue::messages_to(std::uint32_t host) const 
             event.kind == pending_kind::delivery || event.kind == pending_kind::laned;
         if (travels && event.host == host) all.emplace_back(due, event.message.get());
     };
-    for (const ring* const each : {&now_, &ordered_}) {
-        for (std::size_t index = 0; const entry* const item = each->entry_ahead(index); ++index)
-            add(item->when, item->what);
+    for (const ring<entry>* const each : {&now_, &ordered_}) {
+        for (std::size_t index = 0; index < each->size(); ++index)
+            add((*each)[index].due, (*each)[index].event);
     }
     for (const key& each : heap_) {
-        if (!stale(each)) add(each.when, slots_[each.slot].what);
+        if (!stale(each)) add(each.due, slots_[each.slot].event);
     }
     std::sort(all.begin(), all.end(),
               [](const auto& one, const auto& other) { return one.first.before(other.first); });
@@ -158,7 +139,7 @@ void event_queue::heap_push(const key& item) {
     std::size_t index = heap_.size() - 1;
     while (index > 0) {
         const std::size_t parent = (index - 1) / 4;
-        if (!item.when.before(heap_[parent].when)) break;
+        if (!item.due.before(heap_[parent].due)) break;
         heap_[index] = heap_[parent];
         index = parent;
     }
@@ -168,7 +149,7 @@ void event_queue::heap_push(const key& item) {
 void event_queue::heap_pop() {
     heap_.front() = heap_.back();
     heap_.pop_back();
-    if (!heap_.empty()) sift_down(0);
+    sift_down(0);
 }
 
 void event_queue::sift_down(std::size_t index) {
@@ -179,9 +160,9 @@ void event_queue::sift_down(std::size_t index) {
         if (first >= heap_.size()) break;
         std::size_t minimum = first;
         for (std::size_t child = first + 1; child < first + 4 && child < heap_.size(); ++child) {
-            if (heap_[child].when.before(heap_[minimum].when)) minimum = child;
+            if (heap_[child].due.before(heap_[minimum].due)) minimum = child;
         }
-        if (!heap_[minimum].when.before(item.when)) break;
+        if (!heap_[minimum].due.before(item.due)) break;
         heap_[index] = heap_[minimum];
         index = minimum;
     }

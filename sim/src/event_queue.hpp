@@ -8,6 +8,8 @@
 #include <partita/runtime/envelope.hpp>
 #include <partita/runtime/ids.hpp>
 
+#include "ring.hpp"
+
 namespace partita::detail {
 
 /// Marks a delivery to any incarnation of its node. Incarnations start at 1.
@@ -33,15 +35,15 @@ struct pending {
     pending_kind kind = pending_kind::delivery;
     std::uint32_t host = 0;
     std::uint64_t incarnation = 0;
-    // peer_down, peer_silent, peer_up: the node; action, laned: the world's number for it
+    // peer_down, peer_silent, peer_up: the node; action, laned: its number in the world's table
     std::uint64_t subject = 0;
     envelope_ptr message;  // delivery, laned, local, timer
 };
 
-/// Pending events, ordered by time and then by insertion. Three lanes share one sequence: a ring
-/// for events due now, a ring for events pushed in time order (messages under constant latency),
-/// and a 4-ary heap for the rest. The common cases are thus O(1). Only the heap supports
-/// cancellation, so timers always go there.
+/// Pending events, ordered by time and then by insertion. There are three containers: a ring for
+/// events due now, a ring for events pushed in time order (messages under constant latency), and a
+/// 4-ary heap for the rest. The common cases are thus O(1). Only the heap supports cancellation, so
+/// timers always go there.
 class event_queue {
    public:
     /// Adds an event. The ticket is valid until it is popped or cancelled. Only timer tickets may
@@ -59,15 +61,17 @@ class event_queue {
     template <typename Visitor>
     void visit_timers(const Visitor& visit) const {
         for (const key& each : heap_) {
-            const pending& event = slots_[each.slot].what;
+            const pending& event = slots_[each.slot].event;
             if (!stale(each) && event.kind == pending_kind::timer)
-                visit(time_point(duration(each.when.at)), event);
+                visit(time_point(duration(each.due.at)), event);
         }
     }
     /// Takes the next event out. Requires: not empty.
     [[nodiscard]] pending pop(time_point& time);
     /// A prefetch hint: the message likely to come `count` events after the next, or null.
-    [[nodiscard]] const pending* ahead(std::size_t count) const { return ordered_.ahead(count); }
+    [[nodiscard]] const pending* ahead(std::size_t count) const {
+        return count < ordered_.size() ? &ordered_[count].event : nullptr;
+    }
     [[nodiscard]] bool only_timers() const;
     /// The messages on their way to that host, in order.
     [[nodiscard]] std::vector<const envelope*> messages_to(std::uint32_t host) const;
@@ -83,72 +87,43 @@ class event_queue {
         }
     };
     struct entry {
-        moment when;
-        pending what;
-    };
-    /// A FIFO ring buffer whose capacity is a power of two.
-    class ring {
-       public:
-        [[nodiscard]] bool empty() const { return head_ == tail_; }
-        [[nodiscard]] entry& front() { return entries_[head_ & mask()]; }
-        [[nodiscard]] const entry& back() const { return entries_[(tail_ - 1) & mask()]; }
-        void push(const moment& due, pending&& event) {
-            if (tail_ - head_ == entries_.size()) grow();
-            entry& cell = entries_[tail_++ & mask()];
-            cell.when = due;
-            cell.what = std::move(event);
-        }
-        [[nodiscard]] const entry* entry_ahead(std::size_t count) const {
-            return count < tail_ - head_ ? &entries_[(head_ + count) & mask()] : nullptr;
-        }
-        [[nodiscard]] const pending* ahead(std::size_t count) const {
-            return count < tail_ - head_ ? &entries_[(head_ + count) & mask()].what : nullptr;
-        }
-        void pop() { ++head_; }
-        void clear();
-
-       private:
-        [[nodiscard]] std::size_t mask() const { return entries_.size() - 1; }
-        void grow();
-        std::vector<entry> entries_;
-        std::size_t head_ = 0;
-        std::size_t tail_ = 0;
+        moment due;
+        pending event;
     };
     struct key {
-        moment when;
+        moment due;
         std::uint32_t slot = 0;
         std::uint32_t generation = 0;
     };
     struct slot {
-        pending what;
+        pending event;
         std::uint32_t generation = 0;
         bool used = false;
     };
-    enum class lane : std::uint8_t { now, ordered, heap };
+    enum class container : std::uint8_t { now, ordered, heap };
 
     [[nodiscard]] bool stale(const key& item) const {
         return slots_[item.slot].generation != item.generation;
     }
     /// Cached, because next_time() and pop() both need it.
-    [[nodiscard]] lane next_lane() {
-        if (!next_) next_ = find_next_lane();
+    [[nodiscard]] container next_container() {
+        if (!next_) next_ = find_next_container();
         return *next_;
     }
-    [[nodiscard]] lane find_next_lane();
+    [[nodiscard]] container find_next_container();
     [[nodiscard]] pending release(slot&, std::uint32_t index);
-    void drop_stale();
     std::uint64_t push_cancellable(moment, pending&&);
     void heap_push(const key&);
     void heap_pop();
     void sift_down(std::size_t);
     void compact();
 
-    ring now_;
-    ring ordered_;
+    ring<entry> now_;
+    ring<entry> ordered_;
     std::vector<key> heap_;
-    std::vector<slot> slots_;  // of what is in the heap
+    std::vector<slot> slots_;  // the events that the keys in heap_ refer to
     std::vector<std::uint32_t> free_;
-    std::optional<lane> next_;  // cache of next_lane()
+    std::optional<container> next_;  // cache of next_container()
     std::uint64_t sequence_ = 0;
     std::size_t live_ = 0;
     std::size_t cancelled_ = 0;  // still in the heap

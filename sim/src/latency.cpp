@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <charconv>
 #include <span>
 
@@ -19,7 +20,7 @@ __extension__ using wide = unsigned __int128;
 
 /// log2 of x >= 1.
 std::uint64_t log2_fixed(std::uint64_t x) {
-    const int whole = 63 - __builtin_clzll(x);
+    const int whole = 63 - std::countl_zero(x);
     std::uint64_t mantissa = x << (63 - whole);  // in [1, 2) with 63 fractional bits
     std::uint64_t result = static_cast<std::uint64_t>(whole) << fraction_bits;
     for (int bit = fraction_bits - 1; bit >= 0; --bit) {

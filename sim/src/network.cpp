@@ -54,10 +54,8 @@ void world::network::drop(const envelope& message, std::string_view reason) {
 
 void world::network::send(envelope_ptr message, const passage_options& passage) {
     const auto index = world_.find_index(message->link_to);
-    if (!index) [[unlikely]] {  // a corrupted name, or a node not yet added
-        drop(*message, "no such node");
-        return;
-    }
+    if (!index) [[unlikely]]  // a corrupted name, or a node not yet added
+        return drop(*message, "no such node");
     const std::uint32_t target = *index;
     // If `fate` is set, it also determines connectivity.
     if (needs_connections && !message->is_letter && !options_.fate &&
@@ -77,31 +75,29 @@ void world::network::send(envelope_ptr message, const passage_options& passage) 
 bool world::network::applies_fate(envelope_ptr& message) {
     auto fate = options_.fate(*message);
     if (!fate) return false;
-    if (fate->arrivals.empty()) {
-        drop(*message, fate->reason);
-    }
+    if (fate->arrivals.empty()) drop(*message, fate->reason);
     if (fate->content) message->payload = std::move(*fate->content);
     const std::uint32_t target = world_.host_index(message->link_to);
-    for (std::size_t left = fate->arrivals.size(); left > 0; --left) {
-        envelope_ptr each =
-            left == 1 ? std::move(message) : world_.space_.envelopes_.copy(*message);
-        world_.push(std::max(world_.now_, fate->arrivals[fate->arrivals.size() - left]),
-                    {pending_kind::delivery, target, any_incarnation, 0, std::move(each)});
+    for (const time_point& arrival : fate->arrivals) {
+        const bool is_last = &arrival == &fate->arrivals.back();
+        envelope_ptr copy = is_last ? std::move(message) : world_.space_.envelopes_.copy(*message);
+        world_.push(std::max(world_.now_, arrival),
+                    {pending_kind::delivery, target, any_incarnation, 0, std::move(copy)});
     }
     return true;
 }
 
 time_point world::network::arrival_of(const envelope& message, const passage_options& passage,
                                       std::uint32_t target) {
-    if (constant_latency_ && !lanes_matter_ && passage.delay == duration{0}) {
+    if (constant_latency_ && !may_reorder_ && passage.delay == duration{0}) {
         return later(world_.now_, std::get<constant_latency>(options_.latency).time);
     }
     host& sender = world_.host_of(message.link_from);
     const time_point time = later(later(world_.now_, travel_time(sender)), passage.delay);
     if (passage.overtakable) return time;
-    // Under constant latency lanes keep their order by themselves until the first delay.
-    if (passage.delay > duration{0}) lanes_matter_ = true;
-    if (!lanes_matter_) return time;
+    // Under constant latency, messages arrive in order until the first one is delayed.
+    if (passage.delay > duration{0}) may_reorder_ = true;
+    if (!may_reorder_) return time;
     const std::uint32_t parallelism = options_.node.channels->of(message.channel).parallelism;
     const std::uint32_t index = lane_of(message.partition_key, parallelism);
     time_point& end = sender.lane_ends[{std::uint64_t{target} << 32 | index, message.channel.hash}];
@@ -117,7 +113,8 @@ duration world::network::travel_time(host& sender) {
 void world::network::send_in_lane(envelope_ptr&& message, const passage_options& passage,
                                   std::uint32_t target) {
     const std::uint32_t sender = world_.host_index(message->link_from);
-    const detail::journey timing{travel_time(hosts_[sender]), passage.delay, passage.overtakable};
+    const detail::link_delay timing{travel_time(hosts_[sender]), passage.delay,
+                                    passage.overtakable};
     const std::uint64_t incarnation = hosts_[target].incarnation;
     const auto transit = lanes_->send(*message, {sender, target, incarnation}, timing, world_.now_);
     if (!transit.refusal.empty()) return drop(*message, transit.refusal);
@@ -135,9 +132,9 @@ bool world::network::is_congested(std::uint32_t from, node_id to, const channel&
 std::uint64_t world::network::next_ordinal(const envelope& message) {
     if (!options_.numbers) return 0;
     // The key is a hash of source, destination, type and channel.
-    constexpr std::uint64_t odd = 0x9e3779b97f4a7c15ULL;
-    const std::uint64_t route = message.source.node.bits() * odd + message.destination.node.bits();
-    const std::uint64_t kind = message.type->hash ^ message.channel.hash * odd;
+    const std::uint64_t route =
+        message.source.node.bits() * golden_step + message.destination.node.bits();
+    const std::uint64_t kind = message.type->hash ^ message.channel.hash * golden_step;
     return ++world_.space_.ordinals_.insert(mix_bits(route) ^ kind).value;
 }
 

@@ -36,7 +36,7 @@ class world::network final : public transport_port {
     const world_options& options_ = world_.options_;
     std::vector<host>& hosts_ = world_.hosts_;
     bool constant_latency_ = std::holds_alternative<constant_latency>(options_.latency);
-    bool lanes_matter_ = !constant_latency_;
+    bool may_reorder_ = !constant_latency_;      // travel times differ, so order must be enforced
     std::unique_ptr<detail::lane_table> lanes_;  // null: links have no limits
 };
 

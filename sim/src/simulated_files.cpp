@@ -10,7 +10,7 @@ namespace {
 /// The maximum size of a simulated file, which is held in memory.
 constexpr std::uint64_t file_bytes_max = std::uint64_t{1} << 30;
 
-bool is_of_names(disk_verb verb) {
+bool changes_directory(disk_verb verb) {
     return verb == disk_verb::create || verb == disk_verb::rename || verb == disk_verb::remove;
 }
 
@@ -29,14 +29,14 @@ class simulated_files::open_file final : public disk_file {
         return count;
     }
     disk_result<void> write(std::uint64_t offset, std::span<const std::byte> bytes) override {
-        return disk_.make({disk_verb::write,
-                           name_,
-                           number_,
-                           offset,
-                           {reinterpret_cast<const char*>(bytes.data()), bytes.size()}});
+        return disk_.submit({disk_verb::write,
+                             name_,
+                             number_,
+                             offset,
+                             {reinterpret_cast<const char*>(bytes.data()), bytes.size()}});
     }
     disk_result<void> resize(std::uint64_t bytes) override {
-        return disk_.make({disk_verb::resize, name_, number_, bytes, {}});
+        return disk_.submit({disk_verb::resize, name_, number_, bytes, {}});
     }
     disk_result<std::uint64_t> size() override { return disk_.visible_.files[number_].size(); }
     disk_result<void> sync() override { return disk_.sync(name_, number_); }
@@ -71,19 +71,19 @@ disk_operation simulated_files::operation_of(const change& edit) const {
     return {edit.verb, edit.name, edit.ordinal, edit.offset, writes ? edit.bytes.size() : 0};
 }
 
-void simulated_files::ask(disk_operation& operation) const {
+void simulated_files::notify_watcher(disk_operation& operation) const {
     if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
 }
 
-disk_result<void> simulated_files::make(change&& edit) {
+disk_result<void> simulated_files::submit(change&& edit) {
     edit.ordinal = ++ordinals_[{edit.verb, edit.name}];
     disk_operation operation = operation_of(edit);
     if (edit.offset > file_bytes_max || operation.bytes > file_bytes_max - edit.offset)
         return tl::unexpected(disk_error::full);
-    ask(operation);
+    notify_watcher(operation);
     if (operation.error) return tl::unexpected(*operation.error);
     if (operation.lost) return {};
-    // Another actor may have created or renamed the file during ask().
+    // Another actor may have created or renamed the file during notify_watcher().
     const auto entry = visible_.names.find(edit.name);
     if (edit.verb == disk_verb::create && entry != visible_.names.end()) return {};
     if ((edit.verb == disk_verb::rename || edit.verb == disk_verb::remove) &&
@@ -102,11 +102,11 @@ disk_result<void> simulated_files::make(change&& edit) {
 
 // ---- what is durable ---------------------------------------------------------------------------
 
-std::vector<simulated_files::change> simulated_files::take(std::optional<file_number> file,
-                                                           std::uint64_t last) {
+std::vector<simulated_files::change> simulated_files::take_unsynced(std::optional<file_number> file,
+                                                                    std::uint64_t last) {
     const auto others = [file, last](const change& each) {
         return each.number > last ||
-               (is_of_names(each.verb) ? file.has_value() : each.file != file);
+               (changes_directory(each.verb) ? file.has_value() : each.file != file);
     };
     const auto rest = std::stable_partition(unsynced_.begin(), unsynced_.end(), others);
     std::vector<change> changes(std::make_move_iterator(rest),
@@ -117,21 +117,24 @@ std::vector<simulated_files::change> simulated_files::take(std::optional<file_nu
 
 disk_result<void> simulated_files::sync(const std::string& name, std::optional<file_number> file) {
     disk_operation operation{disk_verb::sync, name, ++ordinals_[{disk_verb::sync, name}]};
-    const std::uint64_t last = change_count_;  // what is written while it waits is not synced
-    ask(operation);
+    const std::uint64_t last = change_count_;  // changes made during this sync stay unsynced
+    notify_watcher(operation);
     if (operation.lost) return {};
     // As on Linux, a failed write is not retried: readers still see the data, but later syncs do
     // not cover it.
-    for (const change& each : take(file, last))
-        operation.error ? forget(each) : durable_.apply(each);
-    if (operation.error) return tl::unexpected(*operation.error);
+    const std::vector<change> changes = take_unsynced(file, last);
+    if (operation.error) {
+        for (const change& each : changes) discard(each);
+        return tl::unexpected(*operation.error);
+    }
+    for (const change& each : changes) durable_.apply(each);
     return {};
 }
 
-void simulated_files::forget(const change& edit) {
+void simulated_files::discard(const change& edit) {
     disk_operation operation = operation_of(edit);
     operation.unsynced = true;
-    ask(operation);
+    notify_watcher(operation);
     if (!operation.kept) return;
     if (edit.verb != disk_verb::write) return durable_.apply(edit);
     std::uint64_t begin = 0;
@@ -146,7 +149,7 @@ void simulated_files::forget(const change& edit) {
 }
 
 void simulated_files::lose_unsynced() {
-    for (const change& each : std::exchange(unsynced_, {})) forget(each);
+    for (const change& each : std::exchange(unsynced_, {})) discard(each);
     visible_ = durable_;
 }
 
@@ -156,7 +159,7 @@ disk_result<std::unique_ptr<disk_file>> simulated_files::open(std::string_view n
     auto entry = visible_.names.find(name);
     if (entry == visible_.names.end()) {
         if (!create) return tl::unexpected(disk_error::not_found);
-        const auto status = make({disk_verb::create, std::string(name), ++file_count_, 0, {}});
+        const auto status = submit({disk_verb::create, std::string(name), ++file_count_, 0, {}});
         if (!status) return tl::unexpected(status.error());
         entry = visible_.names.find(name);
         // The create reported success but was lost.
@@ -168,13 +171,13 @@ disk_result<std::unique_ptr<disk_file>> simulated_files::open(std::string_view n
 disk_result<void> simulated_files::rename(std::string_view from, std::string_view to) {
     const auto entry = visible_.names.find(from);
     if (entry == visible_.names.end()) return tl::unexpected(disk_error::not_found);
-    return make({disk_verb::rename, std::string(from), entry->second, 0, std::string(to)});
+    return submit({disk_verb::rename, std::string(from), entry->second, 0, std::string(to)});
 }
 
 disk_result<void> simulated_files::remove(std::string_view name) {
     const auto entry = visible_.names.find(name);
     if (entry == visible_.names.end()) return tl::unexpected(disk_error::not_found);
-    return make({disk_verb::remove, std::string(name), entry->second, 0, {}});
+    return submit({disk_verb::remove, std::string(name), entry->second, 0, {}});
 }
 
 std::vector<std::string> simulated_files::names() const {

@@ -50,13 +50,15 @@ class simulated_files final : public file_port {
         void write(file_number, std::uint64_t offset, std::string_view);
     };
 
-    [[nodiscard]] disk_result<void> make(change&&);
+    /// Makes a change visible but not durable, unless the watcher injects a fault.
+    [[nodiscard]] disk_result<void> submit(change&&);
     [[nodiscard]] disk_result<void> sync(const std::string& name, std::optional<file_number>);
     [[nodiscard]] disk_operation operation_of(const change&) const;
-    void ask(disk_operation&) const;
-    void forget(const change&);
+    void notify_watcher(disk_operation&) const;
+    /// Loses an unsynced change, except the sectors that the watcher keeps.
+    void discard(const change&);
     /// Removes and returns the unsynced changes of a file, or of the directory, up to `last`.
-    [[nodiscard]] std::vector<change> take(std::optional<file_number>, std::uint64_t last);
+    [[nodiscard]] std::vector<change> take_unsynced(std::optional<file_number>, std::uint64_t last);
 
     node_id node_;
     const disk_watcher* watcher_;

@@ -10,12 +10,12 @@ void simulated_storage::write(const storage_batch& changes, envelope_ptr receipt
     clock_ = &clock;
     disk_operation operation{disk_verb::write, {}, ++batch_count_};
     operation.awaited = false;
-    ask(operation);
+    notify_watcher(operation);
     const time_point now = clock.now();
-    const time_point previous = under_way_.empty() ? now : under_way_.back().done;
+    const time_point previous = pending_.empty() ? now : pending_.back().due;
     const time_point due = std::max(previous, later(now, batch_time + operation.delay));
     if (!operation.error && !operation.lost) {
-        under_way_.push_back({due, operation.ordinal, receipt->correlation, changes});
+        pending_.push_back({due, operation.ordinal, receipt->correlation, changes});
     }
     conclude(*receipt, operation.error);
     (void)clock.start_timer(due - now, std::move(receipt));
@@ -26,7 +26,7 @@ void simulated_storage::sync() {
     if (!dirty_) return;
     disk_operation operation{disk_verb::sync, {}, ++sync_count_};
     operation.of_storage = true;
-    ask(operation);
+    notify_watcher(operation);
     if (watcher_ == nullptr) return;  // the node crashed first
     durable_ = written_;
     dirty_ = false;
@@ -34,24 +34,25 @@ void simulated_storage::sync() {
 
 void simulated_storage::finish(const envelope& receipt) {
     finish_due();
-    const auto matches_receipt = [&receipt](const batch_under_way& each) {
-        return each.correlation == receipt.correlation;
-    };
-    if (under_way_.empty() || !matches_receipt(under_way_.front())) return;
-    disk_operation operation{disk_verb::sync, {}, under_way_.front().ordinal};
+    if (pending_.empty() || pending_.front().correlation != receipt.correlation) return;
+    disk_operation operation{disk_verb::sync, {}, pending_.front().ordinal};
     operation.awaited = false;
-    ask(operation);
+    notify_watcher(operation);
     // If the node crashed, the pending batches now belong to its new disk.
     if (watcher_ != nullptr) finish_first();
 }
 
 void simulated_storage::finish_first() const {
-    for (const auto& [key, value] : under_way_.front().changes) {
+    for (const auto& [key, value] : pending_.front().changes) {
         for (entries* const each : {&written_, &durable_}) {
-            value ? (void)each->insert_or_assign(key, *value) : (void)each->erase(key);
+            if (value) {
+                each->insert_or_assign(key, *value);
+            } else {
+                each->erase(key);
+            }
         }
     }
-    under_way_.erase(under_way_.begin());
+    pending_.erase(pending_.begin());
 }
 
 std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
@@ -60,14 +61,14 @@ std::unique_ptr<simulated_storage> simulated_storage::after_crash() {
     watcher_ = nullptr;
     if (files_) files_->abandon();
     // Batches become durable in order: if one survives, so do all earlier ones.
-    while (!survivor->under_way_.empty()) {
-        disk_operation operation{disk_verb::write, {}, survivor->under_way_.back().ordinal};
+    while (!survivor->pending_.empty()) {
+        disk_operation operation{disk_verb::write, {}, survivor->pending_.back().ordinal};
         operation.unsynced = true;
-        survivor->ask(operation);
+        survivor->notify_watcher(operation);
         if (operation.kept) break;
-        survivor->under_way_.pop_back();
+        survivor->pending_.pop_back();
     }
-    while (!survivor->under_way_.empty()) survivor->finish_first();
+    while (!survivor->pending_.empty()) survivor->finish_first();
     survivor->written_ = survivor->durable_;
     survivor->dirty_ = false;
     if (survivor->files_) survivor->files_->lose_unsynced();

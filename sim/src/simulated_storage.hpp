@@ -57,8 +57,8 @@ class simulated_storage final : public storage_port {
 
    private:
     using entries = std::map<std::string, std::string, std::less<>>;
-    struct batch_under_way {
-        time_point done;
+    struct pending_batch {
+        time_point due;
         std::uint64_t ordinal = 0;
         std::uint64_t correlation = 0;  // of its receipt
         storage_batch changes;
@@ -66,17 +66,17 @@ class simulated_storage final : public storage_port {
 
     /// Completes overdue batches, whose receipts a pause has held. finish() handles the rest.
     void finish_due() const {
-        while (!under_way_.empty() && under_way_.front().done < clock_->now()) finish_first();
+        while (!pending_.empty() && pending_.front().due < clock_->now()) finish_first();
     }
     void finish_first() const;
-    void ask(disk_operation& operation) const {
+    void notify_watcher(disk_operation& operation) const {
         if (watcher_ != nullptr && *watcher_) (*watcher_)(node_, operation);
     }
 
     // Mutable because reads apply overdue batches lazily.
     mutable entries written_;
     mutable entries durable_;
-    mutable std::vector<batch_under_way> under_way_;
+    mutable std::vector<pending_batch> pending_;
     bool dirty_ = false;
     node_id node_;
     const disk_watcher* watcher_;           // null after a crash

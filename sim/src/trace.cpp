@@ -3,20 +3,16 @@
 #include <algorithm>
 #include <cstdio>
 
-namespace partita {
+#include <partita/sim/event_groups.hpp>
 
+namespace partita {
 namespace {
 
-/// The event kinds that trace_detail::notes keeps, one bit each.
-constexpr std::uint32_t noted_kinds = [] {
-    std::uint32_t bits = 0;
-    for (const event_kind kind : {event_kind::note, event_kind::invoke, event_kind::respond,
-                                  event_kind::fault, event_kind::failure, event_kind::bound,
-                                  event_kind::crash, event_kind::restart, event_kind::drop}) {
-        bits |= 1u << static_cast<unsigned>(kind);
-    }
-    return bits;
-}();
+/// Whether trace_detail::notes keeps the event.
+bool is_notable(event_kind kind) {
+    using enum event_kind;
+    return is_one_of(kind, note, invoke, respond, fault, failure, bound, crash, restart, drop);
+}
 
 /// Keeps the rolling hash in a register, which avoids a store and load per word.
 struct rolling_hash {
@@ -38,6 +34,15 @@ bool includes_content(event_kind kind) {
     return kind <= event_kind::local || kind == event_kind::rewrite || kind == event_kind::note;
 }
 
+std::string time_text(time_point time) {
+    const auto total = time.time_since_epoch().count();
+    char buffer[48];
+    std::snprintf(buffer, sizeof buffer, "%lld.%06lld ms",
+                  static_cast<long long>(total / 1'000'000),
+                  static_cast<long long>(total % 1'000'000));
+    return buffer;
+}
+
 }  // namespace
 
 std::string message_label(const traced_event& event) {
@@ -52,15 +57,14 @@ event_id trace::append(const trace_event& event) {
     rolling_hash hash{hash_};
     hash.digest(static_cast<std::uint64_t>(event.kind) ^ event.cause.value << 8);
     hash.digest(static_cast<std::uint64_t>(event.at.time_since_epoch().count()));
-    hash.digest(event.node.bits() ^ event.actor.local * 0x9e3779b97f4a7c15ULL);
+    hash.digest(event.node.bits() ^ event.actor.local * golden_step);
     if (event.message != nullptr) {
         hash.digest(*event.message);
         if (includes_content(event.kind)) hash.digest(digest_of(event.message->payload.bytes()));
     }
     if (!event.text.empty()) hash.digest(name_hash(event.text));
     hash_ = hash.value;
-    const bool notable = (noted_kinds >> static_cast<unsigned>(event.kind) & 1) != 0;
-    if (notable || detail_ != trace_detail::notes) keep(event);
+    if (is_notable(event.kind) || detail_ != trace_detail::notes) keep(event);
     return event_id{count_};
 }
 
@@ -117,19 +121,6 @@ std::string trace::message_text(const traced_event& event) const {
         return std::string(event.type->name);
     return event.type->print(payload(event));
 }
-
-namespace {
-
-std::string time_text(time_point time) {
-    const auto total = time.time_since_epoch().count();
-    char buffer[48];
-    std::snprintf(buffer, sizeof buffer, "%lld.%06lld ms",
-                  static_cast<long long>(total / 1'000'000),
-                  static_cast<long long>(total % 1'000'000));
-    return buffer;
-}
-
-}  // namespace
 
 std::string trace::line(const traced_event& event) const {
     std::string out = "#" + std::to_string(event.id.value) + " " + time_text(event.at) + " " +

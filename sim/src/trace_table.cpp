@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include <partita/runtime/membership.hpp>
+#include <partita/sim/event_groups.hpp>
 #include <partita/text/number.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
@@ -15,7 +15,7 @@ namespace partita {
 namespace {
 
 constexpr std::size_t cell_width_min = 6;
-constexpr std::string_view between = " | ";
+constexpr std::string_view separator = " | ";
 constexpr std::string_view ellipsis = "\xe2\x80\xa6";
 constexpr std::string_view time_title = "time (ms)";
 
@@ -34,26 +34,34 @@ bool begins_character(char byte) { return (static_cast<unsigned char>(byte) & 0x
 
 /// Returns the display width, counting one column per UTF-8 character.
 std::size_t width_of(std::string_view text) {
-    return static_cast<std::size_t>(std::count_if(text.begin(), text.end(), begins_character));
+    return static_cast<std::size_t>(std::ranges::count_if(text, begins_character));
 }
 
-std::string cut_to(std::string text, std::size_t width) {
-    if (width_of(text) <= width) return text;
-    std::size_t count = 0;
+/// Returns the size in bytes of the first `width` characters. Requires: the text has more.
+std::size_t prefix_size(std::string_view text, std::size_t width) {
     std::size_t end = 0;
-    while (end < text.size() && (count += begins_character(text[end]) ? 1 : 0) < width) ++end;
-    text.resize(end);
-    return text.append(ellipsis);
+    for (std::size_t count = 0; count < width || !begins_character(text[end]); ++end)
+        count += begins_character(text[end]) ? 1 : 0;
+    return end;
 }
 
-std::string whole(const row& entry) {
+std::string cut_to(const std::string& text, std::size_t width) {
+    if (width_of(text) <= width) return text;
+    return text.substr(0, prefix_size(text, width - 1)).append(ellipsis);
+}
+
+std::string padded(std::string text, std::size_t width) {
+    return text.append(width - std::min(width, width_of(text)), ' ');
+}
+
+std::string text_with_mark(const row& entry) {
     return entry.mark.empty() ? entry.text : entry.text + "  " + entry.mark;
 }
 
 /// Truncates the text rather than the more important mark, unless both cannot fit.
 std::string cut_to(const row& row, std::size_t width) {
     const std::size_t mark_width = row.mark.empty() ? 0 : width_of(row.mark) + 2;
-    if (mark_width == 0 || mark_width + 3 > width) return cut_to(whole(row), width);
+    if (mark_width == 0 || mark_width + 3 > width) return cut_to(text_with_mark(row), width);
     return cut_to(row.text, width - mark_width) + "  " + row.mark;
 }
 
@@ -63,9 +71,7 @@ std::vector<std::string> lines_of(const row& row, std::size_t width) {
     std::string text = cut_to(row, width * lines_max);
     std::vector<std::string> lines;
     while (width_of(text) > width && lines.size() + 1 < lines_max) {
-        std::size_t count = 0;
-        std::size_t end = 0;
-        while ((count += begins_character(text[end]) ? 1 : 0) <= width) ++end;
+        std::size_t end = prefix_size(text, width);
         const std::size_t blank = text.rfind(' ', end - 1);
         if (blank != std::string::npos && blank > end / 2) end = blank + 1;
         lines.push_back(text.substr(0, end));
@@ -78,7 +84,7 @@ std::vector<std::string> lines_of(const row& row, std::size_t width) {
 /// Escapes control characters in application messages, which would break the layout.
 std::string printable(std::string_view text) {
     std::string clean;
-    for (const char byte : text) is_control(byte) ? clean += hex_escape(byte) : clean += byte;
+    for (const char byte : text) clean += is_control(byte) ? hex_escape(byte) : std::string{byte};
     return clean;
 }
 
@@ -102,8 +108,8 @@ std::string milliseconds(time_point time) {
 bool quotes(std::string_view text, std::string_view words) {
     const auto is_inside = [&](std::size_t offset) {
         return offset < text.size() &&
-               ((text[offset] >= '0' && text[offset] <= '9') ||
-                (text[offset] >= 'a' && text[offset] <= 'z') || text[offset] == '_');
+               (is_digit(text[offset]) || (text[offset] >= 'a' && text[offset] <= 'z') ||
+                text[offset] == '_');
     };
     std::size_t offset = words.empty() ? std::string_view::npos : text.find(words);
     while (offset != std::string_view::npos && is_inside(offset + words.size()))
@@ -111,38 +117,23 @@ bool quotes(std::string_view text, std::string_view words) {
     return offset != std::string_view::npos;
 }
 
-/// Whether it is a runtime message: membership, or addressed to a node rather than an actor
-/// (acknowledgements, monitor requests).
-bool is_housekeeping(const traced_event& event) {
-    const actor_id target = event.destination;
-    return event.channel.hash == membership_channel.hash ||
-           target == actor_id::named(target.node, membership_name) ||
-           (!target.is_named() && target.ordinal() == 0);
-}
-
-/// Whether the event is the effect of a fault on a message.
-bool alters_message(event_kind kind) {
-    return kind == event_kind::drop || kind == event_kind::delay || kind == event_kind::duplicate ||
-           kind == event_kind::rewrite;
-}
-
 /// Whether the event is shown across all columns.
 bool spans_columns(event_kind kind) {
-    return kind == event_kind::fault || kind == event_kind::failure || kind == event_kind::bound;
+    return is_one_of(kind, event_kind::fault, event_kind::failure, event_kind::bound);
 }
 
 /// Turns events into rows.
 class row_maker {
    public:
     row_maker(const trace& source, const std::vector<node_id>& nodes, const table_options& options)
-        : trace_(source), options_(options), all_(options.all) {
+        : trace_(source), options_(options) {
         for (std::size_t column = 0; column < nodes.size(); ++column)
             columns_[nodes[column]] = column;
     }
 
     std::vector<row> make() {
         for (const traced_event& event : trace_.events()) {
-            if (joins_its_send(event)) continue;  // also for the last row shown
+            if (merge_into_cause(event)) continue;  // also for the last row shown
             if (event.id.value > options_.last) break;
             add(event);
         }
@@ -151,13 +142,14 @@ class row_maker {
 
    private:
     /// Merges a fault at the sender, or a disk fault, into the row of its operation.
-    bool joins_its_send(const traced_event& event) {
-        const bool is_effect = alters_message(event.kind);
-        const bool of_disk = event.kind == event_kind::disk_fault;
-        const auto send = sends_.find(event.cause.value);
-        if (send == sends_.end() || !(of_disk || (is_effect && event.node == event.source.node)))
+    bool merge_into_cause(const traced_event& event) {
+        const bool is_effect = is_message_fault(event.kind);
+        const bool is_disk_fault = event.kind == event_kind::disk_fault;
+        const auto cause = row_indexes_.find(event.cause.value);
+        if (cause == row_indexes_.end() ||
+            !(is_disk_fault || (is_effect && event.node == event.source.node)))
             return false;
-        row& entry = rows_[send->second];
+        row& entry = rows_[cause->second];
         if (event.kind == event_kind::drop && !entry.text.starts_with("x "))
             entry.text.insert(0, "x ");
         entry.mark += (entry.mark.empty() ? "" : ", ") + reason_of(event);
@@ -171,35 +163,28 @@ class row_maker {
     }
 
     [[nodiscard]] bool is_shown(const traced_event& event) const {
-        switch (event.kind) {
-            case event_kind::spawn:
-            case event_kind::exit:
-            case event_kind::local:
-                return all_;
-            case event_kind::arrive:
-                return false;  // what it led to is shown
-            case event_kind::deliver:
-            case event_kind::fire:
-                if (event.type == nullptr) return all_;  // a fiber's wake-up
-                [[fallthrough]];
-            case event_kind::send:
-            case event_kind::drop:
-            case event_kind::delay:
-            case event_kind::duplicate:
-            case event_kind::rewrite:
-                return all_ || !is_housekeeping(event);
-            default:
-                return true;
-        }
+        using enum event_kind;
+        if (event.kind == arrive) return false;  // its effects are shown
+        if (options_.all) return true;
+        if (is_one_of(event.kind, spawn, exit, local)) return false;
+        if (is_one_of(event.kind, deliver, fire) && event.type == nullptr)
+            return false;  // a wake-up
+        const bool has_message =
+            is_one_of(event.kind, send, deliver, fire) || is_message_fault(event.kind);
+        return !has_message || !is_runtime_message(event);
     }
 
     void add(const traced_event& event) {
         if (!is_shown(event)) return;
-        row entry{event.id.value, is_quoted(event), milliseconds(event.at), column_of(event),
-                  text_of(event), mark_of(event),   is_marked(event.kind)};
         if (event.kind == event_kind::send || event.kind == event_kind::disk)
-            sends_[event.id.value] = rows_.size();
-        rows_.push_back(std::move(entry));
+            row_indexes_[event.id.value] = rows_.size();
+        rows_.push_back({.number = event.id.value,
+                         .quoted = is_quoted(event),
+                         .time = milliseconds(event.at),
+                         .column = column_of(event),
+                         .text = text_of(event),
+                         .mark = is_message_fault(event.kind) ? reason_of(event) : "",
+                         .marked = is_disturbance(event.kind)});
     }
 
     [[nodiscard]] bool is_quoted(const traced_event& event) const {
@@ -215,12 +200,6 @@ class row_maker {
         return match->second;
     }
 
-    [[nodiscard]] static bool is_marked(event_kind kind) {
-        return alters_message(kind) || spans_columns(kind) || kind == event_kind::disk_fault ||
-               kind == event_kind::crash || kind == event_kind::restart ||
-               kind == event_kind::pause || kind == event_kind::resume;
-    }
-
     [[nodiscard]] std::string name_of(const traced_event& event) const {
         return event.type == nullptr ? "wake-up" : std::string(event.type->name);
     }
@@ -232,11 +211,6 @@ class row_maker {
     }
     [[nodiscard]] std::string with_words(const std::string& text, const traced_event& event) const {
         return event.text_size == 0 ? text : text + " " + words_of(event);
-    }
-
-    /// Only for faults at the receiver; see joins_its_send().
-    [[nodiscard]] std::string mark_of(const traced_event& event) const {
-        return alters_message(event.kind) ? reason_of(event) : "";
     }
 
     [[nodiscard]] std::string text_of(const traced_event& event) const {
@@ -285,9 +259,9 @@ class row_maker {
 
     const trace& trace_;
     const table_options& options_;
-    bool all_;
     std::map<node_id, std::size_t> columns_;
-    std::map<std::uint64_t, std::size_t> sends_;  ///< row of each send event
+    std::map<std::uint64_t, std::size_t>
+        row_indexes_;  // of each send and disk event, by its number
     std::vector<row> rows_;
 };
 
@@ -298,7 +272,7 @@ std::vector<std::size_t> fitted(std::vector<std::size_t> widths, std::size_t spa
         for (const std::size_t width : widths) sum += std::min(width, limit);
         return sum;
     };
-    std::size_t limit = widths.empty() ? 0 : *std::max_element(widths.begin(), widths.end());
+    std::size_t limit = widths.empty() ? 0 : std::ranges::max(widths);
     while (limit > cell_width_min && total(limit) > space) --limit;
     for (std::size_t& width : widths) width = std::min(width, limit);
     return widths;
@@ -318,57 +292,56 @@ class table_writer {
         for (const row& each : rows) {
             time_width_ = std::max(time_width_, each.time.size());
             if (each.column)
-                widths[*each.column] = std::max(widths[*each.column], width_of(whole(each)));
+                widths[*each.column] =
+                    std::max(widths[*each.column], width_of(text_with_mark(each)));
         }
-        const std::size_t frame = front_width() + between.size() * nodes.size();
+        const std::size_t frame = prefix_width() + separator.size() * nodes.size();
         widths_ = fitted(widths, options.columns_max > frame ? options.columns_max - frame : 0);
     }
 
-    void head(const std::vector<node_id>& nodes) {
-        std::string title = front(" ", "#", std::string(time_title));
-        std::string rule(front_width(), '-');
+    void add_header(const std::vector<node_id>& nodes) {
+        std::string title = row_prefix(" ", "#", std::string(time_title));
+        std::string rule(prefix_width(), '-');
         for (std::size_t column = 0; column < nodes.size(); ++column) {
-            title += std::string(between) + padded(nodes[column].name(), widths_[column]);
+            title += std::string(separator) + padded(nodes[column].name(), widths_[column]);
             rule += "-+-" + std::string(widths_[column], '-');
         }
-        line(title);
-        line(rule);
+        add_line(title);
+        add_line(rule);
     }
 
     void add(const row& each) {
-        std::string prefix = front(each.quoted ? ">" : " ", std::to_string(each.number), each.time);
-        const std::size_t frame = front_width() + between.size();
+        std::string prefix =
+            row_prefix(each.quoted ? ">" : " ", std::to_string(each.number), each.time);
+        const std::size_t frame = prefix_width() + separator.size();
         const std::size_t space = std::max(options_.columns_max, frame + cell_width_min) - frame;
         for (const std::string& part :
              lines_of(each, each.column ? widths_[*each.column] : space)) {
-            std::string text = std::exchange(prefix, front(" ", "", ""));
-            if (!each.column) text += std::string(between) + coloured(part, each.marked);
+            std::string text = std::exchange(prefix, row_prefix(" ", "", ""));
+            if (!each.column) text += std::string(separator) + coloured(part, each.marked);
             for (std::size_t column = 0; each.column && column < widths_.size(); ++column) {
                 const bool is_own = column == *each.column;
                 const std::string cell = padded(is_own ? part : "", widths_[column]);
-                text += std::string(between) + (is_own ? coloured(cell, each.marked) : cell);
+                text += std::string(separator) + (is_own ? coloured(cell, each.marked) : cell);
             }
-            line(text);
+            add_line(text);
         }
     }
 
     std::string take() { return std::move(out_); }
 
    private:
-    [[nodiscard]] std::size_t front_width() const { return 1 + number_width_ + 2 + time_width_; }
-    [[nodiscard]] std::string front(const std::string& sign, const std::string& number,
-                                    const std::string& time) const {
+    [[nodiscard]] std::size_t prefix_width() const { return 1 + number_width_ + 2 + time_width_; }
+    [[nodiscard]] std::string row_prefix(const std::string& sign, const std::string& number,
+                                         const std::string& time) const {
         return sign + std::string(number_width_ - std::min(number_width_, number.size()), ' ') +
                number + std::string(2 + time_width_ - time.size(), ' ') + time;
     }
 
-    static std::string padded(std::string text, std::size_t width) {
-        return text.append(width - std::min(width, width_of(text)), ' ');
-    }
     [[nodiscard]] std::string coloured(const std::string& text, bool marked) const {
         return options_.colour && marked ? "\x1b[31m" + text + "\x1b[0m" : text;
     }
-    void line(const std::string& text) {
+    void add_line(const std::string& text) {
         out_.append(text, 0, text.find_last_not_of(' ') + 1).append("\n");
     }
 
@@ -385,7 +358,7 @@ std::string to_table(const trace& trace, const std::vector<node_id>& nodes,
                      const table_options& options) {
     const std::vector<row> rows = row_maker(trace, nodes, options).make();
     table_writer table(rows, nodes, options);
-    table.head(nodes);
+    table.add_header(nodes);
     for (const row& each : rows) table.add(each);
     std::string text = table.take();
     if (options.last < trace.size())

@@ -17,6 +17,13 @@ namespace partita {
 using detail::pending;
 using detail::pending_kind;
 
+workspace::workspace() : workspace(stack_pool::options{}) {}
+
+workspace::workspace(const stack_pool::options& stacks)
+    : stacks_(stacks), queue_(std::make_unique<detail::event_queue>()) {}
+
+workspace::~workspace() = default;
+
 world::world(const world_options& options, workspace& space)
     : options_(options), space_(space), trace_(std::move(space.trace_)), places_(space.places_) {
     space_.queue_->clear();
@@ -193,7 +200,7 @@ template <typename Event>
     in_event_ = true;
     try {
         event();
-    } catch (const bound_reached& bound) {  // outside any actor: a connection, or what after() runs
+    } catch (const bound_reached& bound) {  // from a connection or a callback of after()
         record_node(event_kind::bound, hosts_.front().id, bound.which);
     }
     in_event_ = false;
@@ -293,7 +300,7 @@ std::uint64_t world::push_for(std::uint32_t index, pending_kind kind, time_point
 timer_id world::start_timer(duration delay, envelope_ptr message) {
     envelope& timer = *message;
     const std::uint32_t index = host_index(timer.destination.node);
-    // +1: a ticket may be 0, a timer_id that names a timer may not.
+    // Tickets start at 0, but timer_id 0 means no timer.
     const timer_id id{push_for(index, pending_kind::timer, later(now_, delay), std::move(message)) +
                       1};
     timer.timer = id;
@@ -343,16 +350,14 @@ std::vector<const envelope*> world::under_way_to(node_id id) const {
 }
 
 void world::after(duration delay, std::function<void()> action) {
-    pending event;
-    event.kind = pending_kind::action;
-    event.subject = actions_free_.empty() ? actions_.size() : actions_free_.back();
-    push(later(now_, delay), std::move(event));
     if (actions_free_.empty()) {
-        actions_.push_back(std::move(action));
-    } else {
-        actions_[actions_free_.back()] = std::move(action);
-        actions_free_.pop_back();
+        actions_free_.push_back(actions_.size());
+        actions_.emplace_back();
     }
+    const std::uint64_t number = actions_free_.back();
+    push(later(now_, delay), {.kind = pending_kind::action, .subject = number, .message = nullptr});
+    actions_[number] = std::move(action);
+    actions_free_.pop_back();
 }
 
 bool world::only_timers_wait() const { return space_.queue_->only_timers(); }

@@ -12,7 +12,7 @@ namespace connections_test {
 using namespace partita;
 using partita::detail::connection_table;
 using partita::test::small_world;
-using places = std::vector<connection_table::place>;
+using places = std::vector<connection_table::host_index>;
 using pairs = std::vector<connection_table::pair>;
 
 void connect(connection_table& table, std::uint32_t one, std::uint32_t other) {
