@@ -51,30 +51,31 @@ result<void> check_parameter(const application& application, const parameter& de
     return {};
 }
 
-struct word_count {
-    std::size_t least = 0;
-    std::size_t most = 0;
-    std::string first;
+struct parsed_usage {
+    std::string name;
+    std::string first_argument;
+    std::size_t arguments_min = 0;
+    std::size_t arguments_max = 0;
 };
 
 /// Parses a usage: a name, arguments, `[optional arguments]`, and `...` for any number of them.
-word_count read_usage(std::string_view noun, const std::string& usage, std::string& name) {
-    std::istringstream words(usage);
-    if (!(words >> name)) throw std::invalid_argument(std::string(noun) + " without a usage");
-    word_count arity;
+parsed_usage parse_usage(const std::string& noun, const std::string& text) {
+    std::istringstream words(text);
+    parsed_usage usage;
+    if (!(words >> usage.name)) throw std::invalid_argument(noun + " without a usage");
     std::ptrdiff_t open = 0;
     bool any_number = false;
     for (std::string word; words >> word;) {
-        if (arity.first.empty()) arity.first = word;
-        open += std::count(word.begin(), word.end(), '[');
+        if (usage.first_argument.empty()) usage.first_argument = word;
+        open += std::ranges::count(word, '[');
         const bool repeats = word.starts_with("...");
         any_number = any_number || repeats;
-        arity.most += repeats ? 0 : 1;
-        arity.least += repeats || open > 0 ? 0 : 1;
-        open -= std::count(word.begin(), word.end(), ']');
+        usage.arguments_max += repeats ? 0 : 1;
+        usage.arguments_min += repeats || open > 0 ? 0 : 1;
+        open -= std::ranges::count(word, ']');
     }
-    if (any_number) arity.most = SIZE_MAX;
-    return arity;
+    if (any_number) usage.arguments_max = SIZE_MAX;
+    return usage;
 }
 
 /// Splits the parameter `nodes` at commas. Empty if it is a number.
@@ -207,11 +208,11 @@ application_builder& application_builder::model(std::any initial) {
 }
 
 application_builder& application_builder::command(const command_definition& definition) {
-    application_.commands.push_back(definition);
-    command_definition& entry = application_.commands.back();
-    const word_count arity = read_usage("a command", entry.usage, entry.name);
-    entry.arguments_least = arity.least;
-    entry.arguments_most = arity.most;
+    const parsed_usage usage = parse_usage("a command", definition.usage);
+    command_definition& entry = application_.commands.emplace_back(definition);
+    entry.name = usage.name;
+    entry.arguments_least = usage.arguments_min;
+    entry.arguments_most = usage.arguments_max;
     return *this;
 }
 
@@ -288,7 +289,8 @@ application_builder& application_builder::rewrite(
 
 application_builder& application_builder::custom_fault(const partita::custom_fault& definition) {
     partita::custom_fault fault = definition;
-    const word_count arity = read_usage("a fault", fault.usage, fault.name);
+    const parsed_usage usage = parse_usage("a fault", fault.usage);
+    fault.name = usage.name;
     const auto refuse = [&](const std::string& reason) {
         throw std::invalid_argument("fault '" + fault.usage + "' of " + application_.name + ": " +
                                     reason);
@@ -298,9 +300,9 @@ application_builder& application_builder::custom_fault(const partita::custom_fau
     const bool is_builtin = builtin || builtin.error().code != error_code::unknown_name;
     if (is_builtin || application_.find_custom_fault(fault.name) != nullptr)
         refuse("a fault with this name already exists");
-    fault.words_least = arity.least;
-    fault.words_most = arity.most;
-    fault.on_node = arity.first == "NODE";
+    fault.words_least = usage.arguments_min;
+    fault.words_most = usage.arguments_max;
+    fault.on_node = usage.first_argument == "NODE";
     application_.custom_faults.push_back(std::move(fault));
     return *this;
 }
@@ -355,7 +357,7 @@ schedule undisturbed(const application& application,
     for (step& each : base.steps) {
         auto* const request = std::get_if<command>(&each);
         if (request != nullptr && !request->node.empty() &&
-            std::find(nodes.begin(), nodes.end(), node_id(request->node)) == nodes.end())
+            std::ranges::count(nodes, node_id(request->node)) == 0)
             request->node = nodes.back().name();
     }
     return base;

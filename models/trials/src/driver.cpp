@@ -8,7 +8,6 @@
 #include <partita/runtime/node.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/sim/progress.hpp>
-#include <partita/trials/live_trial.hpp>
 
 namespace partita {
 namespace detail {
@@ -17,63 +16,27 @@ namespace {
 /// Unwinds a script whose trial has its verdict.
 struct trial_decided {};
 
+void unwind_unless(bool can_continue) {
+    if (!can_continue) throw trial_decided{};
+}
+
+/// Parses one line of a script. Throws std::invalid_argument.
+prepared_step parse_step(const prepared_schedule& schedule, const std::string& line) {
+    const auto script = parse_schedule("app " + schedule.application->name + "\n" + line, "script");
+    if (!script) {
+        constexpr std::string_view prefix = "script:2:";  // followed by the column
+        std::string reason = script.error().message;
+        if (reason.starts_with(prefix)) reason.replace(0, prefix.size(), "column ");
+        throw std::invalid_argument("'" + line + "': " + reason);
+    }
+    if (script->steps.size() != 1 || !script->deviations.empty())
+        throw std::invalid_argument("'" + line + "': expected one step");
+    auto next = prepare(schedule, script->steps.front());
+    if (!next) throw std::invalid_argument(next.error().message);
+    return std::move(*next);
+}
+
 }  // namespace
-
-/// A script's view of its driver.
-class driver::script_adapter final : public live_trial {
-   public:
-    explicit script_adapter(driver& owner) : driver_(owner) {}
-
-    response take(std::string_view line) override {
-        proceed(!driver_.ended() && driver_.finish_background(false));
-        driver_.scripted_steps_.push_back(read(line));
-        const prepared_step& next = driver_.scripted_steps_.back();
-        const auto* request = std::get_if<prepared_command>(&next);
-        proceed(driver_.take(next));
-        ++driver_.step_;
-        if (request == nullptr || request->command.background) return response::ok();
-        return response_of(driver_.step_ - 1);
-    }
-    void settle() override {
-        proceed(driver_.finish_background(true));
-        driver_.venue_.settle();
-        proceed(!driver_.ended());
-    }
-    [[nodiscard]] bool is_disturbed() const override { return driver_.disturbed_; }
-    [[nodiscard]] const partita::history& history() const override {
-        return driver_.output.history;
-    }
-    [[nodiscard]] const partita::trace& trace() override { return driver_.venue_.trace(); }
-
-   private:
-    static void proceed(bool can_continue) {
-        if (!can_continue) throw trial_decided{};
-    }
-    [[nodiscard]] prepared_step read(std::string_view line) const {
-        const std::string& name = driver_.schedule_.application->name;
-        const auto script = parse_schedule("app " + name + "\n" + std::string(line), "script");
-        if (!script) {
-            constexpr std::string_view prefix = "script:2:";  // and then the column
-            std::string reason = script.error().message;
-            if (reason.starts_with(prefix)) reason.replace(0, prefix.size(), "column ");
-            throw std::invalid_argument("'" + std::string(line) + "': " + reason);
-        }
-        if (script->steps.size() != 1 || !script->deviations.empty()) {
-            throw std::invalid_argument("'" + std::string(line) + "': expected one step");
-        }
-        auto next = prepare(driver_.schedule_, script->steps.front());
-        if (!next) throw std::invalid_argument(next.error().message);
-        return std::move(*next);
-    }
-    [[nodiscard]] response response_of(std::size_t step) const {
-        const partita::history& operations = driver_.output.history;
-        return std::find_if(operations.rbegin(), operations.rend(),
-                            [&](const operation& each) { return each.step == step; })
-            ->response;
-    }
-
-    driver& driver_;
-};
 
 driver::driver(const prepared_schedule& schedule, venue& target, bool disturbed)
     : schedule_(schedule),
@@ -115,29 +78,42 @@ void driver::guard(const std::function<void()>& body) {
 
 void driver::run() {
     guard([this] {
-        if (!run_steps()) return;
-        script_adapter live(*this);
-        if (schedule_.application->script) schedule_.application->script(live);
-        if (schedule_.application->epilogue)
-            schedule_.application->epilogue(live, schedule_.settings);
+        for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
+            if (ended() || !finish_background(false)) return;
+            if (marks_steps) output.step_starts.push_back(venue_.trace().size());
+            output.steps_taken = step_ + 1;
+            if (!execute(schedule_.steps[step_])) return;
+        }
+        const application& app = *schedule_.application;
+        if (app.script) app.script(*this);
+        if (app.epilogue) app.epilogue(*this, schedule_.settings);
         if (!finish_background(true)) return;
         venue_.settle();
-        if (!ended()) (void)check(schedule_.application->properties, false);
+        if (!ended()) (void)check(app.properties, false);
     });
     guard([this] { count_occurrences(); });
 }
 
-bool driver::run_steps() {
-    for (step_ = 0; step_ < schedule_.steps.size(); ++step_) {
-        if (ended() || !finish_background(false)) return false;
-        if (marks_steps) output.step_starts.push_back(venue_.trace().size());
-        output.steps_taken = step_ + 1;
-        if (!take(schedule_.steps[step_])) return false;
-    }
-    return true;
+response driver::take(std::string_view line) {
+    unwind_unless(!ended() && finish_background(false));
+    const prepared_step& next =
+        scripted_steps_.emplace_back(parse_step(schedule_, std::string(line)));
+    unwind_unless(execute(next));
+    const std::size_t step = step_++;
+    const auto* request = std::get_if<prepared_command>(&next);
+    if (request == nullptr || request->command.background) return response::ok();
+    const partita::history& operations = output.history;
+    return std::ranges::find(operations.rbegin(), operations.rend(), step, &operation::step)
+        ->response;
 }
 
-bool driver::take(const prepared_step& each) {
+void driver::settle() {
+    unwind_unless(finish_background(true));
+    venue_.settle();
+    unwind_unless(!ended());
+}
+
+bool driver::execute(const prepared_step& each) {
     if (const auto* wait = std::get_if<wait_step>(&each)) {
         venue_.wait(wait->duration);
         return true;
@@ -192,22 +168,17 @@ bool driver::finish_background(bool all) {
     });
 }
 
-void driver::report_no_response(const command& request) {
-    const bool deadlock = venue_.quiescent();
-    const std::string text = "'" + to_text(request) + "' has no response";
-    if (deadlock) {
-        set_verdict(verdict::violated,
-                    {"no deadlock", "deadlock", text + " and nothing is left to happen"});
-    } else {
-        set_verdict(verdict::inconclusive,
-                    {"bounds", "command bound", text + " within its bound of virtual time"});
-    }
-}
-
 bool driver::apply_response(const open_command& open, std::optional<operation> record) {
     const command& request = open.prepared->command;
     if (!record) {
-        report_no_response(request);
+        const std::string text = "'" + to_text(request) + "' has no response";
+        if (venue_.quiescent()) {
+            set_verdict(verdict::violated,
+                        {"no deadlock", "deadlock", text + " and nothing is left to happen"});
+        } else {
+            set_verdict(verdict::inconclusive,
+                        {"bounds", "command bound", text + " within its bound of virtual time"});
+        }
         return false;
     }
     const command_definition& definition = *open.prepared->definition;
@@ -232,7 +203,7 @@ bool driver::apply_response(const open_command& open, std::optional<operation> r
 
 evidence driver::collect_evidence() {
     const bool quiescent = venue_.quiescent();
-    const trace& events = venue_.trace();
+    const partita::trace& events = venue_.trace();
     crashed_.clear();
     down_.clear();
     for (const traced_event& each : events.events()) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <partita/trials/live_trial.hpp>
 #include <partita/trials/venue.hpp>
 
 #include "prepared_schedule.hpp"
@@ -18,7 +19,7 @@ namespace partita::detail {
 [[nodiscard]] outcome invalid_outcome(const schedule&, const error&);
 
 /// Executes the steps of one trial at its venue, updates the model and decides the verdict.
-class driver {
+class driver final : private live_trial {
    public:
     /// `disturbed`: the trial has deviations. The driver detects fault steps itself.
     driver(const prepared_schedule&, venue&, bool disturbed);
@@ -30,26 +31,32 @@ class driver {
     /// a verdict.
     void run();
 
-    std::string_view command_text;  ///< of the command that begins
+    std::string_view command_text;  ///< of the latest command, for its `invoke` event
     /// The driver sets verdict, course and occurrences; the caller sets the rest.
     outcome output;
-    bool marks_steps = false;  ///< in trial_course::step_starts
+    bool marks_steps = false;  ///< whether to fill trial_course::step_starts
 
    private:
-    class script_adapter;
     /// A command in progress.
     struct open_command {
         const prepared_command* prepared = nullptr;
         std::size_t handle = 0;
         std::size_t step = 0;
     };
-    [[nodiscard]] bool take(const prepared_step&);
+
+    // The interface for the application's script.
+    response take(std::string_view line) override;
+    void settle() override;
+    bool is_disturbed() const override { return disturbed_; }
+    const partita::history& history() const override { return output.history; }
+    const partita::trace& trace() override { return venue_.trace(); }
+
+    // Functions that return bool return false once the trial has a verdict, except ended().
+    [[nodiscard]] bool execute(const prepared_step&);
     [[nodiscard]] bool run_command(const prepared_command&);
     [[nodiscard]] bool finish_background(bool all);
     [[nodiscard]] bool apply_response(const open_command&, std::optional<operation>);
-    void report_no_response(const command&);
     [[nodiscard]] bool check(std::span<const property>, bool all);
-    [[nodiscard]] bool run_steps();
     void count_occurrences();
     [[nodiscard]] evidence collect_evidence();
     void set_verdict(partita::verdict, partita::violation);
@@ -59,7 +66,7 @@ class driver {
     venue& venue_;
     std::any state_;
     std::size_t step_ = 0;
-    std::list<prepared_step> scripted_steps_;  // that open commands refer to
+    std::list<prepared_step> scripted_steps_;  // open commands point into this
     std::vector<node_id> crashed_;
     std::vector<node_id> down_;
     bool disturbed_ = false;

@@ -30,6 +30,12 @@ bool is_finding(const trial_report& report) {
     return report.violation && report.violation->property == "bounds";
 }
 
+std::vector<trial_request> requests_for(const std::vector<schedule>& schedules, wanted contents) {
+    std::vector<trial_request> requests;
+    for (const schedule& each : schedules) requests.push_back({&each, {}, contents});
+    return requests;
+}
+
 class random_search {
    public:
     random_search(const application& application, const application_reference& reference,
@@ -64,36 +70,37 @@ class random_search {
     /// Returns true if a trial failed. The first failure ends the search.
     bool try_all(const std::vector<schedule>& batch) {
         const std::uint64_t old_trials = outcome_.trials;
-        std::vector<trial_request> requests;
-        for (const schedule& each : batch) requests.push_back({&each, {}, wanted::tally});
-        trials_.run(requests, [&](std::size_t index, const trial_report& report) {
-            if (outcome_.found) return;
-            // A bound reached because of a long generated wait is not the application's fault.
-            const bool is_discarded = report.verdict == verdict::inconclusive && !options_.base &&
-                                      detail::longest_wait(batch[index]) >= detail::long_wait;
-            count(report);
-            if (generator_.learn(batch[index], report)) outcome_.last_fresh = outcome_.trials;
-            outcome_.behaviours = generator_.behaviours();
-            outcome_.overlap_violation = generator_.overlap_violation();
-            if (progress_) progress_({outcome_.trials, options_.trials_max, 0, 0});
-            outcome_.abandoned += is_discarded ? 1 : 0;
-            if (is_discarded || generator_.is_discarded(report)) return;
-            update_maxima(report.tally);
-            if (report.verdict == verdict::inconclusive) {
-                ++outcome_.inconclusive;
-                if (!outcome_.first_inconclusive)
-                    outcome_.first_inconclusive.emplace(batch[index], report);
-            }
-            if (!is_finding(report)) return;
-            outcome_.found = with_named_events(batch[index], report);
-            outcome_.report = report;
-            // Report it now: the rest of the batch may be interrupted.
-            if (options_.found) options_.found(*outcome_.found, *outcome_.report);
-        });
+        trials_.run(requests_for(batch, wanted::tally),
+                    [&](std::size_t index, const trial_report& report) {
+                        if (!outcome_.found) take_report(batch[index], report);
+                    });
         // A runner that reports no trial has ended the search.
-        if (outcome_.trials == old_trials) return true;
-        return outcome_.found.has_value();
+        return outcome_.found || outcome_.trials == old_trials;
     }
+
+    void take_report(const schedule& input, const trial_report& report) {
+        count(report);
+        if (generator_.learn(input, report)) outcome_.last_fresh = outcome_.trials;
+        outcome_.behaviours = generator_.behaviours();
+        outcome_.overlap_violation = generator_.overlap_violation();
+        if (progress_) progress_({outcome_.trials, options_.trials_max, 0, 0});
+        const bool is_inconclusive = report.verdict == verdict::inconclusive;
+        // A bound reached because of a long generated wait is not the application's fault.
+        if (is_inconclusive && !options_.base && detail::longest_wait(input) >= detail::long_wait) {
+            ++outcome_.abandoned;
+            return;
+        }
+        if (generator_.is_discarded(report)) return;
+        update_maxima(report.tally);
+        if (is_inconclusive && ++outcome_.inconclusive == 1)
+            outcome_.first_inconclusive.emplace(input, report);
+        if (!is_finding(report)) return;
+        outcome_.found = with_named_events(input, report);
+        outcome_.report = report;
+        // Report it now: the rest of the batch may be interrupted.
+        if (options_.found) options_.found(*outcome_.found, *outcome_.report);
+    }
+
     void count(const trial_report& report) {
         ++outcome_.trials;
         outcome_.digest = mix_bits(outcome_.digest ^ report.trace_hash);
@@ -141,8 +148,7 @@ std::vector<std::string> messages_of(event_kind kind, const trace& events) {
 /// Returns the first candidate that fails with the expected violation.
 std::optional<schedule> first_failing(const std::vector<schedule>& candidates,
                                       const violation& expected, runner& trials) {
-    std::vector<trial_request> requests;
-    for (const schedule& each : candidates) requests.push_back({&each, {}, wanted::sites});
+    const std::vector<trial_request> requests = requests_for(candidates, wanted::sites);
     std::optional<schedule> match;
     trials.run(requests, [&](std::size_t index, const trial_report& report) {
         if (!match && report.violation && same_failure(*report.violation, expected))
@@ -151,7 +157,12 @@ std::optional<schedule> first_failing(const std::vector<schedule>& candidates,
     return match;
 }
 
-/// Whether it has only faults of the kinds that a plan allows.
+bool has_jitter(const schedule& input) {
+    const auto& parameters = input.application.parameters;
+    return parameters.contains("latency") && parameters.at("latency") == detail::jittering_latency;
+}
+
+/// Whether the plan allows all kinds of fault in the schedule.
 bool fits_plan(const fault_plan& plan, const schedule& input) {
     for (const step& each : input.steps) {
         const auto* const fault = std::get_if<fault_step>(&each);
@@ -187,7 +198,7 @@ void add_without_commands(const schedule& failing, std::vector<schedule>& output
         if (!std::holds_alternative<command>(failing.steps[index])) continue;
         for (auto each = variants.begin() + 1; each != variants.end(); ++each) {
             std::vector<step>& steps = output.emplace_back(*each).steps;
-            steps.erase(steps.begin() + static_cast<std::ptrdiff_t>(index));
+            steps.erase(detail::iterator_at(steps, index));
         }
     }
 }
@@ -217,7 +228,7 @@ void add_faults_at_events(const schedule& failing, const label_list& sites,
         if (fault == nullptr || (fault->name != "crash" && fault->name != "pause")) continue;
         const bool pauses = fault->name == "pause";
         schedule candidate = failing;
-        const auto first = candidate.steps.begin() + static_cast<std::ptrdiff_t>(index);
+        const auto first = detail::iterator_at(candidate.steps, index);
         const auto last = std::find(first, candidate.steps.end(), step{end(*fault)});
         const duration time = detail::longest_wait({{}, {first, last}, {}});
         if (pauses ? time == duration{0} : last == candidate.steps.end()) continue;
@@ -284,9 +295,7 @@ explore_outcome explore(const application& application, const application_refere
 
 schedule steadied(const schedule& failing, runner& trials, const fault_plan* plan) {
     const auto& parameters = failing.application.parameters;
-    const auto latency = parameters.find("latency");
-    const bool jitters =
-        latency != parameters.end() && latency->second == detail::jittering_latency;
+    const bool jitters = has_jitter(failing);
     if (!jitters && !parameters.contains("seed")) return failing;
     const trial_report report = trials.run_one({&failing, {}, wanted::sites});
     if (!report.violation) return failing;
@@ -322,7 +331,7 @@ std::vector<schedule> less_in_other_worlds(const schedule& failing) {
         const bool is_command = std::holds_alternative<command>(failing.steps[index]);
         if (!is_command && (fault == nullptr || !spec || spec->ends)) continue;
         std::vector<step>& steps = reductions.emplace_back(failing).steps;
-        const auto first = steps.begin() + static_cast<std::ptrdiff_t>(index);
+        const auto first = detail::iterator_at(steps, index);
         const auto last =
             is_command ? steps.end() : std::find(std::next(first), steps.end(), step{end(*fault)});
         if (last != steps.end()) steps.erase(last);
@@ -331,10 +340,7 @@ std::vector<schedule> less_in_other_worlds(const schedule& failing) {
     if (reductions.size() <= steps_min) return {};
     std::vector<schedule> candidates;
     for (schedule& each : reductions) {
-        auto& parameters = each.application.parameters;
-        if (const auto latency = parameters.find("latency");
-            latency != parameters.end() && latency->second == detail::jittering_latency)
-            parameters.erase(latency);
+        if (has_jitter(each)) each.application.parameters.erase("latency");
         for (int seed = 0; seed < worlds; ++seed) {
             each.application.parameters["seed"] = std::to_string(seed);
             candidates.push_back(each);

@@ -1,16 +1,12 @@
 #include "generate.hpp"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <set>
 
 #include <rapidcheck/Random.h>
-#include <partita/runtime/channel_options.hpp>
-#include <partita/schedules/trial.hpp>
-#include <partita/text/hash.hpp>
-#include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
-#include <partita/trials/arguments.hpp>
 
 #include "argument_source.hpp"
 
@@ -30,12 +26,6 @@ std::vector<std::string> draw_arguments(const argument_generator& generator,
     return generator.source().words(rc::Random(random.next()), size).value();
 }
 
-/// Whether the first argument names an object, such as a key. A number counts as a value, and
-/// repeating it would hide which command wrote it.
-bool names_object(const command& request) {
-    return !request.arguments.empty() && !parse_number(request.arguments.front());
-}
-
 /// Returns 0 if unspecified. Background commands in the default workload imply that overlap is
 /// safe.
 std::size_t clients_max_of(const application& application) {
@@ -46,54 +36,21 @@ std::size_t clients_max_of(const application& application) {
     return application.clients_most != 0 || !overlaps ? application.clients_most : clients_default;
 }
 
-/// Returns the word before the ordinal: `commit` in `receive commit #1`.
-std::string_view type_in(std::string_view label) {
-    const std::size_t ordinal = label.rfind(' ');
-    const std::size_t type = label.rfind(' ', ordinal - 1);
-    return label.substr(type + 1, ordinal - type - 1);
+void append(std::vector<step>& steps, std::vector<step> more) {
+    std::ranges::move(more, std::back_inserter(steps));
 }
-
-/// The substring that identifies the label of a membership message.
-const std::string membership_words = " on " + std::string(membership_channel.name) + " ";
-
-/// Picks a label that satisfies `is_wanted`. The message type or file is picked first, so a rare
-/// type is as likely as a heartbeat.
-template <typename Labels, typename Wanted>
-std::optional<std::string_view> draw_label(const Labels& labels, random_source& random,
-                                           const Wanted& is_wanted) {
-    std::vector<std::pair<std::string_view, std::vector<std::string_view>>> types;
-    for (const std::string_view label : labels) {
-        if (!is_wanted(label)) continue;
-        const std::string_view type = type_in(label);
-        const auto match =
-            std::ranges::find_if(types, [&](const auto& each) { return each.first == type; });
-        auto& bucket = match == types.end() ? types.emplace_back(type, 0).second : match->second;
-        bucket.push_back(label);
-    }
-    if (types.empty()) return std::nullopt;
-    return pick(pick(types, random).second, random);
-}
-
-std::optional<std::string_view> draw_site(const label_list& labels, site_place place,
-                                          bool membership, random_source& random) {
-    return draw_label(labels, random, [&](std::string_view label) {
-        return is_site_of(place, label) &&
-               (membership || label.find(membership_words) == std::string_view::npos);
-    });
-}
-
-/// Returns the first object that a command names; see names_object().
-std::string first_object(const schedule& input) {
-    for (const step& each : input.steps) {
-        const auto* const request = std::get_if<command>(&each);
-        if (request != nullptr && names_object(*request)) return request->arguments.front();
-    }
-    return {};
-}
-
-std::size_t size_of(const schedule& input) { return input.steps.size() + input.deviations.size(); }
 
 }  // namespace
+
+bool names_object(const command& request) {
+    return !request.arguments.empty() && !parse_number(request.arguments.front());
+}
+
+void insert_fault(std::vector<step>& steps, const fault_step& fault, std::size_t from,
+                  std::size_t to) {
+    steps.insert(iterator_at(steps, to), step{end(fault)});
+    steps.insert(iterator_at(steps, from), step{fault});
+}
 
 std::vector<fault_step> sample_custom_faults(const application& application) {
     constexpr int draws = 200;
@@ -145,11 +102,12 @@ schedule schedule_generator::draw() {
     // If even an undisturbed command waits for a timeout, as in an election, lasting faults find
     // more bugs than single deviations. Try them first, and more often.
     constexpr std::int64_t timeout_ms_min = 100;
-    const bool lasting_only =
-        latencies_ms_.at(0) >= timeout_ms_min && (recent_.all.size() <= 1 || random_.chance(3, 4));
+    const bool lasting_only = undisturbed_latency_ms_ >= timeout_ms_min &&
+                              (recent_.all.size() <= 1 || random_.chance(3, 4));
     // Partitions are effective against protocols with elections.
-    const bool cuts = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
-    const kind_list kinds = cuts ? kind_list{fault_kind::partition} : draw_kinds(lasting_only);
+    const bool partitions_only = plan_.allows(fault_kind::partition) && random_.chance(1, 4);
+    const kind_list kinds =
+        partitions_only ? kind_list{fault_kind::partition} : draw_kinds(lasting_only);
     focus_.clear();
     time_scale_ms_ = 0;
     injects_late_ = random_.chance(1, 4);
@@ -159,22 +117,21 @@ schedule schedule_generator::draw() {
     if (in_use_.empty()) in_use_ = commands_;
     clients_ = draw_clients();
     // Undeclared overlap is tested without faults until enough trials have held.
-    const bool is_test = clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
-    // A search of programs has too few trials to come across a long split by chance.
-    const bool splits = application_.outside_nodes && lasting_only && !is_test &&
+    const bool tests_overlap =
+        clients_max_ == 0 && clients_ > 1 && overlaps_held_ < overlaps_tested;
+    // Trials of external programs are slow, so a search would rarely draw a long split by chance.
+    const bool splits = application_.outside_nodes && lasting_only && !tests_overlap &&
                         !commands_.empty() && plan_.allows(fault_kind::partition) &&
                         nodes_.size() > 1 && random_.chance(1, 2);
-    schedule draft = splits                     ? draw_split()
-                     : lasting_only && !is_test ? draw_with_faults(kinds)
-                                                : draw_any_shape(kinds, is_test);
+    schedule draft = splits                           ? draw_split()
+                     : lasting_only && !tests_overlap ? draw_with_faults(kinds)
+                                                      : draw_any_shape(kinds, tests_overlap);
     draft = restrict_to_plan(application_, plan_, {commands_max_, clients_}, std::move(draft));
     const bool has_command = std::ranges::any_of(
         draft.steps, [](const step& each) { return std::holds_alternative<command>(each); });
     // A schedule needs commands, and the default workload is always valid.
-    if (!has_command && !application_.script) {
-        for (step& each : undisturbed(application_, reference_.parameters).steps)
-            draft.steps.push_back(std::move(each));
-    }
+    if (!has_command && !application_.script)
+        append(draft.steps, undisturbed(application_, reference_.parameters).steps);
     return draft;
 }
 
@@ -188,14 +145,14 @@ schedule schedule_generator::draw_any_shape(const kind_list& kinds, bool without
 
 schedule schedule_generator::draw_with_faults(const kind_list& kinds) {
     const bool varies = !recent_.all.empty() && random_.chance(1, 2);
-    const bool plays = !varies && !commands_.empty() && random_.chance(3, 4);
+    const bool has_acts = !varies && !commands_.empty() && random_.chance(3, 4);
     const fault_kind kind = random_.chance(2, 3) ? fault_kind::partition : fault_kind::crash;
     const bool rotates =
         plan_.allows(kind) && nodes_.size() > 1 && !commands_.empty() && random_.chance(1, 4);
-    return rotates  ? draw_rotation(kind)
-           : varies ? draw_variation(kinds)
-           : plays  ? draw_acts(kinds)
-                    : draw_story(kinds);
+    return rotates    ? draw_rotation(kind)
+           : varies   ? draw_variation(kinds)
+           : has_acts ? draw_acts(kinds)
+                      : draw_story(kinds);
 }
 
 std::size_t schedule_generator::draw_clients() {
@@ -210,8 +167,8 @@ void schedule_generator::tried_schedules::keep(tried_schedule entry, std::size_t
 }
 
 bool schedule_generator::learn(const schedule& input, const trial_report& report) {
-    latencies_ms_.at(1) = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
-    if (recent_.all.empty()) latencies_ms_.at(0) = latencies_ms_.at(1);
+    latest_latency_ms_ = std::max<std::int64_t>(report.tally.slowest / 1ms, 2);
+    if (recent_.all.empty()) undisturbed_latency_ms_ = latest_latency_ms_;
     bool fresh = (report.occurred & ~marks_) != 0;
     marks_ |= report.occurred;
     for (const std::uint32_t each : report.tally.behaviours)
@@ -304,17 +261,20 @@ command schedule_generator::draw_command_at(node_id target) {
 std::int64_t schedule_generator::time_scale_ms() {
     // The longest is rare: it is expensive for applications that are never idle.
     constexpr std::array<std::int64_t, 9> scales{3, 3, 30, 30, 300, 300, 3'000, 3'000, 15'000};
+    const std::array measured{undisturbed_latency_ms_, latest_latency_ms_};
     if (time_scale_ms_ == 0 || random_.chance(1, 8))
-        time_scale_ms_ = random_.chance(1, 2)
-                             ? scales.at(random_.below(scales.size()))
-                             : latencies_ms_.at(random_.below(latencies_ms_.size()));
+        time_scale_ms_ = random_.chance(1, 2) ? pick(scales, random_) : pick(measured, random_);
     return time_scale_ms_;
 }
 
 /// Randomized so that it does not align with timer periods.
 step schedule_generator::draw_wait() {
     const std::int64_t scale = time_scale_ms();
-    return wait_step{std::chrono::milliseconds(random_.between(scale / 2, scale * 3 / 2))};
+    return draw_wait(scale / 2, scale * 3 / 2);
+}
+
+step schedule_generator::draw_wait(std::int64_t min_ms, std::int64_t max_ms) {
+    return wait_step{std::chrono::milliseconds(random_.between(min_ms, max_ms))};
 }
 
 std::optional<fault_step> schedule_generator::draw_fault(const kind_list& kinds,
@@ -331,29 +291,6 @@ std::optional<fault_step> schedule_generator::draw_fault(const kind_list& kinds,
     return row_of(pick(kinds, random_)).draw({node, bits, nodes_, plan_, custom});
 }
 
-void schedule_generator::add_deviation(const kind_list& kinds, const tried_schedule& origin,
-                                       schedule& draft) {
-    if (kinds.empty()) return;
-    std::vector<const site_action*> actions;
-    const fault_kind kind = pick(kinds, random_);
-    for (const site_action& each : actions_) {
-        if (each.kind == kind) actions.push_back(&each);
-    }
-    if (actions.empty()) return;
-    site_action action = *pick(actions, random_);
-    const auto site = draw_site(origin.sites, action.form->place, plan_.membership, random_);
-    if (!site) return;
-    if (action.form->argument == fault_word::event) {
-        const auto event = draw_label(events_after(*site, origin.sites), random_,
-                                      [](std::string_view) { return true; });
-        action.arguments.text = event && !random_.chance(1, 8) ? std::string(*event) : "quiet";
-    }
-    if (action.form->place == site_place::arriving && action.form->argument == fault_word::bit)
-        action.arguments.bit = 1 + random_.below(std::uint64_t{1} << random_.below(4));
-    draft.deviations.push_back(
-        {std::string(action.form->verb), site_label(*site), words_of(action)});
-}
-
 /// Varies the seed and latency unless the user set them. This changes the application's random
 /// numbers and the order of nearly simultaneous messages, as random priorities do for threads
 /// (Burckhardt et al., ASPLOS 2010).
@@ -365,10 +302,22 @@ void schedule_generator::vary_world(std::map<std::string, std::string>& paramete
     if (jitter) parameters.try_emplace("latency", std::string(jittering_latency));
 }
 
-/// Draws a few related steps.
+schedule schedule_generator::draw_empty() {
+    schedule draft{reference_, {}, {}};
+    vary_world(draft.application.parameters);
+    return draft;
+}
+
+std::vector<node_id> schedule_generator::shuffled_nodes() {
+    std::vector<node_id> nodes = nodes_;
+    random_.shuffle(nodes);
+    return nodes;
+}
+
+/// Draws a scene: a few related steps.
 std::vector<step> schedule_generator::draw_scene(const kind_list& kinds) {
     std::vector<step> steps;
-    const auto work = [&](std::uint64_t count) {
+    const auto add_commands = [&](std::uint64_t count) {
         for (; count > 0; --count) {
             if (auto next = draw_command()) steps.emplace_back(std::move(*next));
             if (random_.chance(1, 4)) steps.push_back(draw_wait());
@@ -376,12 +325,12 @@ std::vector<step> schedule_generator::draw_scene(const kind_list& kinds) {
     };
     const std::uint64_t roll = random_.below(10);
     if (roll < 4) {
-        work(1 + random_.below(3));
+        add_commands(1 + random_.below(3));
     } else if (roll < 5) {
         steps.push_back(draw_wait());
     } else if (roll < 8) {
         // Run commands during a fault, often on the faulty node, then query the nodes.
-        work(random_.below(3));
+        add_commands(random_.below(3));
         std::string target;
         const command* const first = steps.empty() ? nullptr : std::get_if<command>(&steps.front());
         if (first != nullptr && random_.chance(2, 3)) target = first->node;
@@ -400,8 +349,7 @@ std::vector<step> schedule_generator::draw_scene(const kind_list& kinds) {
 
 /// Runs the command on up to five nodes, to expose differences between them.
 void schedule_generator::run_on_several_nodes(command request, std::vector<step>& steps) {
-    std::vector<node_id> order = nodes_;
-    random_.shuffle(order);
+    std::vector<node_id> order = shuffled_nodes();
     constexpr std::size_t limit = 5;
     order.resize(std::min(order.size(), limit));
     for (const node_id each : order) {
@@ -410,15 +358,13 @@ void schedule_generator::run_on_several_nodes(command request, std::vector<step>
     }
 }
 
-/// Draws commands on several nodes, a wait and usually a fault.
+/// Draws an act: commands on several nodes, a wait and usually a fault.
 std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
     std::vector<step> act;
-    std::vector<node_id> order = nodes_;
-    random_.shuffle(order);
+    std::vector<node_id> order = shuffled_nodes();
     if (random_.chance(1, 4)) act.push_back(draw_wait());
     for (const node_id each : order) {
-        if (random_.chance(1, 2)) continue;
-        act.emplace_back(draw_command_at(each));
+        if (!random_.chance(1, 2)) act.emplace_back(draw_command_at(each));
     }
     act.push_back(draw_wait());
     const auto fault = random_.chance(3, 4) ? draw_fault(kinds) : std::nullopt;
@@ -432,36 +378,32 @@ std::vector<step> schedule_generator::draw_act(const kind_list& kinds) {
         from = random_.below(act.size() + 1);
         to = from + random_.below(act.size() + 1 - from);
     }
-    act.insert(iterator_at(act, to), step{end(*fault)});
-    act.insert(iterator_at(act, from), step{*fault});
+    insert_fault(act, *fault, from, to);
     return act;
 }
 
 /// Draws a sequence of acts, each with its own fault. This finds bugs that need several successive
 /// leaders.
 schedule schedule_generator::draw_acts(const kind_list& kinds) {
-    schedule draft{reference_, {}, {}};
-    vary_world(draft.application.parameters);
+    schedule draft = draw_empty();
     for (std::uint64_t left = 2 + random_.below(6); left > 0; --left) {
-        for (step& each : draw_act(kinds)) draft.steps.push_back(std::move(each));
+        append(draft.steps, draw_act(kinds));
     }
     if (random_.chance(1, 2)) run_on_several_nodes(*draw_command(), draft.steps);
     return draft;
 }
 
-/// Injects a fault into one node after another. A partition isolates the node with a command that
-/// only it knows until the others fail over, so divergent states meet later. A crash interrupts
+/// Injects a fault into one node after another. A partition isolates the node during a command and
+/// until the others fail over, so their states diverge and must be merged. A crash interrupts
 /// commands, to expose lost state. A clock change before the partition exposes stale assumptions,
 /// such as leases.
 schedule schedule_generator::draw_rotation(fault_kind kind) {
-    schedule draft{reference_, {}, {}};
-    vary_world(draft.application.parameters);
-    const auto pass = [&] {
+    schedule draft = draw_empty();
+    const auto add_wait = [&] {
         const std::int64_t scale = time_scale_ms();
-        draft.steps.emplace_back(
-            wait_step{std::chrono::milliseconds(random_.between(scale, 4 * scale))});
+        draft.steps.push_back(draw_wait(scale, 4 * scale));
     };
-    pass();
+    add_wait();
     node_id victim;
     for (std::uint64_t left = 2 + random_.below(4); left > 0; --left) {
         const node_id previous = victim;
@@ -469,15 +411,15 @@ schedule schedule_generator::draw_rotation(fault_kind kind) {
         if (kind == fault_kind::partition && plan_.allows(fault_kind::clock) &&
             random_.chance(1, 2)) {
             const fault_step skew = *draw_fault({fault_kind::clock}, victim.name());
-            const auto ask = [&](node_id target) {
+            const auto add_command = [&](node_id target) {
                 draft.steps.emplace_back(draw_command_at(target));
                 std::get<command>(draft.steps.back()).background = false;
             };
-            ask(victim);
+            add_command(victim);
             draft.steps.emplace_back(skew);
             draft.steps.emplace_back(isolation(victim, nodes_));
-            ask(pick(nodes_, random_));
-            ask(victim);
+            add_command(pick(nodes_, random_));
+            add_command(victim);
             draft.steps.emplace_back(end(isolation(victim, nodes_)));
             draft.steps.emplace_back(end(skew));
             continue;
@@ -485,12 +427,12 @@ schedule schedule_generator::draw_rotation(fault_kind kind) {
         if (kind == fault_kind::partition) {
             draft.steps.emplace_back(isolation(victim, nodes_));
             draft.steps.emplace_back(draw_command_at(victim));
-            pass();
+            add_wait();
             draft.steps.emplace_back(end(isolation(victim, nodes_)));
         } else {
             draft.steps.emplace_back(draw_command_at(victim));
             draft.steps.emplace_back(draw_command_at(pick(nodes_, random_)));
-            pass();
+            add_wait();
             draft.steps.emplace_back(crash(victim.name()));
             draft.steps.emplace_back(restart(victim.name()));
             run_on_several_nodes(*draw_command(), draft.steps);
@@ -501,15 +443,14 @@ schedule schedule_generator::draw_rotation(fault_kind kind) {
 
 /// Draws scenes and faults that span several of them. Often ends all faults and adds a last scene.
 schedule schedule_generator::draw_story(const kind_list& kinds) {
-    schedule draft{reference_, {}, {}};
-    vary_world(draft.application.parameters);
+    schedule draft = draw_empty();
     // Prefer short schedules: they are fast and suffice for most bugs.
     const std::uint64_t length = 1 + random_.below(std::uint64_t{2} << random_.below(3));
     std::vector<fault_step> open;
     for (std::uint64_t index = 0; index < length; ++index) {
         const std::uint64_t roll = random_.below(8);
         if (roll < 6) {
-            for (step& each : draw_scene(kinds)) draft.steps.push_back(std::move(each));
+            append(draft.steps, draw_scene(kinds));
         } else if (roll < 7 || open.empty()) {
             const auto fault = draw_fault(kinds);
             if (!fault) continue;
@@ -523,66 +464,9 @@ schedule schedule_generator::draw_story(const kind_list& kinds) {
     }
     if (random_.chance(1, 2)) {
         for (const fault_step& each : open) draft.steps.emplace_back(end(each));
-        for (step& each : draw_scene(kinds)) draft.steps.push_back(std::move(each));
+        append(draft.steps, draw_scene(kinds));
     }
     return draft;
-}
-
-schedule schedule_generator::draw_variation(const kind_list& kinds) {
-    const bool explores = !novel_.all.empty() && random_.chance(1, 2);
-    const std::vector<tried_schedule>& choice = explores ? novel_.all : recent_.all;
-    // Take the smaller of two: with many faults the application makes little progress.
-    const tried_schedule& one = pick(choice, random_);
-    const tried_schedule& other = pick(choice, random_);
-    const tried_schedule& origin = size_of(one.schedule) < size_of(other.schedule) ? one : other;
-    schedule draft = origin.schedule;
-    focus_ = first_object(draft);
-    for (std::uint64_t count = 1 + random_.below(1 + random_.below(4)); count > 0; --count)
-        vary(kinds, origin, draft);
-    if (!commands_.empty() && random_.chance(1, 2))
-        run_on_several_nodes(*draw_command(), draft.steps);
-    return draft;
-}
-
-void schedule_generator::insert(schedule& draft, step new_step) {
-    const auto index = static_cast<std::ptrdiff_t>(random_.below(draft.steps.size() + 1));
-    draft.steps.insert(draft.steps.begin() + index, std::move(new_step));
-}
-
-void schedule_generator::add_lasting_fault(const kind_list& kinds, schedule& draft) {
-    const auto fault = draw_fault(kinds);
-    if (!fault) return;
-    const std::size_t index = random_.below(draft.steps.size() + 1);
-    const std::size_t end_index = index + random_.below(draft.steps.size() + 1 - index);
-    draft.steps.insert(iterator_at(draft.steps, end_index), end(*fault));
-    draft.steps.insert(iterator_at(draft.steps, index), step{*fault});
-}
-
-void schedule_generator::vary(const kind_list& kinds, const tried_schedule& origin,
-                              schedule& draft) {
-    const std::uint64_t roll = random_.below(12);
-    if (roll < 3) {
-        const bool follows = !commands_.empty() && random_.chance(1, 2);
-        std::vector<step> scene = follows ? draw_act(kinds) : draw_scene(kinds);
-        const auto index = static_cast<std::ptrdiff_t>(
-            follows ? draft.steps.size() : random_.below(draft.steps.size() + 1));
-        draft.steps.insert(draft.steps.begin() + index, std::make_move_iterator(scene.begin()),
-                           std::make_move_iterator(scene.end()));
-    } else if (roll < 4) {
-        add_lasting_fault(kinds, draft);
-    } else if (roll < 6) {
-        add_deviation(kinds, origin, draft);
-    } else if (roll < 7) {
-        insert(draft, draw_wait());
-    } else if (roll < 9 && !draft.deviations.empty()) {
-        draft.deviations.erase(
-            iterator_at(draft.deviations, random_.below(draft.deviations.size())));
-    } else if (!draft.steps.empty()) {
-        const std::size_t index = random_.below(draft.steps.size());
-        step entry = std::move(draft.steps[index]);
-        draft.steps.erase(iterator_at(draft.steps, index));
-        if (random_.chance(1, 2)) insert(draft, std::move(entry));
-    }
 }
 
 }  // namespace partita::detail

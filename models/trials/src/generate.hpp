@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -34,8 +33,14 @@ inline constexpr std::uint64_t long_wait_events_max = 10'000;
 [[nodiscard]] std::vector<std::string_view> events_after(std::string_view message,
                                                          const label_list& sites);
 
-template <typename T>
-const T& pick(const std::vector<T>& items, random_source& random) {
+/// Whether the first argument names an object, such as a key. A number counts as a value, and
+/// repeating it would hide which command wrote it.
+[[nodiscard]] bool names_object(const command&);
+
+/// Injects the fault before the step at `from` and ends it before the step at `to`.
+void insert_fault(std::vector<step>&, const fault_step&, std::size_t from, std::size_t to);
+
+const auto& pick(const auto& items, random_source& random) {
     return items[random.below(items.size())];
 }
 
@@ -103,6 +108,7 @@ class schedule_generator {
     [[nodiscard]] schedule draw_around_base();
     void add_lasting_fault(const kind_list&, schedule&);
     void vary_world(std::map<std::string, std::string>& parameters);
+    [[nodiscard]] schedule draw_empty();
     [[nodiscard]] schedule draw_story(const kind_list&);
     [[nodiscard]] schedule draw_acts(const kind_list&);
     [[nodiscard]] schedule draw_rotation(fault_kind);
@@ -114,6 +120,9 @@ class schedule_generator {
     [[nodiscard]] command draw_command_at(node_id);
     [[nodiscard]] std::int64_t time_scale_ms();
     [[nodiscard]] step draw_wait();
+    [[nodiscard]] step draw_wait(std::int64_t min_ms, std::int64_t max_ms);
+    [[nodiscard]] std::vector<node_id> shuffled_nodes();
+    [[nodiscard]] bool may_affect(std::string_view label) const;
     [[nodiscard]] std::vector<step> draw_scene(const kind_list&);
     void run_on_several_nodes(command, std::vector<step>& steps);
     [[nodiscard]] std::optional<fault_step> draw_fault(const kind_list&,
@@ -128,28 +137,30 @@ class schedule_generator {
     std::vector<node_id> nodes_;
     std::size_t commands_max_;
     std::size_t clients_max_;                          // 0: unknown
-    std::vector<const command_definition*> commands_;  // with arguments to draw
-    std::vector<const command_definition*> in_use_;    // of the schedule that is being drawn
+    std::vector<const command_definition*> commands_;  // those with an argument generator
     std::vector<fault_step> custom_;
     std::vector<site_action> actions_;
     tried_schedules recent_;      // without deviations
     tried_schedules novel_;       // showed new behaviour
-    tried_schedules fault_free_;  // held, without faults
-    tried_schedules concurrent_;  // of those, two or three commands at once
+    tried_schedules fault_free_;  // had no faults and no violation
+    tried_schedules concurrent_;  // had no faults, and all commands at once
     digest_table<std::monostate> behaviours_;
-    std::uint64_t marks_ = 0;         // occurrences that happened
-    std::string focus_;               // of the schedule that is being drawn; see draw_command()
-    std::int64_t time_scale_ms_ = 0;  // likewise; see time_scale_ms()
-    /// Latency in ms of the slowest successful command: in the undisturbed and the latest trial.
-    std::array<std::int64_t, 2> latencies_ms_{2, 2};
-    bool injects_late_ = false;  // per schedule; see draw_act()
-    std::size_t clients_ = 1;    // per schedule; see draw_clients()
+    std::uint64_t marks_ = 0;                  // occurrences that happened
+    std::int64_t undisturbed_latency_ms_ = 2;  // of the slowest successful command
+    std::int64_t latest_latency_ms_ = 2;       // the same in the latest trial
     std::uint64_t overlaps_held_ = 0;
     std::optional<violation> overlap_violation_;
     duration long_wait_ = long_wait;  // the longest wait that is known to make few events
     duration long_wait_max_ = 7 * std::chrono::hours(24);
     std::uint32_t long_wait_trials_ = 0;  // trials that waited for long_wait_
     random_source random_;
+
+    // The choices for the schedule that is being drawn.
+    std::vector<const command_definition*> in_use_;  // a subset of commands_
+    std::string focus_;                              // the object that most commands name
+    std::int64_t time_scale_ms_ = 0;                 // 0: not drawn yet
+    bool injects_late_ = false;                      // a fault may begin in the middle of an act
+    std::size_t clients_ = 1;                        // how many commands may overlap
 };
 
 /// The most commands of a workload, and how many of them may overlap.

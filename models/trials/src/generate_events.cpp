@@ -1,15 +1,53 @@
-// Random schedules that put faults between the events of an earlier trial.
+// Random schedules that vary an earlier trial, and the trials that they start from.
 
 #include <algorithm>
 #include <utility>
 
 #include <partita/runtime/channel_options.hpp>
-#include <partita/schedules/trial.hpp>
 #include <partita/text/list.hpp>
 
 #include "generate.hpp"
 
 namespace partita::detail {
+namespace {
+
+/// Returns the word before the ordinal: `commit` in `receive commit #1`.
+std::string_view type_in(std::string_view label) {
+    const std::size_t ordinal = label.rfind(' ');
+    const std::size_t type = label.rfind(' ', ordinal - 1);
+    return label.substr(type + 1, ordinal - type - 1);
+}
+
+/// Picks a label that satisfies `is_wanted`. The message type or file is picked first, so a rare
+/// type is as likely as a heartbeat.
+template <typename Labels, typename Wanted>
+std::optional<std::string_view> draw_label(const Labels& labels, random_source& random,
+                                           const Wanted& is_wanted) {
+    std::vector<std::pair<std::string_view, std::vector<std::string_view>>> types;
+    for (const std::string_view label : labels) {
+        if (!is_wanted(label)) continue;
+        const std::string_view type = type_in(label);
+        const auto match =
+            std::ranges::find_if(types, [&](const auto& each) { return each.first == type; });
+        auto& bucket = match == types.end() ? types.emplace_back(type, 0).second : match->second;
+        bucket.push_back(label);
+    }
+    if (types.empty()) return std::nullopt;
+    return pick(pick(types, random).second, random);
+}
+
+/// Returns the first object that a command names; see names_object().
+std::string first_object(const schedule& input) {
+    for (const step& each : input.steps) {
+        const auto* const request = std::get_if<command>(&each);
+        if (request != nullptr && names_object(*request)) return request->arguments.front();
+    }
+    return {};
+}
+
+std::size_t size_of(const schedule& input) { return input.steps.size() + input.deviations.size(); }
+
+}  // namespace
 
 std::vector<std::string_view> events_after(std::string_view message, const label_list& sites) {
     const std::string target = words_in(message)[2];
@@ -38,9 +76,8 @@ duration longest_wait(const schedule& input) {
 /// Two or three commands at the same time, different ones on different nodes where possible.
 schedule schedule_generator::draw_concurrent() {
     schedule result{reference_, {}, {}};
-    std::vector<node_id> nodes = nodes_;
+    const std::vector<node_id> nodes = shuffled_nodes();
     std::vector<const command_definition*> commands = commands_;
-    random_.shuffle(nodes);
     random_.shuffle(commands);
     const std::size_t count = clients_ > 2 && random_.chance(1, 3) ? 3 : 2;
     for (std::size_t each = 0; each < count; ++each) {
@@ -50,12 +87,11 @@ schedule schedule_generator::draw_concurrent() {
     return result;
 }
 
-/// After the default workload, cuts off half of the nodes, with commands, until the others have had
-/// time to fail over.
+/// Runs the default workload, then cuts off half of the nodes and sends them commands. The
+/// partition lasts until the other half has had time to fail over.
 schedule schedule_generator::draw_split() {
     schedule result = undisturbed(application_, reference_.parameters);
-    std::vector<node_id> nodes = nodes_;
-    random_.shuffle(nodes);
+    const std::vector<node_id> nodes = shuffled_nodes();
     const std::size_t half = nodes.size() / 2;
     std::string groups = "{";
     for (std::size_t index = 0; index < nodes.size(); ++index)
@@ -64,29 +100,25 @@ schedule schedule_generator::draw_split() {
     result.steps.emplace_back(split);
     for (int left = 3; left > 0; --left)
         result.steps.emplace_back(draw_command_at(nodes[random_.below(half)]));
-    const std::int64_t election_ms = latencies_ms_.at(0);
-    result.steps.emplace_back(
-        wait_step{std::chrono::milliseconds(random_.between(2 * election_ms, 4 * election_ms))});
+    result.steps.push_back(draw_wait(2 * undisturbed_latency_ms_, 4 * undisturbed_latency_ms_));
     if (random_.chance(1, 2)) result.steps.emplace_back(draw_command_at(nodes.back()));
     result.steps.emplace_back(end(split));
     return result;
 }
 
-/// A contest in which most messages for several nodes reach one of them late or never. A quorum
-/// hides each of these faults alone.
+/// Varies a trial of concurrent commands: most broadcasts reach one of their destinations late or
+/// never. A quorum tolerates each of these faults alone, so they must occur together.
 schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
     constexpr std::size_t broadcasts_max = 24;
     constexpr std::size_t later_max = 4;
-    const std::string membership = " on " + std::string(membership_channel.name) + " ";
-    const auto is_of_application = [&](std::string_view label) {
+    const auto is_application_message = [&](std::string_view label) {
         return is_site_of(site_place::leaving, label) &&
-               label.find("monitor_request #") == label.npos &&
-               (plan_.membership || label.find(membership) == label.npos);
+               label.find("monitor_request #") == label.npos && may_affect(label);
     };
     std::map<std::vector<std::string>, std::vector<std::string_view>> broadcasts;
     for (const std::string_view label : origin.sites) {
         if (broadcasts.size() == broadcasts_max) break;
-        if (!is_of_application(label)) continue;
+        if (!is_application_message(label)) continue;
         std::vector<std::string> words = words_in(label);
         words[2].clear();  // the destination
         broadcasts[words].push_back(label);
@@ -96,7 +128,7 @@ schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
         if (!random_.chance(labels.size() > 1 ? 10 : 1, 12)) continue;
         const std::string_view label = pick(labels, random_);
         std::vector<std::string_view> later = events_after(label, origin.sites);
-        std::erase_if(later, std::not_fn(is_of_application));
+        std::erase_if(later, std::not_fn(is_application_message));
         later.resize(std::min(later.size(), later_max));
         const bool overtaken = plan_.reverses(fault_kind::reordering);
         if (!later.empty() && (overtaken || plan_.reverses(fault_kind::order)) &&
@@ -114,8 +146,7 @@ schedule schedule_generator::draw_network_faults(const tried_schedule& origin) {
 /// long wait, to reach behaviour that starts only after hours.
 schedule schedule_generator::draw_fault_free() {
     if (clients_ > 1 && random_.chance(1, 4)) return draw_concurrent();
-    schedule draft{reference_, {}, {}};
-    if (random_.chance(1, 2)) vary_world(draft.application.parameters);
+    schedule draft = random_.chance(1, 2) ? draw_empty() : schedule{reference_, {}, {}};
     if (random_.chance(1, 4)) draft.steps = undisturbed(application_, reference_.parameters).steps;
     for (std::uint64_t left = 1 + random_.below(4); left > 0; --left) {
         draft.steps.emplace_back(*draw_command());
@@ -124,9 +155,9 @@ schedule schedule_generator::draw_fault_free() {
     if (long_wait_ >= long_wait && random_.chance(1, 4)) {
         duration time = long_wait_;
         while (time / 10 >= long_wait && random_.chance(1, 2)) time /= 10;
-        const auto index = static_cast<std::ptrdiff_t>(random_.below(draft.steps.size() + 1));
-        // No command takes that long.
-        draft.steps.insert(draft.steps.begin() + index, {await_step{}, wait_step{time}});
+        const std::size_t index = random_.below(draft.steps.size() + 1);
+        // Finish the open commands first: none may take that long.
+        draft.steps.insert(iterator_at(draft.steps, index), {await_step{}, wait_step{time}});
     }
     return draft;
 }
@@ -146,8 +177,8 @@ schedule schedule_generator::draw_between_events() {
     return draft;
 }
 
-/// The plan bounds only what is added: while that is filtered, an `await` stands for each step of
-/// the base.
+/// Adds faults to the base schedule. The plan bounds only the added faults, so each step of the
+/// base is replaced with an `await` during restrict_to_plan().
 schedule schedule_generator::draw_around_base() {
     const tried_schedule& origin =
         pick(novel_.all.empty() || random_.chance(1, 2) ? recent_.all : novel_.all, random_);
@@ -180,6 +211,92 @@ schedule schedule_generator::draw_around_base() {
     result.deviations.insert(result.deviations.end(), base_->deviations.begin(),
                              base_->deviations.end());
     return canonical(std::move(result));
+}
+
+/// Whether the plan allows faults at the site. It may exclude membership messages.
+bool schedule_generator::may_affect(std::string_view label) const {
+    static const std::string membership = " on " + std::string(membership_channel.name) + " ";
+    return plan_.membership || label.find(membership) == label.npos;
+}
+
+void schedule_generator::add_deviation(const kind_list& kinds, const tried_schedule& origin,
+                                       schedule& draft) {
+    if (kinds.empty()) return;
+    std::vector<const site_action*> actions;
+    const fault_kind kind = pick(kinds, random_);
+    for (const site_action& each : actions_) {
+        if (each.kind == kind) actions.push_back(&each);
+    }
+    if (actions.empty()) return;
+    site_action action = *pick(actions, random_);
+    const auto site = draw_label(origin.sites, random_, [&](std::string_view label) {
+        return is_site_of(action.form->place, label) && may_affect(label);
+    });
+    if (!site) return;
+    if (action.form->argument == fault_word::event) {
+        const auto event = draw_label(events_after(*site, origin.sites), random_,
+                                      [](std::string_view) { return true; });
+        action.arguments.text = event && !random_.chance(1, 8) ? std::string(*event) : "quiet";
+    }
+    if (action.form->place == site_place::arriving && action.form->argument == fault_word::bit)
+        action.arguments.bit = 1 + random_.below(std::uint64_t{1} << random_.below(4));
+    draft.deviations.push_back(
+        {std::string(action.form->verb), site_label(*site), words_of(action)});
+}
+
+schedule schedule_generator::draw_variation(const kind_list& kinds) {
+    const bool is_novel = !novel_.all.empty() && random_.chance(1, 2);
+    const std::vector<tried_schedule>& choice = is_novel ? novel_.all : recent_.all;
+    // Take the smaller of two: with many faults the application makes little progress.
+    const tried_schedule& one = pick(choice, random_);
+    const tried_schedule& other = pick(choice, random_);
+    const tried_schedule& origin = size_of(one.schedule) < size_of(other.schedule) ? one : other;
+    schedule draft = origin.schedule;
+    focus_ = first_object(draft);
+    for (std::uint64_t count = 1 + random_.below(1 + random_.below(4)); count > 0; --count)
+        vary(kinds, origin, draft);
+    if (!commands_.empty() && random_.chance(1, 2))
+        run_on_several_nodes(*draw_command(), draft.steps);
+    return draft;
+}
+
+void schedule_generator::insert(schedule& draft, step new_step) {
+    const std::size_t index = random_.below(draft.steps.size() + 1);
+    draft.steps.insert(iterator_at(draft.steps, index), std::move(new_step));
+}
+
+void schedule_generator::add_lasting_fault(const kind_list& kinds, schedule& draft) {
+    const auto fault = draw_fault(kinds);
+    if (!fault) return;
+    const std::size_t index = random_.below(draft.steps.size() + 1);
+    const std::size_t end_index = index + random_.below(draft.steps.size() + 1 - index);
+    insert_fault(draft.steps, *fault, index, end_index);
+}
+
+void schedule_generator::vary(const kind_list& kinds, const tried_schedule& origin,
+                              schedule& draft) {
+    const std::uint64_t roll = random_.below(12);
+    if (roll < 3) {
+        const bool at_end = !commands_.empty() && random_.chance(1, 2);
+        const std::vector<step> scene = at_end ? draw_act(kinds) : draw_scene(kinds);
+        const std::size_t size = draft.steps.size();
+        const std::size_t index = at_end ? size : random_.below(size + 1);
+        draft.steps.insert(iterator_at(draft.steps, index), scene.begin(), scene.end());
+    } else if (roll < 4) {
+        add_lasting_fault(kinds, draft);
+    } else if (roll < 6) {
+        add_deviation(kinds, origin, draft);
+    } else if (roll < 7) {
+        insert(draft, draw_wait());
+    } else if (roll < 9 && !draft.deviations.empty()) {
+        draft.deviations.erase(
+            iterator_at(draft.deviations, random_.below(draft.deviations.size())));
+    } else if (!draft.steps.empty()) {
+        const std::size_t index = random_.below(draft.steps.size());
+        step entry = std::move(draft.steps[index]);
+        draft.steps.erase(iterator_at(draft.steps, index));
+        if (random_.chance(1, 2)) insert(draft, std::move(entry));
+    }
 }
 
 }  // namespace partita::detail

@@ -4,6 +4,7 @@
 #include <partita/trials/chosen_overlay.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include <partita/schedules/codec.hpp>
@@ -94,7 +95,7 @@ result<prepared_step> prepare_command(const prepared_schedule& base, const comma
     node_id target = name.empty() ? base.nodes.front() : node_id(name);
     if (!has_node(base, target)) return unknown_node(base, name);
     if (name.empty() && base.application->outside_nodes) {
-        // There, no fault interrupts a command of the whole cluster.
+        // A command of the whole cluster runs on an outside node, where no fault interrupts it.
         const std::vector<node_id> outside = base.application->outside_nodes(base.settings);
         if (!outside.empty()) target = outside.front();
     }
@@ -133,39 +134,6 @@ link_model link_of(const settings& config) {
 }
 
 }  // namespace
-}  // namespace detail
-
-overlay_factory overlay_of(const application& application, const settings& settings) {
-    constexpr std::size_t contacts_max = 10;
-    const std::string& text = settings.value("overlay");
-    if (text == "none") return {};
-    const auto& kinds = all_overlays();
-    const auto kind =
-        std::ranges::find_if(kinds, [&](overlay_kind each) { return row_of(each).name == text; });
-    overlay_options options = kind == kinds.end()
-                                  ? parse_overlay(text, application.overlays).value()
-                                  : overlay_options{.kind = *kind};
-    const overlay_row& row = row_of(options);
-    for (const node_id each : nodes_of(settings)) {
-        const std::size_t limit = row.has_roles             ? 1
-                                  : row.settings != nullptr ? contacts_max
-                                                            : SIZE_MAX;
-        if (options.contacts.size() < limit) options.contacts.push_back(contact_named(each.name()));
-    }
-    if (!row.has_roles) {
-        return [options](const peer_spec& self, std::uint64_t incarnation) {
-            return make_overlay(options, self, incarnation);
-        };
-    }
-    const overlay_role client = client_among(nodes_of(settings).size());
-    return [options, client](const peer_spec& self, std::uint64_t incarnation) {
-        overlay_options node_options = options;
-        node_options.role = self.id == node_id("n1") ? overlay_role::server : client;
-        return make_overlay(node_options, self, incarnation);
-    };
-}
-
-namespace detail {
 
 result<prepared_schedule> prepare(const application& application, const schedule& input) {
     if (input.application.name != application.name) {
@@ -231,6 +199,31 @@ result<prepared_step> prepare(const prepared_schedule& base, const step& each) {
 }
 
 }  // namespace detail
+
+overlay_factory overlay_of(const application& application, const settings& settings) {
+    constexpr std::size_t contacts_max = 10;
+    const std::string& text = settings.value("overlay");
+    if (text == "none") return {};
+    const auto& kinds = all_overlays();
+    const auto kind =
+        std::ranges::find_if(kinds, [&](overlay_kind each) { return row_of(each).name == text; });
+    overlay_options options = kind == kinds.end()
+                                  ? parse_overlay(text, application.overlays).value()
+                                  : overlay_options{.kind = *kind};
+    const overlay_row& row = row_of(options);
+    const std::vector<node_id> nodes = nodes_of(settings);
+    const std::size_t limit = row.has_roles ? 1 : row.settings != nullptr ? contacts_max : SIZE_MAX;
+    for (const node_id each : nodes) {
+        if (options.contacts.size() < limit) options.contacts.push_back(contact_named(each.name()));
+    }
+    if (!row.has_roles) return std::bind_front(make_overlay, options);
+    const overlay_role client = client_among(nodes.size());
+    return [options, client](const peer_spec& self, std::uint64_t incarnation) {
+        overlay_options node_options = options;
+        node_options.role = self.id == node_id("n1") ? overlay_role::server : client;
+        return make_overlay(node_options, self, incarnation);
+    };
+}
 
 result<void> check_schedule(const application& application, const schedule& input) {
     const auto prepared = detail::prepare(application, input);

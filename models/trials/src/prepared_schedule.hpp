@@ -37,7 +37,7 @@ struct prepared_schedule {
     overlay_factory overlay;                        // null: all are connected from the start
     std::shared_ptr<const channel_table> channels;  // null: none declared
     std::vector<prepared_step> steps;
-    action_table actions;  ///< that the decisions name
+    action_table actions;  ///< the actions that `decisions` refers to
     decision_set decisions;
     bool after_others = false;    ///< a decision depends on another node; see nemesis_environment
     std::vector<node_id> faulty;  ///< nodes that the schedule itself makes faulty

@@ -2,20 +2,22 @@
 
 #include <algorithm>
 
+#include <partita/sim/event_groups.hpp>
+
 namespace partita::detail {
 
 void race_log::reset(const options& trial) {
     options_ = trial;
-    overtakes_ = trial.plan->reverses(fault_kind::reordering);
+    may_overtake_ = trial.plan->reverses(fault_kind::reordering);
     // A delay also changes the order of events at different nodes, which properties can see.
     options_.is_opaque = trial.is_opaque || trial.plan->reverses(fault_kind::delay);
     is_vain_ = false;
     entries_.clear();
-    undecided_ = 0;
+    first_undecided_ = 0;
     sources_.assign(trial.nodes.size(), 0);
-    // To other nodes a lane that waits is the same as one whose messages are all lost.
+    // Other nodes cannot distinguish a lane that waits from one whose messages are all lost.
     const bool losses_cover_waits =
-        trial.plan->most_of(fault_kind::omission) == fault_plan::unbounded && !overtakes_ &&
+        trial.plan->most_of(fault_kind::omission) == fault_plan::unbounded && !may_overtake_ &&
         !options_.is_opaque && trial.plan->skips_unobservable && trial.nodes.size() <= 64;
     contested_ = losses_cover_waits ? 0 : UINT64_MAX;
 }
@@ -30,10 +32,10 @@ race_log::entry& race_log::add(entry_kind kind, node_id node) {
     entry& item = entries_.emplace_back();
     item.kind = kind;
     item.node = index_of(node);
-    item.events = options_.world->trace().size();
+    item.trace_size = options_.world->trace().size();
     item.time = options_.world->now();
     if (kind == entry_kind::wait || kind == entry_kind::deviation)
-        undecided_ = static_cast<std::uint32_t>(entries_.size());
+        first_undecided_ = static_cast<std::uint32_t>(entries_.size());
     return item;
 }
 
@@ -52,8 +54,8 @@ event_id race_log::record(const trace_event& event) {
                    mix_bits(event.node.bits() ^ message.channel.hash) + message.partition_key);
     } else if (event.kind == event_kind::respond) {
         add(entry_kind::response, event.node);
-    } else if (event.kind == event_kind::fault || event.kind == event_kind::restart ||
-               event.kind == event_kind::resume || event.kind == event_kind::failure) {
+    } else if (is_one_of(event.kind, event_kind::fault, event_kind::restart, event_kind::resume,
+                         event_kind::failure)) {
         add(entry_kind::global, event.node);
     }
     return options_.next != nullptr ? options_.next->record(event) : event_id{};
@@ -67,7 +69,7 @@ std::uint32_t race_log::enabler_of(const entry& message) const {
         const entry& each = entries_[index];
         if (each.node != message.node || each.kind == entry_kind::queued) continue;
         if (each.id == message.id) return next_event;
-        if (each.lane == message.lane && !overtakes_) return index;
+        if (each.lane == message.lane && !may_overtake_) return index;
         if (each.kind != entry_kind::wait) next_event = index;
     }
     return none;
@@ -88,7 +90,7 @@ void race_log::ready(const ready_message& arrival) {
         return;
     }
     item.source = index_of(message.source.node);
-    item.sent = message.cause.value;
+    item.send_event = message.cause.value;
     item.enabler = enabler_of(item);
     item.timers = options_.world->timers_of(node);
     if (options_.copies == nullptr || message.delivery) return;
@@ -99,7 +101,7 @@ void race_log::ready(const ready_message& arrival) {
 void race_log::queued(const envelope& message) {
     entry& item = add(entry_kind::queued, message.destination.node);
     item.source = index_of(message.source.node);
-    item.sent = message.cause.value;
+    item.send_event = message.cause.value;
 }
 
 void race_log::happened(const event_label& event, event_id cause) {
@@ -109,7 +111,7 @@ void race_log::happened(const event_label& event, event_id cause) {
                                                          : entry_kind::global,
                       event.node);
     item.source = item.node;
-    item.sent = cause.value;
+    item.send_event = cause.value;
     if (event.kind != event_kind::fire) add_source(event.node, 1);
 }
 
@@ -131,8 +133,8 @@ bool race_log::follows_release(std::uint32_t arrival) const {
     return false;
 }
 
-/// Whether a later entry connects the future of the message with the rest of the trial. Extends
-/// that future by it.
+/// Whether a later entry connects the future of the message with the rest of the trial. If the
+/// entry belongs to that future, adds it to future_.
 bool race_log::interferes(const entry& message, std::uint32_t index) {
     const entry& later = entries_[index];
     const std::uint32_t reached = future_[later.node];
@@ -149,14 +151,14 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
         case entry_kind::deviation:
             return reached != none;
         case entry_kind::vain:
-            return reached != none || (overtakes_ && later.node != options_.nodes.size());
+            return reached != none || (may_overtake_ && later.node != options_.nodes.size());
         case entry_kind::queued:
         case entry_kind::message:
         case entry_kind::wait:
             break;
     }
     const std::uint32_t origin = future_[later.source];
-    const bool is_consequence = origin != none && later.sent > entries_[origin].events;
+    const bool is_consequence = origin != none && later.send_event > entries_[origin].trace_size;
     if (later.is_opaque || (is_consequence && reached == none && follows_release(index)))
         return true;
     if (later.kind == entry_kind::queued) return false;
@@ -170,7 +172,7 @@ bool race_log::interferes(const entry& message, std::uint32_t index) {
     if (is_consequence) return false;
     const bool is_blocked = later.enabler != none && later.enabler >= reached;
     if (later.node != message.node) return !is_blocked;
-    if (later.lane == message.lane && !overtakes_) return false;
+    if (later.lane == message.lane && !may_overtake_) return false;
     (is_blocked ? blocked_ : rivals_).push_back(later.content);
     return !is_blocked && (message.content == nullptr || later.content == nullptr);
 }
@@ -179,9 +181,9 @@ race_log::finding race_log::examine(std::uint32_t index) {
     const entry& message = entries_[index];
     // An earlier trial shared the prefix up to the last decision and already offered this wait.
     const auto race_at = [this](std::uint32_t position) {
-        return position < undecided_ ? finding::closed : finding::races;
+        return position < first_undecided_ ? finding::closed : finding::races;
     };
-    if (message.is_opaque || (overtakes_ && message.timers.any) ||
+    if (message.is_opaque || (may_overtake_ && message.timers.any) ||
         message.timers.runtime != time_point::max())
         return race_at(index);
     deadline_ = message.timers.actors;
@@ -192,7 +194,7 @@ race_log::finding race_log::examine(std::uint32_t index) {
     has_responded_ = false;
     for (std::uint32_t position = index + 1; position < entries_.size(); ++position) {
         if (entries_[position].time > deadline_) {
-            if (position < undecided_) return finding::closed;
+            if (position < first_undecided_) return finding::closed;
             break;
         }
         if (interferes(message, position)) return race_at(position);
@@ -219,7 +221,7 @@ void race_log::report(trial_report& report) {
         const finding result = examine(index);
         if (result == finding::closed) continue;
         const bool races = result == finding::races;
-        const bool is_earlier = index < undecided_;
+        const bool is_earlier = index < first_undecided_;
         const auto node = static_cast<std::uint8_t>(each.node % 64);
         if (races && !is_earlier && (contested_ >> node & 1) != 0) continue;
         if (result == finding::commutes && !is_earlier) ++report.commuting;

@@ -11,16 +11,16 @@
 
 namespace partita::detail {
 
-/// Finds the messages of a trial that race with something.
+/// Finds the messages of a trial that race with another event.
 ///
-/// The *future* of a message is all that happens after its receipt on its node, and after the
-/// receipt of any message from that future on others. If nothing from outside reaches a node in the
-/// future of the message, then everything else happens in the same way while the message waits, and
-/// nothing can overtake it. A later deviation can change that, so these waits are reported too; see
-/// trial_report::waits. In case of doubt a message races: that costs a trial, and loses nothing.
+/// The *future* of a message consists of the later events of its node, and of every node that
+/// receives a message from that future. If no other message reaches one of these nodes, the rest of
+/// the trial is the same while the message waits, and no event can overtake it. A later deviation
+/// can change that, so these waits are reported too; see trial_report::waits. In case of doubt a
+/// message counts as racing: that costs a trial but misses no execution.
 class race_log final : public observer, public arrival_listener {
    public:
-    /// All of it must outlive the trial.
+    /// The objects must outlive the trial.
     struct options {
         partita::world* world = nullptr;
         nemesis* faults = nullptr;
@@ -30,7 +30,7 @@ class race_log final : public observer, public arrival_listener {
         rehearsal* copies = nullptr;  ///< null: no receives commute
         bool is_opaque = false;       ///< nodes affect each other in other ways than by messages
     };
-    /// Begins a trial, in the memory of the previous one.
+    /// Begins a trial. Reuses the memory of the previous one.
     void reset(const options&);
 
     event_id record(const trace_event&) override;
@@ -59,12 +59,12 @@ class race_log final : public observer, public arrival_listener {
     struct entry {
         entry_kind kind = entry_kind::message;
         std::uint32_t node = 0;
-        std::uint64_t events = 0;  ///< of the trace before it
+        std::uint64_t trace_size = 0;  ///< when the entry was added
         time_point time{};
-        // Of messages.
+        // Only for messages.
         std::uint32_t source = 0;
-        std::uint32_t enabler = none;  ///< the entry of its node without which it cannot come
-        std::uint64_t sent = 0;        ///< the event
+        std::uint32_t enabler = none;  ///< the entry of its node that must precede it
+        std::uint64_t send_event = 0;  ///< an event_id
         std::uint64_t lane = 0;
         site_id id{};
         site_id question{};
@@ -72,7 +72,7 @@ class race_log final : public observer, public arrival_listener {
         bool has_waited = false;
         bool is_opaque = false;
         pending_timers timers{};
-        rehearsal::state state = 0;         ///< of its actor before; 0: unknown
+        rehearsal::state state = 0;         ///< of its actor before the receipt; 0: unknown
         const envelope* content = nullptr;  ///< null: unknown
     };
     enum class finding : std::uint8_t {
@@ -90,17 +90,17 @@ class race_log final : public observer, public arrival_listener {
     [[nodiscard]] bool interferes(const entry& message, std::uint32_t later);
 
     options options_;
-    bool overtakes_ = false;
+    bool may_overtake_ = false;
     bool is_vain_ = false;
     std::vector<entry> entries_;
-    std::uint32_t undecided_ = 0;         // the entry after the last decision
-    std::vector<std::uint64_t> sources_;  // by node, of its first event
+    std::uint32_t first_undecided_ = 0;   // the entry after the last decision
+    std::vector<std::uint64_t> sources_;  // by node: the lane of its first input
     std::uint64_t contested_ = 0;         // see trial_report
 
-    // Of the message that is being examined.
-    std::vector<std::uint32_t> future_;     // by node, its first entry
-    std::vector<const envelope*> rivals_;   // could come before it
-    std::vector<const envelope*> blocked_;  // could, after a rival
+    // The state of examine().
+    std::vector<std::uint32_t> future_;     // by node: its first entry in the future
+    std::vector<const envelope*> rivals_;   // messages that could arrive first
+    std::vector<const envelope*> blocked_;  // the same, but only after a rival
     time_point deadline_;
     bool has_responded_ = false;
 };

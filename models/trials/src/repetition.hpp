@@ -1,8 +1,7 @@
 #pragma once
 
 #include <partita/faults/event_site.hpp>
-#include <partita/runtime/envelope.hpp>
-#include <partita/runtime/trace_event.hpp>
+#include <partita/sim/event_groups.hpp>
 #include <partita/text/digest_table.hpp>
 #include <partita/text/hash.hpp>
 
@@ -35,9 +34,9 @@ class repetition final : public observer {
     [[nodiscard]] bool is_new_information(const trace_event& event) {
         if (event.message == nullptr) return event.kind != event_kind::disk;
         const envelope& message = *event.message;
-        const bool begins = event.kind == event_kind::send || event.kind == event_kind::local ||
-                            event.kind == event_kind::note;
-        if (!begins || message.type == nullptr) return false;
+        const bool is_new_message =
+            is_one_of(event.kind, event_kind::send, event_kind::local, event_kind::note);
+        if (!is_new_message || message.type == nullptr) return false;
         const std::uint64_t endpoints =
             mix_bits(message.source.node.bits() ^ message.source.local) +
             (message.destination.node.bits() ^ message.destination.local);
@@ -50,7 +49,7 @@ class repetition final : public observer {
     std::uint64_t observable_ = 0;
     bool is_active_ = false;
     time_point since_;
-    digest_table<std::uint64_t> last_;  // content, by type and ends
+    digest_table<std::uint64_t> last_;  // payload digest, by type and endpoints
 };
 
 }  // namespace partita::detail

@@ -5,6 +5,7 @@
 
 #include <partita/trials/shaken_heap.hpp>
 
+#include "driver.hpp"
 #include "generate.hpp"
 #include "trial_run.hpp"
 
@@ -15,10 +16,8 @@ outcome run(const application& application, const schedule& schedule, const run_
     const auto prepared = detail::prepare(application, schedule);
     if (!prepared) return detail::invalid_outcome(schedule, prepared.error());
     const wanted level = options.record_sites ? wanted::sites : wanted::verdict;
-    detail::trial_run trial(*prepared, {}, {level}, options, space);
-    outcome report = trial.run();
-    report.trace = trial.take_trace();
-    return report;
+    return detail::run_trial(*prepared, {}, {.contents = level, .with_trace = true}, options,
+                             space);
 }
 
 outcome run(const application& application, const schedule& schedule, const run_options& options) {
@@ -32,7 +31,7 @@ struct local_runner::engine {
     const partita::application& application;
     fault_plan plan;
     std::vector<fault_step> custom;  ///< custom faults that may be injected
-    std::vector<node_id> nodes;      ///< that the alternatives are for
+    std::vector<node_id> nodes;      ///< the cluster for which `actions` was computed
     std::vector<site_action> actions;
     std::vector<action_id> alternatives;
     vocabulary words;
@@ -82,11 +81,14 @@ trial_report local_runner::run_prepared(std::span<const decision> decisions, wan
     // With an overlay, a copy of a node would have a different view of its peers.
     if (state.plan.skips_commuting && !state.copies && !state.prepared->overlay)
         state.copies.emplace(state.prepared->nodes);
-    detail::trial_run trial(*state.prepared, decisions,
-                            {level, &state.words, &state.plan, state.alternatives,
-                             state.copies ? &*state.copies : nullptr, &state.races},
-                            {.detail = trace_detail::notes, .listener = listener}, state.space);
-    return trial.run();
+    const detail::trial_query query{.contents = level,
+                                    .words = &state.words,
+                                    .plan = &state.plan,
+                                    .alternatives = state.alternatives,
+                                    .copies = state.copies ? &*state.copies : nullptr,
+                                    .races = &state.races};
+    return detail::run_trial(*state.prepared, decisions, query,
+                             {.detail = trace_detail::notes, .listener = listener}, state.space);
 }
 
 void local_runner::run(std::span<const trial_request> requests, const sink& on_report) {

@@ -107,18 +107,24 @@ class scenario_reader {
         first_lines_.push_back(line);
     }
     void add(const scenario_directive& directive) {
-        const auto next =
-            std::upper_bound(first_lines_.begin(), first_lines_.end(), directive.line);
+        const auto next = std::ranges::upper_bound(first_lines_, directive.line);
         blocks_[static_cast<std::size_t>(next - first_lines_.begin()) - 1].directives.push_back(
             directive);
     }
 
     std::vector<scenario_block> blocks_;
-    std::vector<std::size_t> first_lines_;  // the first line of each
+    std::vector<std::size_t> first_lines_;  // of each block
     std::vector<std::size_t> verdict_lines_;
     std::vector<std::size_t> notes_lines_;
     std::string for_parser_;
 };
+
+std::vector<std::string> verdict_lines(const outcome& outcome) {
+    std::string line(to_text(outcome.verdict));
+    if (!outcome.violation) return {line};
+    return {line + ": " + outcome.violation->property + ": " + outcome.violation->kind,
+            "because " + outcome.violation->explanation};
+}
 
 /// Formats the output of each directive.
 class directive_printer {
@@ -148,15 +154,8 @@ class directive_printer {
         return verdict_lines(outcome_);
     }
 
-    [[nodiscard]] static std::vector<std::string> verdict_lines(const outcome& outcome) {
-        std::string line(to_text(outcome.verdict));
-        if (!outcome.violation) return {line};
-        return {line + ": " + outcome.violation->property + ": " + outcome.violation->kind,
-                "because " + outcome.violation->explanation};
-    }
-
    private:
-    /// After the last step of the scenario: until the end of the trial.
+    /// Returns the notes since the previous call. After the last step, returns all that remain.
     std::vector<std::string> notes_before(std::size_t next_step) {
         const trace& events = outcome_.trace;
         const bool is_end = next_step >= std::min(responses_.size(), outcome_.step_starts.size());
@@ -211,16 +210,14 @@ std::string printable(const std::string& line) {
 
 bool has_verdict(const scenario& scenario) {
     return std::ranges::any_of(scenario.blocks, [](const scenario_block& block) {
-        return std::ranges::any_of(block.directives, [](const auto& it) {
-            return it.what == scenario_directive::kind::shows_verdict;
-        });
+        return std::ranges::count(block.directives, scenario_directive::kind::shows_verdict,
+                                  &scenario_directive::what) != 0;
     });
 }
 
 std::optional<scenario_mismatch> compare(const scenario_block& block,
                                          const std::vector<std::string>& output) {
-    const auto [expected, other] =
-        std::mismatch(block.expected.begin(), block.expected.end(), output.begin(), output.end());
+    const auto [expected, other] = std::ranges::mismatch(block.expected, output);
     if (expected == block.expected.end() && other == output.end()) return std::nullopt;
     const auto line =
         block.rule_line + 1 + static_cast<std::size_t>(expected - block.expected.begin());
@@ -283,12 +280,9 @@ std::optional<scenario_mismatch> mismatch(const scenario& scenario, const outcom
         if (auto difference = compare(scenario.blocks[index], outputs[index])) return difference;
     }
     if (trial.verdict == verdict::holds || has_verdict(scenario)) return std::nullopt;
-    const auto lines =
-        static_cast<std::size_t>(std::count(scenario.text.begin(), scenario.text.end(), '\n'));
-    const auto ending = directive_printer::verdict_lines(trial);
-    std::string message = "- holds (the default without `verdict`)";
-    for (const std::string& each : ending) message += "\n+ " + each;
-    return scenario_mismatch{lines, message};
+    const auto lines = static_cast<std::size_t>(std::ranges::count(scenario.text, '\n'));
+    return scenario_mismatch{lines, "- holds (the default without `verdict`)\n+ " +
+                                        joined(verdict_lines(trial), "\n+ ")};
 }
 
 std::string rewritten(const scenario& scenario, const outcome& trial) {
@@ -319,7 +313,7 @@ std::string rewritten(const scenario& scenario, const outcome& trial) {
     if (trial.verdict == verdict::holds || has_verdict(scenario)) return text;
     if (!text.ends_with("\n\n")) text += "\n";
     text.append(verdict_word).append("\n");
-    auto ending = directive_printer::verdict_lines(trial);
+    auto ending = verdict_lines(trial);
     for (std::string& line : ending) line = printable(line);
     put(ending);
     return text;
