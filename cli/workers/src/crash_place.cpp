@@ -18,14 +18,14 @@
 namespace partita::cli {
 namespace {
 
-constexpr int crashes[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL};
+constexpr int fatal_signals[] = {SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL};
 /// The frames of the handler and the signal trampoline.
-constexpr int frames_of_handler = 2;
+constexpr int handler_frames = 2;
 
 crash_place* recorded_place = nullptr;
 volatile sig_atomic_t first_signal = 0;
 
-void leave_stack(int number) {
+void record_backtrace(int number) {
     // An unreadable stack re-enters this handler. Exit with the first signal.
     if (first_signal == 0) {
         first_signal = number;
@@ -40,11 +40,11 @@ std::uintptr_t offset_in_program(void* address) {
     Dl_info found{};
     Dl_info own{};
     const bool has_info = ::dladdr(address, &found) != 0 &&
-                          ::dladdr(reinterpret_cast<void*>(&leave_stack), &own) != 0;
+                          ::dladdr(reinterpret_cast<void*>(&record_backtrace), &own) != 0;
     if (!has_info || found.dli_fbase != own.dli_fbase) return 0;
     const auto value = reinterpret_cast<std::uintptr_t>(address);
-    const bool moves = static_cast<const Elf64_Ehdr*>(found.dli_fbase)->e_type == ET_DYN;
-    return moves ? value - reinterpret_cast<std::uintptr_t>(found.dli_fbase) : value;
+    const bool is_relocated = static_cast<const Elf64_Ehdr*>(found.dli_fbase)->e_type == ET_DYN;
+    return is_relocated ? value - reinterpret_cast<std::uintptr_t>(found.dli_fbase) : value;
 }
 
 std::string first_known_line(const std::vector<std::uintptr_t>& offsets) {
@@ -76,18 +76,18 @@ void take_down_crash(crash_place& place) {
     recorded_place = &place;
     (void)::backtrace(place.frames, 1);  // loads the unwinder in advance
     struct sigaction action {};
-    action.sa_handler = &leave_stack;
+    action.sa_handler = &record_backtrace;
     action.sa_flags = SA_ONSTACK | SA_NODEFER;
-    for (const int each : crashes) ::sigaction(each, &action, nullptr);
+    for (const int each : fatal_signals) ::sigaction(each, &action, nullptr);
 }
 
 std::string source_line(const crash_place& crash) {
     std::vector<std::uintptr_t> offsets;
     const int count = std::min<int>(crash.count, crash_place::frames_max);
-    for (int index = frames_of_handler; index < count; ++index) {
+    for (int index = handler_frames; index < count; ++index) {
         const std::uintptr_t offset = offset_in_program(crash.frames[index]);
         // A return address follows its call, so look up the preceding byte.
-        if (offset != 0) offsets.push_back(index == frames_of_handler ? offset : offset - 1);
+        if (offset != 0) offsets.push_back(index == handler_frames ? offset : offset - 1);
     }
     if (offsets.empty()) return {};
     static std::map<std::vector<std::uintptr_t>, std::string> cache;

@@ -44,7 +44,7 @@ const message_type* interned_type(std::uint64_t hash, std::string_view name) {
 struct message_record {
     actor_id source;
     actor_id destination;
-    /// A pointer to a constant of the image that parent and worker share, at the same address.
+    /// The address of a message_type in the program, which is the same in parent and worker.
     std::uint64_t type = 0;
     std::string foreign_type;  ///< of any other type; `type` is then its hash, or 0 for text
     std::string channel;
@@ -154,16 +154,14 @@ event_id event_sender::record(const trace_event& event) {
 void take_event(frame_reader& frame, trace& out) {
     const auto record = frame.take<event_record>();
     if (record.number <= out.size()) return;
-    trace_event event{record.kind,  record.at, record.node,
-                      record.actor, nullptr,   event_id{record.cause},
-                      record.text};
-    if (!record.message) {
-        out.append(event);
-        return;
-    }
-    const envelope message = envelope_of(*record.message);
-    event.message = &message;
-    out.append(event);
+    const envelope message = record.message ? envelope_of(*record.message) : envelope{};
+    out.append({.kind = record.kind,
+                .at = record.at,
+                .node = record.node,
+                .actor = record.actor,
+                .message = record.message ? &message : nullptr,
+                .cause = event_id{record.cause},
+                .text = record.text});
 }
 
 }  // namespace partita::cli

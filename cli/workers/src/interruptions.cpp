@@ -9,10 +9,10 @@ namespace {
 
 volatile sig_atomic_t last_signal = 0;
 volatile std::time_t last_time = 0;
-constexpr int signals_taken[2] = {SIGINT, SIGTERM};
+constexpr int handled_signals[2] = {SIGINT, SIGTERM};
 
 /// timeout(1) and similar tools signal the process and then its group. Count that once.
-void take_down(int number) {
+void record_signal(int number) {
     const std::time_t now = ::time(nullptr);
     if (last_signal != 0 && (number != last_signal || now > last_time + 1)) {
         ::signal(number, SIG_DFL);
@@ -27,15 +27,15 @@ void take_down(int number) {
 interruptions::interruptions() {
     last_signal = 0;
     struct sigaction action {};
-    action.sa_handler = &take_down;  // no SA_RESTART: blocking calls must return
+    action.sa_handler = &record_signal;  // no SA_RESTART: blocking calls must return
     sigemptyset(&action.sa_mask);
     for (int index = 0; index < 2; ++index)
-        sigaction(signals_taken[index], &action, &before_[index]);
+        sigaction(handled_signals[index], &action, &before_[index]);
 }
 
 interruptions::~interruptions() {
     for (int index = 0; index < 2; ++index)
-        sigaction(signals_taken[index], &before_[index], nullptr);
+        sigaction(handled_signals[index], &before_[index], nullptr);
 }
 
 int interruptions::came() { return last_signal; }

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include <partita/sim/event_groups.hpp>
 #include <partita/workers/event_log.hpp>
 #include <partita/workers/messages.hpp>
 #include <partita/workers/worker.hpp>
@@ -37,22 +38,19 @@ void serve_one(const application& application, const schedule& schedule, shared_
 
 /// Describes the last handler: ` while n2 handled commit{id: 1} from n1 (event 12)`.
 std::string handled_last(const trace& log) {
+    using enum event_kind;
     const auto events = log.events();
     const auto found = std::find_if(events.rbegin(), events.rend(), [](const traced_event& each) {
-        return each.kind == event_kind::deliver || each.kind == event_kind::fire ||
-               each.kind == event_kind::invoke || each.kind == event_kind::restart;
+        return is_one_of(each.kind, deliver, fire, invoke, restart);
     });
     if (found == events.rend()) return " before any node handled anything";
-    if (found->kind == event_kind::restart) {
-        return " while " + found->node.name() + " came back (event " +
-               std::to_string(found->id.value) + ")";
-    }
-    std::string text = "'" + std::string(log.text(*found)) + "'";
-    if (found->kind != event_kind::invoke)
-        text = found->type == nullptr ? "a wake-up" : log.message_text(*found);
-    if (found->kind == event_kind::deliver) text += " from " + found->source.node.name();
-    return " while " + found->node.name() + " handled " + text + " (event " +
-           std::to_string(found->id.value) + ")";
+    const std::string prefix = " while " + found->node.name();
+    const std::string suffix = " (event " + std::to_string(found->id.value) + ")";
+    if (found->kind == restart) return prefix + " came back" + suffix;
+    std::string text = found->type == nullptr ? "a wake-up" : log.message_text(*found);
+    if (found->kind == invoke) text = "'" + std::string(log.text(*found)) + "'";
+    if (found->kind == deliver) text += " from " + found->source.node.name();
+    return prefix + " handled " + text + suffix;
 }
 
 /// Fills in the outcome of a trial that did not return.
@@ -115,6 +113,20 @@ std::optional<worker_end> try_once(const application& application, const schedul
     return end;
 }
 
+/// Records a backtrace at one event of a trial.
+class backtrace_recorder final : public observer {
+   public:
+    explicit backtrace_recorder(std::uint64_t event) : left_(event) {}
+    event_id record(const trace_event&) override {
+        if (--left_ == 0) place.count = ::backtrace(place.frames, crash_place::frames_max);
+        return {};
+    }
+    crash_place place;
+
+   private:
+    std::uint64_t left_;
+};
+
 }  // namespace
 
 outcome run_isolated(const application& application, const schedule& schedule,
@@ -128,30 +140,12 @@ outcome run_isolated(const application& application, const schedule& schedule,
     return retry;
 }
 
-namespace {
-
-/// Records a backtrace at one event of a trial.
-class event_place final : public observer {
-   public:
-    explicit event_place(std::uint64_t event) : left_(event) {}
-    event_id record(const trace_event&) override {
-        if (--left_ == 0) place.count = ::backtrace(place.frames, crash_place::frames_max);
-        return {};
-    }
-    crash_place place;
-
-   private:
-    std::uint64_t left_;
-};
-
-}  // namespace
-
 divergence with_source(divergence found, const application& application, const schedule& schedule,
                        const isolation_options& options) {
     if (found.event == 0) return found;
     const auto line = call_in_worker<std::string>(
         [&] {
-            event_place listener(found.event);
+            backtrace_recorder listener(found.event);
             (void)run(application, schedule, {.record_sites = false, .listener = &listener});
             return source_line(listener.place);
         },

@@ -22,10 +22,7 @@ std::set<int>& ends_of_parent() {
 /// zeroing that growing the vector would cost.
 ssize_t receive(int descriptor, std::vector<std::byte>& out, int flags) {
     std::byte buffer[read_bytes_max];
-    ssize_t count = -1;
-    do {
-        count = recv(descriptor, buffer, sizeof buffer, flags);
-    } while (count < 0 && errno == EINTR);
+    const ssize_t count = TEMP_FAILURE_RETRY(recv(descriptor, buffer, sizeof buffer, flags));
     if (count > 0) out.insert(out.end(), buffer, buffer + count);
     return count;
 }
@@ -51,7 +48,7 @@ void pipe_end::close() {
 
 bool pipe_end::write_all(std::span<const std::byte> bytes) const {
     while (!bytes.empty()) {
-        // A socket rather than a pipe(2): MSG_NOSIGNAL spares us SIGPIPE without touching handlers.
+        // Unlike a pipe(2), a socket can avoid SIGPIPE without a signal handler.
         const ssize_t count = send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (count < 0 && errno != EINTR) return false;
         if (count > 0) bytes = bytes.subspan(static_cast<std::size_t>(count));
@@ -65,10 +62,8 @@ bool pipe_end::read_more(std::vector<std::byte>& out) const {
 
 pipe_end::passage pipe_end::write_some(std::span<const std::byte> bytes,
                                        std::size_t& written) const {
-    ssize_t count = -1;
-    do {
-        count = send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-    } while (count < 0 && errno == EINTR);
+    const ssize_t count = TEMP_FAILURE_RETRY(
+        send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT));
     written = count > 0 ? static_cast<std::size_t>(count) : 0;
     if (count >= 0) return passage::some;
     return would_wait() ? passage::none_now : passage::closed;

@@ -26,10 +26,10 @@ constexpr std::size_t jobs_max = 256;
 constexpr std::size_t batch_per_job = 8'192;
 constexpr std::size_t batch_max = 65'536;
 
-constexpr std::size_t chunks_out_max = 2;
-constexpr std::size_t chunk_first = 4;
+constexpr std::size_t chunks_max = 2;   // per worker
+constexpr std::size_t chunk_first = 4;  // trials, until their duration is known
 constexpr std::size_t chunk_max = 1'024;
-constexpr double chunk_ns = 2e6;
+constexpr double chunk_ns = 2e6;  // the intended duration of a chunk
 constexpr unsigned idle_deaths_max = 8;
 
 }  // namespace
@@ -48,22 +48,46 @@ struct process_runner::pool {
         slots_.resize(options.jobs);
     }
 
-    void run(std::span<const trial_request> requests, const sink& done);
+    void run(std::span<const trial_request> requests, const sink& done) {
+        if (leak_) return;
+        requests_ = requests;
+        done_ = &done;
+        undispatched_ = delivered_ = 0;
+        returned_.clear();
+        early_.clear();
+        leak_at_ = no_trial;
+        idle_deaths_ = 0;
+        try {
+            while (delivered_ < requests_.size()) {
+                if (interruptions::came() != 0) throw interrupted();
+                dispatch();
+                if (!any_outstanding()) break;  // dispatch has stopped at a leak
+                wait();
+            }
+        } catch (...) {
+            // Discard the outstanding trials of the aborted batch.
+            for (worker_slot& each : slots_) each = {};
+            first_number_ += requests.size();
+            throw;
+        }
+        diagnose_leak();
+        first_number_ += requests.size();
+    }
 
     const application& application_;
     isolation_options options_;
-    local_runner local_;  ///< runs nothing here: workers inherit it, and it keeps the labels
+    local_runner local_;  ///< runs trials in the workers; in the parent it only stores labels
     std::optional<nondeterminism> leak_;
     std::uint64_t casualties_ = 0;
     std::vector<sampled_trial> sample_;
-    std::time_t begun_ = 0;
+    std::time_t first_sample_time_ = 0;  ///< when the first sample was taken
 
    private:
     /// Trials of a batch, by index.
     struct range {
         std::size_t first = 0;
         std::size_t count = 0;
-        [[nodiscard]] bool holds(std::size_t index) const { return index - first < count; }
+        [[nodiscard]] bool contains(std::size_t index) const { return index - first < count; }
     };
 
     /// Reports that arrived out of order.
@@ -72,45 +96,279 @@ struct process_runner::pool {
         std::vector<std::byte> bytes;
     };
 
-    /// A worker slot.
+    /// A worker, if started, and the state of the exchange with it.
     struct worker_slot {
         std::unique_ptr<worker> process;
-        std::deque<range> out;  ///< unreported trials, in the order sent
+        std::deque<range> outstanding;  ///< unreported trials, in the order sent
         payload outgoing;
         std::size_t written = 0;  ///< of `outgoing`
         frame_buffer incoming;
     };
 
-    void run_all();
-    void hand_out();
-    [[nodiscard]] bool has_work() const;
-    [[nodiscard]] bool any_out() const;
-    [[nodiscard]] bool start(worker_slot&);
-    void assign(worker_slot&);
-    [[nodiscard]] range take_chunk();
-    [[nodiscard]] std::size_t chunk_size() const;
-    void flush(worker_slot&);
-    void wait();
-    void read(worker_slot&);
-    void take_frames(worker_slot&);
-    void take_reply(worker_slot&, frame_reader);
-    void accept(std::size_t first, std::size_t count, std::span<const std::byte> reports);
-    void deliver(std::size_t count, std::span<const std::byte> reports);
-    void sample();
-    void ended(worker_slot&, const worker_end&);
-    [[nodiscard]] bool is_to_blame(const worker_end&, std::uint64_t trial, bool busy,
-                                   const std::vector<range>& unreported);
-    void blame(std::size_t index, const worker_end&, std::uint64_t trace_hash,
-               std::vector<range>& unreported);
-    void settle_leak();
+    void diagnose_leak() {
+        if (leak_at_ == no_trial) return;
+        const schedule leaking = local_.describe(requests_[leak_at_ - first_number_]);
+        const divergence unlocated{0, "the trace hash of the first run",
+                                   "a different trace hash; two further runs were equal"};
+        leak_ = nondeterminism{
+            leaking, isolated_determinism(application_, leaking, options_).value_or(unlocated)};
+    }
+
+    // ---- dispatch ----
+
+    [[nodiscard]] bool has_work() const {
+        return leak_at_ == no_trial && (undispatched_ < requests_.size() || !returned_.empty());
+    }
+
+    [[nodiscard]] bool any_outstanding() const {
+        return std::ranges::any_of(
+            slots_, [](const worker_slot& each) { return !each.outstanding.empty(); });
+    }
+
+    void dispatch() {
+        for (std::size_t depth = 0; depth < chunks_max; ++depth) {
+            for (worker_slot& each : slots_) {
+                if (!has_work()) return;
+                if (each.outstanding.size() == depth && start(each)) assign(each);
+            }
+        }
+    }
+
+    /// Returns false if no worker can be started but others are running.
+    [[nodiscard]] bool start(worker_slot& slot) {
+        if (slot.process != nullptr) return true;
+        try {
+            slot.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
+                (void)local_.words().take_fresh();  // the parent has them
+                serve_trials(local_, pipe, pulse);
+            });
+            return true;
+        } catch (const std::system_error&) {
+            if (!any_outstanding()) throw;
+            return false;
+        }
+    }
+
+    [[nodiscard]] std::size_t chunk_size() const {
+        const double by_time =
+            trial_ns_ > 0 ? chunk_ns / trial_ns_ : static_cast<double>(chunk_first);
+        const std::size_t share =
+            (requests_.size() - undispatched_) / (slots_.size() * 2 * chunks_max);
+        const auto limit =
+            static_cast<std::size_t>(std::min(by_time, static_cast<double>(chunk_max)));
+        return std::max<std::size_t>(1, std::min(limit, std::max(share, chunk_first)));
+    }
+
+    [[nodiscard]] range take_chunk() {
+        const std::size_t limit = chunk_size();
+        if (returned_.empty()) {
+            const range chunk{undispatched_, std::min(limit, requests_.size() - undispatched_)};
+            undispatched_ += chunk.count;
+            return chunk;
+        }
+        range& first = returned_.front();
+        const range chunk{first.first, std::min(limit, first.count)};
+        first = {first.first + chunk.count, first.count - chunk.count};
+        if (first.count == 0) returned_.erase(returned_.begin());
+        return chunk;
+    }
+
+    void assign(worker_slot& slot) {
+        const range chunk = take_chunk();
+        if (slot.outstanding.empty()) slot.process->expect();
+        slot.outstanding.push_back(chunk);
+        payload trials;
+        const schedule* last_base = nullptr;
+        for (const trial_request& each : requests_.subspan(chunk.first, chunk.count)) {
+            order_.base.reset();
+            if (each.base != last_base) order_.base = *each.base;
+            last_base = each.base;
+            order_.what = each.what;
+            order_.decisions.assign(each.decisions.begin(), each.decisions.end());
+            encode(trials, order_);
+        }
+        put_frame(slot.outgoing,
+                  work_order{first_number_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
+                             options_.sentinel_every},
+                  encoded_values{trials.bytes()});
+        flush(slot);
+    }
+
+    void flush(worker_slot& slot) {
+        const std::span<const std::byte> all = slot.outgoing.bytes();
+        std::size_t written = 0;
+        // read() detects a dead worker.
+        if (slot.process->pipe().write_some(all.subspan(slot.written), written) ==
+            pipe_end::passage::closed) {
+            return;
+        }
+        slot.written += written;
+        if (slot.written < all.size()) return;
+        slot.outgoing.clear();
+        slot.written = 0;
+    }
+
+    // ---- replies ----
+
+    void wait() {
+        std::vector<pollfd> descriptors;
+        std::vector<worker_slot*> waiting;
+        for (worker_slot& each : slots_) {
+            if (each.outstanding.empty()) continue;
+            const short events = each.outgoing.size() == 0 ? POLLIN : POLLIN | POLLOUT;
+            descriptors.push_back({each.process->pipe().descriptor(), events, 0});
+            waiting.push_back(&each);
+        }
+        if (poll(descriptors.data(), descriptors.size(), worker::slice_ms(options_.watchdog)) < 0)
+            return;
+        for (std::size_t index = 0; index < descriptors.size(); ++index) {
+            worker_slot& each = *waiting[index];
+            if ((descriptors[index].revents & POLLOUT) != 0) flush(each);
+            if ((descriptors[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
+            if (each.process != nullptr && !each.outstanding.empty() &&
+                each.process->overdue(options_.watchdog)) {
+                handle_end(each, each.process->kill_for("hang"));
+            }
+        }
+    }
+
+    void read(worker_slot& slot) {
+        const auto status = slot.process->pipe().read_some(slot.incoming.incoming());
+        if (status == pipe_end::passage::closed) return handle_end(slot, slot.process->collect());
+        try {
+            take_frames(slot);
+        } catch (const garbled_frame& garbled) {
+            slot.incoming.clear();
+            handle_end(slot, slot.process->kill_for(garbled.what()));
+        }
+    }
+
+    void take_frames(worker_slot& slot) {
+        while (const auto frame = slot.incoming.next()) take_reply(slot, frame_reader(*frame));
+    }
+
+    void take_reply(worker_slot& slot, frame_reader reply) {
+        auto done = reply.take<work_done>();
+        for (auto& [site, label] : done.labels) local_.words().add(site, std::move(label));
+        if (slot.outstanding.empty() ||
+            done.first != first_number_ + slot.outstanding.front().first ||
+            done.count > slot.outstanding.front().count || done.count == 0) {
+            throw garbled_frame();
+        }
+        range& front = slot.outstanding.front();
+        const std::size_t first = std::exchange(front.first, front.first + done.count);
+        front.count -= done.count;
+        if (front.count == 0) slot.outstanding.pop_front();
+        const double each_ns = static_cast<double>(done.elapsed_ns) / done.count;
+        trial_ns_ = trial_ns_ > 0 ? (3 * trial_ns_ + each_ns) / 4 : each_ns;
+        idle_deaths_ = 0;
+        leak_at_ = std::min(leak_at_, done.leak);
+        accept(first, done.count, reply.rest());
+    }
+
+    void accept(std::size_t first, std::size_t count, std::span<const std::byte> reports) {
+        if (first != delivered_) {
+            early_[first] = {count, {reports.begin(), reports.end()}};
+            return;
+        }
+        deliver(count, reports);
+        while (!early_.empty() && early_.begin()->first == delivered_) {
+            const early_reports next = std::move(early_.begin()->second);
+            early_.erase(early_.begin());
+            deliver(next.count, next.bytes);
+        }
+    }
+
+    void deliver(std::size_t count, std::span<const std::byte> reports) {
+        frame_reader reader(reports);
+        for (std::size_t left = count; left > 0; --left) {
+            if (interruptions::came() != 0) throw interrupted();
+            reader.take(report_);
+            sample();
+            (*done_)(delivered_, report_);
+            ++delivered_;
+        }
+    }
+
+    /// Samples the first trials, then exponentially fewer.
+    void sample() {
+        const std::uint64_t number = first_number_ + delivered_;
+        const bool is_selected =
+            number < 2 || (std::has_single_bit(number) && std::countr_zero(number) % 2 == 0);
+        const bool comparable =
+            !report_.violation || (report_.violation->property != "no failures" &&
+                                   report_.violation->property != "schedule");
+        // Searches end some trials early; those are inconclusive.
+        if (!is_selected || !comparable || report_.verdict == verdict::inconclusive) return;
+        if (sample_.empty()) first_sample_time_ = std::time(nullptr);
+        sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
+    }
+
+    // ---- when a worker ends ----
+
+    void handle_end(worker_slot& slot, const worker_end& end) {
+        // Its last frames may still be in the pipe.
+        try {
+            while (slot.process->pipe().read_some(slot.incoming.incoming()) ==
+                   pipe_end::passage::some) {
+            }
+            take_frames(slot);
+        } catch (const garbled_frame&) {
+            // The remaining trials count as unreported.
+        }
+        const heartbeat& pulse = slot.process->pulse();
+        const std::uint64_t trial = pulse.trial.load();
+        const std::uint64_t trace_hash = pulse.trace_hash.load();
+        const bool busy = pulse.busy.load();
+        std::vector<range> unreported(slot.outstanding.begin(), slot.outstanding.end());
+        slot = {};
+        if (is_to_blame(end, trial, busy, unreported)) {
+            blame(trial - 1 - first_number_, end, trace_hash, unreported);
+        }
+        returned_.insert(returned_.end(), unreported.begin(), unreported.end());
+        std::ranges::sort(returned_, {}, &range::first);
+    }
+
+    /// Whether the worker's last trial, counted from 1, caused its death.
+    [[nodiscard]] bool is_to_blame(const worker_end& end, std::uint64_t trial, bool busy,
+                                   const std::vector<range>& unreported) {
+        const bool open =
+            trial > first_number_ && std::ranges::any_of(unreported, [&](const range& each) {
+                return each.contains(trial - 1 - first_number_);
+            });
+        if (!open) {
+            if (++idle_deaths_ < idle_deaths_max || unreported.empty()) return false;
+            throw std::runtime_error("worker processes exited before running a trial: " + end.kind);
+        }
+        // An external signal or a hang between trials (a stopped process) is probably not the
+        // trial's fault, so retry it once.
+        const bool may_be_unrelated = end.from_outside || (!busy && end.kind == "hang");
+        return !may_be_unrelated || !retried_.insert(trial).second;
+    }
+
+    void blame(std::size_t index, const worker_end& end, std::uint64_t trace_hash,
+               std::vector<range>& unreported) {
+        const auto found = std::ranges::find_if(
+            unreported, [&](const range& each) { return each.contains(index); });
+        const range whole = *found;
+        *found = {whole.first, index - whole.first};
+        unreported.push_back({index + 1, whole.first + whole.count - index - 1});
+        std::erase_if(unreported, [](const range& each) { return each.count == 0; });
+        ++casualties_;
+        idle_deaths_ = 0;
+        payload report;
+        encode(report,
+               lost_report(requests_[index], violation_of(end, options_.watchdog), trace_hash));
+        accept(index, 1, report.bytes());
+    }
 
     std::vector<worker_slot> slots_;
     // State of the current batch.
     std::span<const trial_request> requests_;
     const sink* done_ = nullptr;
-    std::uint64_t base_ = 0;  ///< the number of its first trial
-    std::size_t fresh_ = 0;   ///< the first index that was never handed out
-    std::vector<range> returned_;
+    std::uint64_t first_number_ = 0;  ///< trials are numbered across batches
+    std::size_t undispatched_ = 0;    ///< the first index that was never dispatched
+    std::vector<range> returned_;     ///< trials of dead workers, to dispatch again
     std::size_t delivered_ = 0;
     std::map<std::size_t, early_reports> early_;
     std::uint64_t leak_at_ = no_trial;
@@ -121,287 +379,6 @@ struct process_runner::pool {
     double trial_ns_ = 0;              ///< estimate; 0 if unknown
     std::set<std::uint64_t> retried_;  ///< trials that lost a worker to a signal from outside
 };
-
-void process_runner::pool::run(std::span<const trial_request> requests, const sink& done) {
-    if (leak_) return;
-    requests_ = requests;
-    done_ = &done;
-    fresh_ = delivered_ = 0;
-    returned_.clear();
-    early_.clear();
-    leak_at_ = no_trial;
-    idle_deaths_ = 0;
-    try {
-        run_all();
-    } catch (...) {
-        // Discard the outstanding trials of the aborted batch.
-        for (worker_slot& each : slots_) each = {};
-        base_ += requests.size();
-        throw;
-    }
-    settle_leak();
-    base_ += requests.size();
-}
-
-void process_runner::pool::run_all() {
-    while (delivered_ < requests_.size()) {
-        if (interruptions::came() != 0) throw interrupted();
-        hand_out();
-        if (!any_out()) return;  // a leak: nothing more is handed out
-        wait();
-    }
-}
-
-void process_runner::pool::settle_leak() {
-    if (leak_at_ == no_trial) return;
-    const schedule leaking = local_.describe(requests_[leak_at_ - base_]);
-    const divergence unplaced{0, "the trace hash of the first run",
-                              "a different trace hash; two further runs were equal"};
-    leak_ = nondeterminism{
-        leaking, isolated_determinism(application_, leaking, options_).value_or(unplaced)};
-}
-
-// ---- dispatch ----------------------------------------------------------------------------------
-
-bool process_runner::pool::has_work() const {
-    return leak_at_ == no_trial && (fresh_ < requests_.size() || !returned_.empty());
-}
-
-bool process_runner::pool::any_out() const {
-    return std::any_of(slots_.begin(), slots_.end(),
-                       [](const worker_slot& each) { return !each.out.empty(); });
-}
-
-void process_runner::pool::hand_out() {
-    for (std::size_t depth = 0; depth < chunks_out_max; ++depth) {
-        for (worker_slot& each : slots_) {
-            if (!has_work()) return;
-            if (each.out.size() == depth && start(each)) assign(each);
-        }
-    }
-}
-
-/// Returns false if no worker can be started but others are running.
-bool process_runner::pool::start(worker_slot& slot) {
-    if (slot.process != nullptr) return true;
-    try {
-        slot.process = std::make_unique<worker>([this](pipe_end& pipe, heartbeat& pulse) {
-            (void)local_.words().take_fresh();  // the parent has them
-            serve_trials(local_, pipe, pulse);
-        });
-        return true;
-    } catch (const std::system_error&) {
-        if (!any_out()) throw;
-        return false;
-    }
-}
-
-std::size_t process_runner::pool::chunk_size() const {
-    const double by_time = trial_ns_ > 0 ? chunk_ns / trial_ns_ : static_cast<double>(chunk_first);
-    const std::size_t share = (requests_.size() - fresh_) / (slots_.size() * 2 * chunks_out_max);
-    const auto most = static_cast<std::size_t>(std::min(by_time, static_cast<double>(chunk_max)));
-    return std::max<std::size_t>(1, std::min(most, std::max(share, chunk_first)));
-}
-
-auto process_runner::pool::take_chunk() -> range {
-    const std::size_t most = chunk_size();
-    if (returned_.empty()) {
-        const range taken{fresh_, std::min(most, requests_.size() - fresh_)};
-        fresh_ += taken.count;
-        return taken;
-    }
-    range& first = returned_.front();
-    const range taken{first.first, std::min(most, first.count)};
-    first = {first.first + taken.count, first.count - taken.count};
-    if (first.count == 0) returned_.erase(returned_.begin());
-    return taken;
-}
-
-void process_runner::pool::assign(worker_slot& slot) {
-    const range chunk = take_chunk();
-    if (slot.out.empty()) slot.process->expect();
-    slot.out.push_back(chunk);
-    payload trials;
-    const schedule* last_base = nullptr;
-    for (const trial_request& each : requests_.subspan(chunk.first, chunk.count)) {
-        order_.base.reset();
-        if (each.base != last_base) order_.base = *each.base;
-        last_base = each.base;
-        order_.what = each.what;
-        order_.decisions.assign(each.decisions.begin(), each.decisions.end());
-        encode(trials, order_);
-    }
-    put_frame(slot.outgoing,
-              work_order{base_ + chunk.first, static_cast<std::uint32_t>(chunk.count),
-                         options_.sentinel_every},
-              encoded_values{trials.bytes()});
-    flush(slot);
-}
-
-void process_runner::pool::flush(worker_slot& slot) {
-    const std::span<const std::byte> all = slot.outgoing.bytes();
-    std::size_t written = 0;
-    // read() detects a dead worker.
-    if (slot.process->pipe().write_some(all.subspan(slot.written), written) ==
-        pipe_end::passage::closed) {
-        return;
-    }
-    slot.written += written;
-    if (slot.written < all.size()) return;
-    slot.outgoing.clear();
-    slot.written = 0;
-}
-
-// ---- replies -----------------------------------------------------------------------------------
-
-void process_runner::pool::wait() {
-    std::vector<pollfd> places;
-    std::vector<worker_slot*> waiting;
-    for (worker_slot& each : slots_) {
-        if (each.out.empty()) continue;
-        const short events = each.outgoing.size() == 0 ? POLLIN : POLLIN | POLLOUT;
-        places.push_back({each.process->pipe().descriptor(), events, 0});
-        waiting.push_back(&each);
-    }
-    if (poll(places.data(), places.size(), worker::slice_ms(options_.watchdog)) < 0) return;
-    for (std::size_t index = 0; index < places.size(); ++index) {
-        worker_slot& each = *waiting[index];
-        if ((places[index].revents & POLLOUT) != 0) flush(each);
-        if ((places[index].revents & (POLLIN | POLLHUP | POLLERR)) != 0) read(each);
-        if (each.process != nullptr && !each.out.empty() &&
-            each.process->overdue(options_.watchdog)) {
-            ended(each, each.process->kill_for("hang"));
-        }
-    }
-}
-
-void process_runner::pool::read(worker_slot& slot) {
-    const auto status = slot.process->pipe().read_some(slot.incoming.incoming());
-    if (status == pipe_end::passage::closed) return ended(slot, slot.process->collect());
-    try {
-        take_frames(slot);
-    } catch (const garbled_frame& garbled) {
-        slot.incoming.clear();
-        ended(slot, slot.process->kill_for(garbled.what()));
-    }
-}
-
-void process_runner::pool::take_frames(worker_slot& slot) {
-    while (const auto frame = slot.incoming.next()) take_reply(slot, frame_reader(*frame));
-}
-
-void process_runner::pool::take_reply(worker_slot& slot, frame_reader reply) {
-    auto done = reply.take<work_done>();
-    for (auto& [site, label] : done.labels) local_.words().add(site, std::move(label));
-    if (slot.out.empty() || done.first != base_ + slot.out.front().first ||
-        done.count > slot.out.front().count || done.count == 0) {
-        throw garbled_frame();
-    }
-    range& front = slot.out.front();
-    const std::size_t first = std::exchange(front.first, front.first + done.count);
-    front.count -= done.count;
-    if (front.count == 0) slot.out.pop_front();
-    const double each_ns = static_cast<double>(done.elapsed_ns) / done.count;
-    trial_ns_ = trial_ns_ > 0 ? (3 * trial_ns_ + each_ns) / 4 : each_ns;
-    idle_deaths_ = 0;
-    leak_at_ = std::min(leak_at_, done.leak);
-    accept(first, done.count, reply.rest());
-}
-
-void process_runner::pool::accept(std::size_t first, std::size_t count,
-                                  std::span<const std::byte> reports) {
-    if (first != delivered_) {
-        early_[first] = {count, {reports.begin(), reports.end()}};
-        return;
-    }
-    deliver(count, reports);
-    while (!early_.empty() && early_.begin()->first == delivered_) {
-        const early_reports next = std::move(early_.begin()->second);
-        early_.erase(early_.begin());
-        deliver(next.count, next.bytes);
-    }
-}
-
-void process_runner::pool::deliver(std::size_t count, std::span<const std::byte> reports) {
-    frame_reader reader(reports);
-    for (std::size_t left = count; left > 0; --left) {
-        if (interruptions::came() != 0) throw interrupted();
-        reader.take(report_);
-        sample();
-        (*done_)(delivered_, report_);
-        ++delivered_;
-    }
-}
-
-/// Samples the first trials, then exponentially fewer.
-void process_runner::pool::sample() {
-    const std::uint64_t number = base_ + delivered_;
-    const bool drawn =
-        number < 2 || (std::has_single_bit(number) && std::countr_zero(number) % 2 == 0);
-    const bool comparable = !report_.violation || (report_.violation->property != "no failures" &&
-                                                   report_.violation->property != "schedule");
-    // Searches end some trials early; those are inconclusive.
-    if (!drawn || !comparable || report_.verdict == verdict::inconclusive) return;
-    if (sample_.empty()) begun_ = std::time(nullptr);
-    sample_.push_back({local_.describe(requests_[delivered_]), report_.trace_hash});
-}
-
-// ---- when a worker ends ------------------------------------------------------------------------
-
-void process_runner::pool::ended(worker_slot& slot, const worker_end& end) {
-    // Its last frames may still be in the pipe.
-    try {
-        while (slot.process->pipe().read_some(slot.incoming.incoming()) ==
-               pipe_end::passage::some) {
-        }
-        take_frames(slot);
-    } catch (const garbled_frame&) {
-        // The remaining trials count as unreported.
-    }
-    const heartbeat& pulse = slot.process->pulse();
-    const std::uint64_t trial = pulse.trial.load();
-    const std::uint64_t trace_hash = pulse.trace_hash.load();
-    const bool busy = pulse.busy.load();
-    std::vector<range> unreported(slot.out.begin(), slot.out.end());
-    slot = {};
-    if (is_to_blame(end, trial, busy, unreported)) {
-        blame(trial - 1 - base_, end, trace_hash, unreported);
-    }
-    returned_.insert(returned_.end(), unreported.begin(), unreported.end());
-    std::sort(returned_.begin(), returned_.end(),
-              [](const range& left, const range& right) { return left.first < right.first; });
-}
-
-/// Whether the worker's last trial, counted from 1, caused its death.
-bool process_runner::pool::is_to_blame(const worker_end& end, std::uint64_t trial, bool busy,
-                                       const std::vector<range>& unreported) {
-    const bool open = trial > base_ &&
-                      std::any_of(unreported.begin(), unreported.end(),
-                                  [&](const range& each) { return each.holds(trial - 1 - base_); });
-    if (!open) {
-        if (++idle_deaths_ < idle_deaths_max || unreported.empty()) return false;
-        throw std::runtime_error("worker processes exited before running a trial: " + end.kind);
-    }
-    // An external signal or a hang between trials (a stopped process) is probably not the trial's
-    // fault, so retry it once.
-    const bool chance = end.from_outside || (!busy && end.kind == "hang");
-    return !chance || !retried_.insert(trial).second;
-}
-
-void process_runner::pool::blame(std::size_t index, const worker_end& end, std::uint64_t trace_hash,
-                                 std::vector<range>& unreported) {
-    const auto found = std::find_if(unreported.begin(), unreported.end(),
-                                    [&](const range& each) { return each.holds(index); });
-    const range whole = *found;
-    *found = {whole.first, index - whole.first};
-    unreported.push_back({index + 1, whole.first + whole.count - index - 1});
-    std::erase_if(unreported, [](const range& each) { return each.count == 0; });
-    ++casualties_;
-    idle_deaths_ = 0;
-    payload report;
-    encode(report, lost_report(requests_[index], violation_of(end, options_.watchdog), trace_hash));
-    accept(index, 1, report.bytes());
-}
 
 // ---- the runner --------------------------------------------------------------------------------
 
@@ -431,8 +408,8 @@ const std::optional<nondeterminism>& process_runner::leak() const { return pool_
 
 void process_runner::compare_with_twin() {
     if (pool_->leak_) return;
-    pool_->leak_ =
-        cli::compare_with_twin(pool_->application_, pool_->sample_, pool_->begun_, pool_->options_);
+    pool_->leak_ = cli::compare_with_twin(pool_->application_, pool_->sample_,
+                                          pool_->first_sample_time_, pool_->options_);
 }
 
 std::uint64_t process_runner::casualties() const { return pool_->casualties_; }

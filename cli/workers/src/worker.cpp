@@ -14,11 +14,11 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <ctime>
 #include <exception>
 #include <iostream>
 #include <new>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include <partita/schedules/codec.hpp>
@@ -75,7 +75,8 @@ void exit_immediately(int status, void*) {
     _exit(status);
 }
 
-[[noreturn]] void live(const worker::life& body, pipe_end pipe, heartbeat& pulse, pid_t parent) {
+[[noreturn]] void run_child(const worker::life& body, pipe_end pipe, heartbeat& pulse,
+                            pid_t parent) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(0);  // the parent died before prctl
     reset_signals();
@@ -110,14 +111,6 @@ worker_end end_of(int status) {
     return {"exit " + std::to_string(WEXITSTATUS(status)), false};
 }
 
-pid_t wait_on(pid_t process, int& status, int flags) {
-    pid_t found = -1;
-    do {
-        found = waitpid(process, &status, flags);
-    } while (found < 0 && errno == EINTR);
-    return found;
-}
-
 }  // namespace
 
 worker::worker(const life& body) {
@@ -128,7 +121,7 @@ worker::worker(const life& body) {
     std::fflush(nullptr);
     const pid_t parent = getpid();
     process_ = fork();
-    if (process_ == 0) live(body, std::move(ends.workers), *pulse_, parent);
+    if (process_ == 0) run_child(body, std::move(ends.workers), *pulse_, parent);
     if (process_ < 0) {
         const int code = errno;
         munmap(pulse_, sizeof(heartbeat));
@@ -149,7 +142,7 @@ worker::~worker() {
 int worker::wait_for_status() {
     int status = 0;
     // If SIGCHLD is ignored, the status is lost.
-    if (wait_on(process_, status, 0) < 0) status = 0;
+    if (TEMP_FAILURE_RETRY(waitpid(process_, &status, 0)) < 0) status = 0;
     process_ = -1;
     return status;
 }
@@ -163,10 +156,10 @@ bool worker::overdue(std::chrono::milliseconds watchdog) {
     const auto now = std::chrono::steady_clock::now();
     // Cap the time during which this process was stopped or the machine suspended.
     const auto longest = 2 * std::chrono::milliseconds(slice_ms(watchdog));
-    const auto passed = std::min<std::chrono::steady_clock::duration>(now - seen_at_, longest);
+    const auto elapsed = std::min<std::chrono::steady_clock::duration>(now - seen_at_, longest);
     seen_at_ = now;
     const std::uint64_t beats = pulse_->beats.load(std::memory_order_acquire);
-    stalled_ = beats == beats_seen_ ? stalled_ + passed : std::chrono::steady_clock::duration{0};
+    stalled_ = beats == beats_seen_ ? stalled_ + elapsed : std::chrono::steady_clock::duration{0};
     beats_seen_ = beats;
     return stalled_ >= watchdog;
 }
@@ -178,21 +171,20 @@ int worker::slice_ms(std::chrono::milliseconds watchdog) {
 worker_end worker::kill_for(const std::string& kind) {
     kill(process_, SIGKILL);
     const int status = wait_for_status();
-    const bool by_us = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
-    return by_us ? worker_end{kind, false} : end_of(status);
+    const bool was_running = WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
+    return was_running ? worker_end{kind, false} : end_of(status);
 }
 
 worker_end worker::collect() {
     // A process closes its descriptors shortly before it can be reaped.
     for (int waited = 0; waited < exit_wait_ms; ++waited) {
         int status = 0;
-        const pid_t found = wait_on(process_, status, WNOHANG);
+        const pid_t found = waitpid(process_, &status, WNOHANG);
         if (found != 0) {
             process_ = -1;
             return end_of(found < 0 ? 0 : status);
         }
-        const timespec pause{0, 1'000'000};
-        nanosleep(&pause, nullptr);
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
     return kill_for("connection closed");
 }
