@@ -2,11 +2,11 @@
 
 #include <signal.h>
 #include <sys/wait.h>
-#include <time.h>
 
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <thread>
 
 namespace partita::cli {
 namespace {
@@ -17,8 +17,7 @@ void await_stop(pid_t process) {
         siginfo_t found{};
         const int status = ::waitid(P_PID, static_cast<id_t>(process), &found, WSTOPPED | WNOHANG);
         if (status != 0 || found.si_pid != 0) return;
-        const timespec pause{0, 1'000'000};
-        ::nanosleep(&pause, nullptr);
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
 }
 
@@ -26,20 +25,16 @@ void await_stop(pid_t process) {
 
 void cluster_member::begin(time_point time) {
     address.clear();
-    started = stalled_ = false;
+    started = false;
     peers.clear();
     pending.reset();
     stopped.reset();
-    undone = 0;
+    open_orders = 0;
     frames_.clear();
-    log_ = std::make_unique<shared_log>();
-    traces_.push_back(std::make_unique<trace>());
-    incarnation_config config = make_(incarnation(), time, *log_);
-    config.incarnations = traces_;
-    config.ordinals = ordinals;
-    output_file_ = config.output_file;
+    config_.start_time = time;
+    config_.traces.emplace_back();
     process_ = std::make_unique<worker>(
-        [&config](pipe_end& pipe, heartbeat&) { run_cluster_node(config, pipe); });
+        [this](pipe_end& pipe, heartbeat&) { run_cluster_node(config_, pipe); });
 }
 
 void cluster_member::send(const payload& frame) const {
@@ -47,11 +42,15 @@ void cluster_member::send(const payload& frame) const {
     if (process_) (void)process_->pipe().write_all(frame.bytes());
 }
 
-void cluster_member::stall(bool stalled) {
-    if (!process_) return;
-    stalled_ = stalled;
-    ::kill(process_->process(), stalled ? SIGSTOP : SIGCONT);
-    if (stalled) await_stop(process_->process());
+void cluster_member::order(const payload& frame) {
+    if (process_) ++open_orders;
+    send(frame);
+}
+
+void cluster_member::set_paused(bool paused) {
+    paused_ = paused;
+    ::kill(process_->process(), paused ? SIGSTOP : SIGCONT);
+    if (paused) await_stop(process_->process());
 }
 
 void cluster_member::kill() {
@@ -63,40 +62,40 @@ void cluster_member::kill() {
 }
 
 std::optional<worker_end> cluster_member::read() {
-    for (;;) {
-        switch (process_->pipe().read_some(frames_.incoming())) {
-            case pipe_end::passage::some:
-                continue;
-            case pipe_end::passage::none_now:
-                return std::nullopt;
-            case pipe_end::passage::closed:
-                worker_end end = process_->collect();
-                forget_process();
-                return end;
-        }
-    }
+    auto status = pipe_end::passage::some;
+    while (status == pipe_end::passage::some)
+        status = process_->pipe().read_some(frames_.incoming());
+    if (status != pipe_end::passage::closed) return std::nullopt;
+    worker_end end = process_->collect();
+    forget_process();
+    return end;
 }
 
 void cluster_member::forget_process() {
     process_.reset();
-    stalled_ = false;
+    paused_ = false;
     started = false;
     peers.clear();
-    undone = 0;
+    open_orders = 0;
 }
 
 const traced_event& cluster_member::take_event(frame_reader& reader) {
-    cli::take_event(reader, *traces_.back());
-    return traces_.back()->events().back();
+    cli::take_event(reader, config_.traces.back());
+    return config_.traces.back().events().back();
+}
+
+void cluster_member::take_stop(frame_reader& reader) {
+    stopped = reader.take<time_point>();
+    reader.take(config_.ordinals);
 }
 
 std::string cluster_member::last_printed() const {
     constexpr std::size_t bytes_max = 600;
-    std::ifstream input(output_file_, std::ios::binary);
+    std::ifstream input(config_.output_file, std::ios::binary);
     std::string text{std::istreambuf_iterator<char>(input), {}};
     while (!text.empty() && text.back() == '\n') text.pop_back();
     if (text.size() > bytes_max) text.erase(0, text.size() - bytes_max);
-    std::replace(text.begin(), text.end(), '\n', ' ');
+    std::ranges::replace(text, '\n', ' ');
     return text;
 }
 

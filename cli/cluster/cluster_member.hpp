@@ -1,13 +1,10 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
-
-#include <partita/sim/trace.hpp>
 
 #include <cli/cluster/cluster_frames.hpp>
 #include <cli/cluster/cluster_node.hpp>
@@ -19,21 +16,26 @@ namespace partita::cli {
 /// incarnations.
 class cluster_member {
    public:
-    /// Creates the configuration of an incarnation; begin() adds `incarnations` and `ordinals`.
-    using config_factory =
-        std::function<incarnation_config(std::uint64_t incarnation, time_point, shared_log&)>;
-    cluster_member(node_id id, config_factory make) : id_(id), make_(std::move(make)) {}
+    explicit cluster_member(incarnation_config config) : config_(std::move(config)) {}
 
-    [[nodiscard]] node_id id() const { return id_; }
+    [[nodiscard]] node_id id() const { return config_.id; }
     [[nodiscard]] bool is_up() const { return process_ != nullptr; }
-    [[nodiscard]] std::uint64_t incarnation() const { return traces_.size(); }
+    [[nodiscard]] bool is_paused() const { return paused_; }
+    [[nodiscard]] bool is_running() const { return is_up() && !paused_; }
+    /// Whether it is running and has not completed all orders.
+    [[nodiscard]] bool is_busy() const { return is_running() && open_orders > 0; }
+    [[nodiscard]] std::uint64_t incarnation() const { return config_.traces.size(); }
+    [[nodiscard]] const std::vector<trace>& traces() const { return config_.traces; }
     [[nodiscard]] int descriptor() const { return process_->pipe().descriptor(); }
 
     /// Starts the next incarnation at the given time. Requires: !is_up(). Throws std::system_error.
     void begin(time_point);
+    /// Does nothing if the node is down.
     void send(const payload& frame) const;
-    void stall(bool stalled);
-    [[nodiscard]] bool is_stalled() const { return stalled_; }
+    /// Like send(), for an order that the node confirms when it is complete.
+    void order(const payload& frame);
+    /// Stops or continues the process. Requires: is_up().
+    void set_paused(bool);
     /// Kills the process. Frames it already sent remain available from next_frame().
     void kill();
     /// Reads available input. If the process has ended, returns how.
@@ -42,32 +44,25 @@ class cluster_member {
     [[nodiscard]] std::optional<std::span<const std::byte>> next_frame() { return frames_.next(); }
     /// Appends an event to the current trace and returns the stored event.
     const traced_event& take_event(frame_reader&);
-    [[nodiscard]] const trace& present() const { return *traces_.back(); }
-    [[nodiscard]] const std::vector<std::unique_ptr<trace>>& incarnations() const {
-        return traces_;
-    }
+    /// Reads a `stopped` report.
+    void take_stop(frame_reader&);
     /// Returns the end of the application's output as one line; may be empty.
     [[nodiscard]] std::string last_printed() const;
 
-    std::string address;      ///< empty until it listens
-    bool started = false;     ///< its actors run
-    std::set<node_id> peers;  ///< connected peers
-    std::optional<node_pending> pending;
-    std::size_t undone = 0;             ///< orders not yet completed
+    std::string address;                  ///< empty until it listens
+    bool started = false;                 ///< its actors run
+    std::set<node_id> peers;              ///< connected peers
+    std::optional<node_pending> pending;  ///< the reply to the last `ask`
+    std::size_t open_orders = 0;
     std::optional<time_point> stopped;  ///< when the latest incarnation stopped
-    nemesis::event_counts ordinals;     ///< at the last stop
 
    private:
     void forget_process();
 
-    node_id id_;
-    config_factory make_;
-    std::unique_ptr<shared_log> log_;
+    incarnation_config config_;
     std::unique_ptr<worker> process_;
     frame_buffer frames_;
-    std::vector<std::unique_ptr<trace>> traces_;
-    std::string output_file_;
-    bool stalled_ = false;
+    bool paused_ = false;
 };
 
 }  // namespace partita::cli

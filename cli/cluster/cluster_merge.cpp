@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 
 namespace partita::cli {
@@ -23,129 +24,99 @@ bool ends_message(event_kind kind) {
 }
 
 /// An event and the trace it came from.
-struct entry {
+struct merge_entry {
     time_point at;
-    std::size_t stream = 0;
     const trace* source = nullptr;
     const traced_event* event = nullptr;
-    std::string_view reason{};  ///< of a loss that no process recorded
+    bool is_loss = false;  ///< stands for the unrecorded loss of the message that `event` sends
 };
 
-class merger {
-   public:
-    merger(const trace& own, const std::vector<const trace*>& traces, time_point end) {
-        add(own, time_point::max());
-        for (const trace* each : traces) add(*each, end);
-        for (const entry& each : entries_) take_down(each);
-        order_after_sends();
-        add_losses(own);
-        std::stable_sort(entries_.begin(), entries_.end(),
-                         [](const entry& one, const entry& other) { return one.at < other.at; });
+/// Returns when a message was lost because its destination was down, if it was.
+std::optional<time_point> loss_time(const trace& parent, node_id receiver, time_point sent) {
+    bool down = false;
+    for (const traced_event& each : parent.events()) {
+        if (each.node != receiver) continue;
+        if (each.at >= sent && down) return sent;
+        if (each.kind == event_kind::crash && each.at >= sent) return each.at;
+        if (each.kind == event_kind::crash) down = true;
+        if (each.kind == event_kind::restart) down = false;
     }
+    return down ? std::optional(sent) : std::nullopt;
+}
 
-    [[nodiscard]] trace whole() {
-        trace merged;
-        for (const entry& each : entries_) append(each, merged);
-        return merged;
-    }
-
-   private:
-    void add(const trace& trace, time_point end) {
-        for (const traced_event& each : trace.events()) {
-            if (each.at <= end) entries_.push_back({each.at, streams_, &trace, &each});
-        }
-        ++streams_;
-    }
-
-    void take_down(const entry& each) {
+/// Moves each delivery after its send, and adds the losses. All processes share a clock, but CPUs
+/// may differ by a few nanoseconds. Requires: the entries of each trace are consecutive.
+void match_messages(std::vector<merge_entry>& entries, const trace& parent) {
+    std::map<identity, merge_entry> sends;
+    for (const merge_entry& each : entries) {
         const auto key = identity_of(*each.event);
-        if (!key) return;
-        if (each.event->kind == event_kind::send) sends_.emplace(*key, each);
-        if (ends_message(each.event->kind)) ended_[*key] = true;
+        if (key && each.event->kind == event_kind::send) sends.emplace(*key, each);
     }
-
-    /// All processes share a clock, but CPUs may differ by a few nanoseconds.
-    void order_after_sends() {
-        std::vector<time_point> latest(streams_);
-        for (entry& each : entries_) {
-            const auto key = identity_of(*each.event);
-            if (key && ends_message(each.event->kind)) {
-                const auto sent = sends_.find(*key);
-                if (sent != sends_.end()) {
-                    each.at = std::max(each.at, sent->second.at + duration{1});
-                }
-            }
-            each.at = latest[each.stream] = std::max(each.at, latest[each.stream]);
+    std::set<identity> ended;
+    const merge_entry* previous = nullptr;
+    for (merge_entry& each : entries) {
+        if (const auto key = identity_of(*each.event); key && ends_message(each.event->kind)) {
+            ended.insert(*key);
+            if (sends.contains(*key)) each.at = std::max(each.at, sends.at(*key).at + duration{1});
         }
+        if (previous != nullptr && previous->source == each.source)
+            each.at = std::max(each.at, previous->at);
+        previous = &each;
     }
-
-    void add_losses(const trace& own) {
-        for (const auto& [key, sent] : sends_) {
-            if (ended_.contains(key)) continue;
-            const auto lost = lost_at(own, std::get<1>(key), sent.at);
-            if (lost) entries_.push_back({*lost, streams_, sent.source, sent.event, "node down"});
-        }
+    for (const auto& [key, send] : sends) {
+        if (ended.contains(key)) continue;
+        if (const auto time = loss_time(parent, send.event->destination.node, send.at))
+            entries.push_back({*time, send.source, send.event, true});
     }
+}
 
-    /// Returns when a message was lost because its destination was down, if it was.
-    [[nodiscard]] static std::optional<time_point> lost_at(const trace& own, node_id receiver,
-                                                           time_point sent) {
-        bool down = false;
-        for (const traced_event& each : own.events()) {
-            if (each.node != receiver) continue;
-            if (each.at >= sent && down) return sent;
-            if (each.kind == event_kind::crash && each.at >= sent) return each.at;
-            if (each.kind == event_kind::crash) down = true;
-            if (each.kind == event_kind::restart) down = false;
-        }
-        return down ? std::optional(sent) : std::nullopt;
+event_id append(trace& merged, const merge_entry& entry, event_id cause) {
+    const traced_event& event = *entry.event;
+    envelope message;
+    message.source = event.source;
+    message.destination = event.destination;
+    message.type = event.type;
+    message.channel = event.channel;
+    message.ordinal = event.ordinal;
+    message.payload.assign(entry.source->payload(event));
+    if (entry.is_loss) {
+        return merged.append({event_kind::drop, entry.at, event.destination.node, event.destination,
+                              &message, cause, "node down"});
     }
-
-    void append(const entry& each, trace& out) {
-        const traced_event& original = *each.event;
-        envelope message;
-        message.source = original.source;
-        message.destination = original.destination;
-        message.type = original.type;
-        message.channel = original.channel;
-        message.ordinal = original.ordinal;
-        message.payload.assign(each.source->payload(original));
-        trace_event event{original.kind, each.at, original.node, original.actor, nullptr, {}, {}};
-        event.text = each.source->text(original);
-        if (!each.reason.empty()) {
-            event = {event_kind::drop,     each.at, original.destination.node,
-                     original.destination, nullptr, {},
-                     each.reason};
-        }
-        if (original.type != nullptr || original.source.valid()) event.message = &message;
-        event.cause = cause_of(each, event.kind);
-        const event_id id = out.append(event);
-        numbers_[{each.stream, original.id.value}] = id;
-        if (event.kind != event_kind::send) return;
-        if (const auto key = identity_of(original)) sent_as_[*key] = id;
-    }
-
-    [[nodiscard]] event_id cause_of(const entry& each, event_kind kind) const {
-        if (const auto key = identity_of(*each.event); key && ends_message(kind)) {
-            const auto sent = sent_as_.find(*key);
-            if (sent != sent_as_.end()) return sent->second;
-        }
-        const auto local = numbers_.find({each.stream, each.event->cause.value});
-        return local == numbers_.end() ? event_id{} : local->second;
-    }
-
-    std::vector<entry> entries_;
-    std::size_t streams_ = 0;
-    std::map<identity, entry> sends_;
-    std::map<identity, bool> ended_;
-    std::map<std::pair<std::size_t, std::uint64_t>, event_id> numbers_;
-    std::map<identity, event_id> sent_as_;
-};
+    const bool has_message = event.type != nullptr || event.source.valid();
+    return merged.append({event.kind, entry.at, event.node, event.actor,
+                          has_message ? &message : nullptr, cause, entry.source->text(event)});
+}
 
 }  // namespace
 
-trace merge(const trace& own, const std::vector<const trace*>& traces, time_point end) {
-    return merger(own, traces, end).whole();
+trace merge(const trace& parent, const std::vector<const trace*>& traces, time_point end) {
+    std::vector<merge_entry> entries;
+    for (const traced_event& each : parent.events()) entries.push_back({each.at, &parent, &each});
+    for (const trace* source : traces) {
+        for (const traced_event& each : source->events()) {
+            if (each.at <= end) entries.push_back({each.at, source, &each});
+        }
+    }
+    match_messages(entries, parent);
+    std::ranges::stable_sort(entries, {}, &merge_entry::at);
+
+    trace merged;
+    std::map<std::pair<const trace*, std::uint64_t>, event_id> new_ids;
+    std::map<identity, event_id> send_ids;
+    for (const merge_entry& each : entries) {
+        const traced_event& event = *each.event;
+        const auto key = identity_of(event);
+        const bool follows_send =
+            key && (each.is_loss || ends_message(event.kind)) && send_ids.contains(*key);
+        const event_id cause =
+            follows_send ? send_ids.at(*key) : new_ids[{each.source, event.cause.value}];
+        const event_id id = append(merged, each, cause);
+        if (each.is_loss) continue;
+        new_ids[{each.source, event.id.value}] = id;
+        if (key && event.kind == event_kind::send) send_ids[*key] = id;
+    }
+    return merged;
 }
 
 }  // namespace partita::cli

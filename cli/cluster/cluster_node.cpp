@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <condition_variable>
 #include <cstdio>
 #include <cstdlib>
 #include <map>
@@ -29,10 +28,11 @@ namespace {
 /// Sends whole frames to the parent, in order. Thread-safe.
 class reporter final : public observer {
    public:
-    reporter(shared_log& log, const pipe_end& pipe) : log_(log), pipe_(pipe), events_(log, pipe) {}
+    explicit reporter(const pipe_end& pipe) : pipe_(pipe) {}
 
     /// Flushes immediately so that no event is lost if this process dies.
     event_id record(const trace_event& event) override {
+        if (event.kind == event_kind::fault) return {};  // the parent records faults
         const std::lock_guard guard(mutex_);
         const event_id id = events_.record(event);
         log_.flush(pipe_);
@@ -47,21 +47,9 @@ class reporter final : public observer {
 
    private:
     std::mutex mutex_;
-    shared_log& log_;
+    shared_log log_;
     const pipe_end& pipe_;
-    event_sender events_;
-};
-
-/// The parent records faults itself.
-class without_faults final : public observer {
-   public:
-    explicit without_faults(observer& next) : next_(next) {}
-    event_id record(const trace_event& event) override {
-        return event.kind == event_kind::fault ? event_id{} : next_.record(event);
-    }
-
-   private:
-    observer& next_;
+    event_sender events_{log_, pipe_};
 };
 
 /// Runs a node and its nemesis and executes the parent's orders.
@@ -70,33 +58,33 @@ class cluster_node final : private node_control_port {
     cluster_node(const incarnation_config& config, pipe_end& pipe)
         : config_(config),
           pipe_(pipe),
-          out_(config.log, pipe),
+          reporter_(pipe),
           choices_(config.decisions),
           nemesis_(environment(), config.app.rewrites, config.actions) {
         nemesis_.ask(choices_, asked_sites::of(config.decisions, config.actions));
         nemesis_.ordinals() = config.ordinals;
-        for (const auto& each : config.incarnations) {
-            for (const traced_event& event : each->events()) {
+        for (const trace& each : config.traces) {
+            for (const traced_event& event : each.events()) {
                 if (event.kind == event_kind::disk) ++syncs_;
                 if (event.kind != event_kind::send || event.source.node != config.id) continue;
-                numbered(event.destination.node, event.channel, *event.type) = event.ordinal;
+                last_ordinal(event.destination.node, event.channel, *event.type) = event.ordinal;
             }
         }
     }
 
-    void live() {
+    void run() {
         socket_node_options options;
         options.name = config_.id.name();
-        options.incarnation = config_.incarnation;
+        options.incarnation = config_.traces.size();
         options.seed = config_.settings.number("seed");
         options.storage_directory = config_.storage_directory;
         options.channels = config_.app.channels;
-        options.events = &out_;
+        options.events = &reporter_;
         options.clock = [this] { return clock(); };
         options.next_ordinal = [this](const envelope& message) {
-            return ++numbered(message.destination.node, message.channel, *message.type);
+            return ++last_ordinal(message.destination.node, message.channel, *message.type);
         };
-        options.before_sync = [this] { reach_sync(); };
+        options.before_sync = [this] { before_sync(); };
         options.passes = [this](node_id from, node_id to) { return !nemesis_.is_cut(from, to); };
         options.log = [](const std::string&) {};
         // Nodes restart within milliseconds and must reconnect promptly.
@@ -111,14 +99,12 @@ class cluster_node final : private node_control_port {
             };
         }
         auto opened = socket_node::open(options, [this](node& local) { attach(local); });
-        if (!opened) {
-            return out_.send(node_report::failed, opened.error());
-        }
+        if (!opened) return reporter_.send(node_report::failed, opened.error());
         socket_node_ = opened->get();
-        out_.send(node_report::open, socket_node_.load()->self().address);
-        obey();
+        reporter_.send(node_report::open, socket_node_.load()->self().address);
+        serve_orders();
         if (crashed_) ::_exit(EXIT_SUCCESS);  // its thread does not end
-        send_go();                            // the node's thread may still be waiting
+        resume_thread();                      // the node's thread may still be waiting
         socket_node_ = nullptr;
     }
 
@@ -131,13 +117,17 @@ class cluster_node final : private node_control_port {
         return last_time_ =
                    std::max(later(last_time_, duration{1}), time_point(steady_now() - epoch));
     }
-    /// The counter for such messages. Like labels, it spans all incarnations.
-    [[nodiscard]] std::uint64_t& numbered(node_id peer, const channel& lane,
-                                          const message_type& type) {
+    /// The ordinal of the last such message. Like labels, it spans all incarnations.
+    [[nodiscard]] std::uint64_t& last_ordinal(node_id peer, const channel& lane,
+                                              const message_type& type) {
         return ordinals_[{peer, lane.hash, type.hash}];
     }
     /// The time of the current event.
     [[nodiscard]] time_point now() const { return node_->real_clock().now(); }
+
+    void record(event_kind kind, std::string_view text) {
+        reporter_.record({kind, now(), config_.id, {}, nullptr, {}, text});
+    }
 
     void attach(node& local) {
         node_ = &local;
@@ -148,7 +138,7 @@ class cluster_node final : private node_control_port {
         (void)local.on_down([this](node_id peer, std::string_view) { report_peer(peer, false); });
     }
 
-    void report_peer(node_id peer, bool up) { out_.send(node_report::peer, peer, up); }
+    void report_peer(node_id peer, bool up) { reporter_.send(node_report::peer, peer, up); }
 
     /// The parent injects faults that affect the whole node or other nodes.
     void report_sites_met() {
@@ -158,74 +148,75 @@ class cluster_node final : private node_control_port {
         for (std::uint32_t index = 0; index < reported_.size(); ++index) {
             if (!choices_.met()[index] || reported_[index]) continue;
             reported_[index] = true;
-            out_.send(node_report::met, index);
+            reporter_.send(node_report::met, index);
         }
     }
 
-    /// Before storage().sync() writes: numbered over all incarnations, as in simulation.
-    void reach_sync() {
+    /// The site before storage().sync(). Ordinals span all incarnations, as in simulation.
+    void before_sync() {
         disk_operation request{disk_verb::sync, {}, ++syncs_};
         request.of_storage = true;
-        out_.record({event_kind::disk, now(), config_.id, {}, nullptr, {}, label_of(request)});
+        record(event_kind::disk, label_of(request));
         nemesis_.at_disk(config_.id, request);
         report_sites_met();
     }
 
-    void obey() {
+    void serve_orders() {
         frame_buffer orders;
         for (;;) {
             while (const auto frame = orders.next()) {
                 frame_reader reader(*frame);
-                if (!take(reader)) return;
+                const auto order = reader.take<node_order>();
+                if (order == node_order::end) return;
+                execute(order, reader);
             }
             if (!pipe_.read_more(orders.incoming())) return;
         }
     }
 
-    [[nodiscard]] bool take(frame_reader& reader) {
-        switch (reader.take<node_order>()) {
+    void execute(node_order order, frame_reader& reader) {
+        switch (order) {
             case node_order::start:
-                start();
-                return true;
+                return post([this] { start(); });
             case node_order::go:
                 epoch_ = reader.take<time_point>();
-                go(reader.take<std::vector<node_address>>());
-                send_go();
-                return true;
+                join(reader.take<std::vector<node_address>>());
+                return resume_thread();
             case node_order::connect:
-                connect(reader.take<node_address>());
-                return true;
-            case node_order::command:
-                run_command(reader);
-                return true;
+                return connect(reader.take<node_address>());
+            case node_order::command: {
+                const auto number = reader.take<std::uint64_t>();
+                return post([this, number, request = reader.take<command>()] {
+                    run_command(number, request);
+                });
+            }
             case node_order::fault:
-                inject(reader);
-                return true;
+                return post([this, step = reader.take<fault_step>()] { inject(step); });
             case node_order::settle:
-                socket_node_.load()->post([this](node&) {
+                return post([this] {
                     nemesis_.settle();
                     report_done({});
                 });
-                return true;
             case node_order::release:
-                socket_node_.load()->post([this](node&) { release(); });
-                return true;
+                return post([this] { release(); });
             case node_order::ask:
-                report_pending();
-                return true;
+                return report_pending();
             case node_order::stop:
-                socket_node_.load()->post([this](node&) { nemesis_.crash(config_.id); });
-                return true;
+                return post([this] { nemesis_.crash(config_.id); });
             case node_order::end:
-                return false;
+                return;
         }
-        return false;
+    }
+
+    /// Runs `action` on the node's thread.
+    void post(const std::function<void()>& action) {
+        socket_node_.load()->post([action](node&) { action(); });
     }
 
     void release() {
         if (!nemesis_.waits().empty()) {
-            out_.record({event_kind::arrive, now(), config_.id, {}, nullptr, {}, "released"});
-            out_.send(node_report::released);
+            record(event_kind::arrive, "released");
+            reporter_.send(node_report::released);
             nemesis_.release_oldest(config_.id);
         }
         report_done({});
@@ -236,86 +227,67 @@ class cluster_node final : private node_control_port {
         peer.name = other.name;
         peer.address = other.address;
         peer.id = node_id(peer.name);
-        has_overlay() ? socket_node_.load()->introduce(peer) : socket_node_.load()->connect(peer);
+        if (has_overlay()) return socket_node_.load()->introduce(peer);
+        socket_node_.load()->connect(peer);
     }
     [[nodiscard]] bool has_overlay() const { return config_.settings.value("overlay") != "none"; }
 
     /// Joins the overlay once the peers' addresses are known.
-    void go(const std::vector<node_address>& others) {
+    void join(const std::vector<node_address>& others) {
         for (const node_address& each : others) connect(each);
         if (!has_overlay() || others.empty()) return;
-        socket_node_.load()->post([first = others.front().name](node& local) {
-            if (local.id() != node_id(first)) local.join(contact_named(first));
+        post([this, first = others.front().name] {
+            if (config_.id != node_id(first)) node_->join(contact_named(first));
         });
     }
 
     void start() {
-        socket_node_.load()->post([this](node& local) {
-            std::string message;
-            try {
-                if (config_.app.start) config_.app.start(local, config_.settings);
-            } catch (const std::exception& error) {
-                message = error.what();
-            }
-            if (!message.empty()) {
-                const std::string text = "exception: " + message;
-                out_.record({event_kind::failure, now(), config_.id, {}, nullptr, {}, text});
-            }
-            out_.send(node_report::started);
-            // Its messages must not reach a node that has no actors yet.
-            std::unique_lock guard(mutex_);
-            go_signal_.wait(guard, [this] { return may_go_; });
-        });
-    }
-
-    void send_go() {
-        {
-            const std::lock_guard guard(mutex_);
-            may_go_ = true;
+        try {
+            if (config_.app.start) config_.app.start(*node_, config_.settings);
+        } catch (const std::exception& error) {
+            const std::string message = error.what();
+            if (!message.empty()) record(event_kind::failure, "exception: " + message);
         }
-        go_signal_.notify_all();
+        reporter_.send(node_report::started);
+        // Its messages must not reach a node that has no actors yet.
+        may_go_.wait(false);
     }
 
-    void run_command(frame_reader& reader) {
-        const auto number = reader.take<std::uint64_t>();
-        const auto request = reader.take<command>();
-        const command_definition* const definition = config_.app.find_command(request.name);
-        socket_node_.load()->post([this, number, request, definition](node& local) {
-            local.spawn_fiber("command " + std::to_string(number),
-                              [this, number, request, definition](fiber_context& self) {
-                                  try {
-                                      report_response(
-                                          number, definition->run(self, request, config_.settings));
-                                  } catch (const bad_argument& error) {
-                                      report_response(number, response::fail(error.what()));
-                                  }
-                              });
-            nemesis_.after_command(config_.id, number);
-            report_done({});
-        });
+    void resume_thread() {
+        may_go_ = true;
+        may_go_.notify_all();
     }
 
-    void report_response(std::uint64_t number, const response& answer) {
-        out_.send(node_report::response, number, now(), answer);
+    void run_command(std::uint64_t number, const command& request) {
+        const auto body = [this, number, request](fiber_context& self) {
+            response answer;
+            try {
+                answer =
+                    config_.app.find_command(request.name)->run(self, request, config_.settings);
+            } catch (const bad_argument& error) {
+                answer = response::fail(error.what());
+            }
+            reporter_.send(node_report::response, number, now(), answer);
+        };
+        node_->spawn_fiber("command " + std::to_string(number), body);
+        nemesis_.after_command(config_.id, number);
+        report_done({});
     }
 
-    void inject(frame_reader& reader) {
-        const auto words = reader.take<fault_step>();
-        socket_node_.load()->post([this, words](node&) {
-            const auto read = parse_fault(config_.app, words);
-            const auto done = read ? nemesis_.inject(*read) : tl::unexpected(read.error());
-            report_done(done ? std::string() : done.error().message);
-        });
+    void inject(const fault_step& step) {
+        const auto fault = parse_fault(config_.app, step);
+        const auto status = fault ? nemesis_.inject(*fault) : tl::unexpected(fault.error());
+        report_done(status ? std::string() : status.error().message);
     }
 
-    void report_done(const std::string& error) { out_.send(node_report::done, error); }
+    void report_done(const std::string& error) { reporter_.send(node_report::done, error); }
 
     void report_pending() {
         const auto left = socket_node_.load()->pending();
         const auto counts = socket_node_.load()->count();
-        out_.send(node_report::pending,
-                  node_pending{left.timers, left.messages, counts.messages_sent,
-                               counts.messages_received, counts.messages_shed});
+        reporter_.send(node_report::pending,
+                       node_pending{left.timers, left.messages, counts.messages_sent,
+                                    counts.messages_received, counts.messages_shed});
     }
 
     // ---- nemesis environment ----
@@ -323,7 +295,7 @@ class cluster_node final : private node_control_port {
     [[nodiscard]] nemesis_environment environment() {
         nemesis_environment hooks;
         hooks.control = this;
-        hooks.events = &events_;
+        hooks.events = &reporter_;
         hooks.settles_by_quiet = true;
         hooks.now = [this] { return now(); };
         hooks.after = [](duration, const std::function<void()>&) {};  // the parent's job
@@ -344,7 +316,7 @@ class cluster_node final : private node_control_port {
         // Every node that runs is a running_node.
         static_cast<running_node*>(node_)->crash();
         if (socket_node* const here = socket_node_) here->flush();
-        out_.send(node_report::stopped, now(), nemesis_.ordinals());
+        reporter_.send(node_report::stopped, now(), nemesis_.ordinals());
         report_sites_met();
         for (;;) ::pause();
     }
@@ -356,25 +328,22 @@ class cluster_node final : private node_control_port {
 
     const incarnation_config& config_;
     pipe_end& pipe_;
-    reporter out_;
-    without_faults events_{out_};
+    reporter reporter_;
     scripted_chooser choices_;
     nemesis nemesis_;
     node* node_ = nullptr;
     std::atomic<bool> crashed_ = false;
     std::atomic<socket_node*> socket_node_{nullptr};
     std::atomic<time_point> epoch_{time_point{}};  // on the steady clock; 0 until `go`
-    time_point last_time_ = config_.begun;         // used by the node's thread
+    time_point last_time_ = config_.start_time;    // used by the node's thread
     std::map<std::tuple<node_id, std::uint64_t, std::uint64_t>, std::uint64_t> ordinals_;
-    std::uint64_t syncs_ = 0;  // in all incarnations
-    std::vector<bool> reported_;
+    std::uint64_t syncs_ = 0;     // in all incarnations
+    std::vector<bool> reported_;  // by deviation: the parent knows that its site was reached
     std::uint32_t reported_count_ = 0;
-    std::mutex mutex_;
-    std::condition_variable go_signal_;
-    bool may_go_ = false;
+    std::atomic<bool> may_go_ = false;  // the order `go` has arrived
 };
 
-void print_into(const std::string& file) {
+void redirect_output_to(const std::string& file) {
     const int output = ::open(file.c_str(), O_CREAT | O_WRONLY | O_APPEND | O_CLOEXEC, 0600);
     if (output < 0) return;
     ::dup2(output, STDOUT_FILENO);
@@ -388,8 +357,8 @@ void print_into(const std::string& file) {
 
 void run_cluster_node(const incarnation_config& config, pipe_end& pipe) {
     ::prctl(PR_SET_NAME, ("partita " + config.id.name()).c_str());
-    print_into(config.output_file);
-    cluster_node(config, pipe).live();
+    redirect_output_to(config.output_file);
+    cluster_node(config, pipe).run();
 }
 
 }  // namespace partita::cli

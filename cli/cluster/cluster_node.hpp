@@ -1,16 +1,11 @@
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <span>
 #include <string>
 #include <vector>
 
 #include <partita/faults/nemesis.hpp>
 #include <partita/sim/trace.hpp>
 #include <partita/trials/application.hpp>
-
-#include <partita/workers/event_log.hpp>
 #include <partita/workers/pipe.hpp>
 
 namespace partita::cli {
@@ -23,12 +18,10 @@ struct incarnation_config {
     const decision_set& decisions;
     const action_table& actions;  ///< referenced by `decisions`
     node_id id;
-    std::uint64_t incarnation = 1;
-    time_point begun;  ///< relative to the cluster's start
     std::string storage_directory;
-    std::string output_file;  ///< receives the application's output
-    shared_log& log;
-    std::span<const std::unique_ptr<trace>> incarnations{};  ///< traces of all incarnations so far
+    std::string output_file;           ///< receives the application's output
+    time_point start_time{};           ///< relative to the cluster's start
+    std::vector<trace> traces{};       ///< one per incarnation, including this one
     nemesis::event_counts ordinals{};  ///< at the end of the previous incarnation
 };
 

@@ -3,7 +3,6 @@
 #include <poll.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <utility>
 
 #include <partita/schedules/codec.hpp>
@@ -17,10 +16,8 @@ namespace partita::cli {
 namespace {
 
 constexpr int poll_ms = 50;
-constexpr duration start_most{std::chrono::seconds(10)};
+constexpr duration start_timeout_min{std::chrono::seconds(10)};
 constexpr duration exit_wait{std::chrono::seconds(2)};
-/// Interval between quiescence polls.
-constexpr duration poll_interval{std::chrono::milliseconds(5)};
 
 decision_set decisions_of(const schedule& input, action_table& actions) {
     decision_set decisions;
@@ -52,21 +49,19 @@ cluster_venue::cluster_venue(const application& application, const schedule& inp
       nemesis_(environment(), application.rewrites, actions_) {
     nemesis_.ask(choices_, asked_sites::of(decisions_, actions_));
     for (const node_id id : nodes_) {
-        members_.push_back(std::make_unique<cluster_member>(
-            id, [this, id](std::uint64_t incarnation, time_point time, shared_log& log) {
-                return config_for(id, incarnation, time, log);
-            }));
+        const std::string path = directory_.path() / id.name();
+        members_.emplace_back(incarnation_config{.app = application_,
+                                                 .settings = settings_,
+                                                 .nodes = nodes_,
+                                                 .decisions = decisions_,
+                                                 .actions = actions_,
+                                                 .id = id,
+                                                 .storage_directory = path,
+                                                 .output_file = path + ".output"});
     }
 }
 
 cluster_venue::~cluster_venue() { stop_all(); }
-
-incarnation_config cluster_venue::config_for(node_id id, std::uint64_t incarnation, time_point time,
-                                             shared_log& log) const {
-    const std::string place = (directory_.path() / id.name()).string();
-    return {application_, settings_, nodes_, decisions_,        actions_, id,
-            incarnation,  time,      place,  place + ".output", log};
-}
 
 nemesis_environment cluster_venue::environment() {
     nemesis_environment hooks;
@@ -74,7 +69,7 @@ nemesis_environment cluster_venue::environment() {
     hooks.events = this;
     hooks.now = [this] { return now(); };
     hooks.after = [this](duration delay, std::function<void()> action) {
-        after(delay, std::move(action));
+        timers_.emplace(later(now(), delay), std::move(action));
     };
     hooks.seed = settings_.number("seed");
     hooks.find = [](node_id) -> node* { return nullptr; };  // each has a nemesis of its own
@@ -86,90 +81,76 @@ nemesis_environment cluster_venue::environment() {
 }
 
 time_point cluster_venue::now() const {
-    return running_ ? time_point(steady_now() - begin_) : time_point{};
+    return running_ ? time_point(steady_now() - start_time_) : time_point{};
 }
 
 cluster_member& cluster_venue::member(node_id id) {
-    return **std::find_if(members_.begin(), members_.end(),
-                          [id](const auto& each) { return each->id() == id; });
+    return *std::ranges::find(members_, id, &cluster_member::id);
 }
 
 // ---- starting and ending -----------------------------------------------------------------------
 
 void cluster_venue::start() {
-    for (const auto& each : members_) each->begin(now());
-    const duration most = std::max(timeout_, start_most);
-    const bool up = pump(most, [this] { return running_ && all_connected(); });
-    if (cannot_start_) throw failure(*cannot_start_);
+    for (cluster_member& each : members_) each.begin(now());
+    const duration timeout = std::max(timeout_, start_timeout_min);
+    const bool up = run_until(timeout, [this] { return running_ && all_connected(); });
+    if (start_error_) throw failure(*start_error_);
     // Any other early end is a finding about the application.
-    if (!up && !end_) throw failure("the nodes were not all connected within " + to_text(most));
+    if (!up && !end_) throw failure("the nodes were not all connected within " + to_text(timeout));
 }
 
 /// A restarted node receives the active faults, as in simulation (nemesis::attach).
-void cluster_venue::opened(cluster_member& target, std::string address) {
+void cluster_venue::on_open(cluster_member& target, std::string address) {
     target.address = std::move(address);
     for (const read_fault& each : nemesis_.active()) {
-        if (!is_for_nodes(each)) continue;
-        ++target.undone;
-        target.send(frame_for(each.words));
+        if (is_for_nodes(each)) target.order(frame_for(each.words));
     }
-    ++target.undone;
-    target.send(frame_of(node_order::start));
+    target.order(frame_of(node_order::start));
 }
 
 /// Nodes connect only after their actors start, so that no message arrives too early.
-void cluster_venue::started(cluster_member& target) {
+void cluster_venue::on_start(cluster_member& target) {
     target.started = true;
-    if (target.undone > 0) --target.undone;
+    if (target.open_orders > 0) --target.open_orders;
     if (running_) {
         send_go(target);
         const node_address fresh{target.id().name(), target.address};
-        for (const auto& each : members_) {
-            if (each.get() != &target) each->send(frame_of(node_order::connect, fresh));
+        for (const cluster_member& each : members_) {
+            if (&each != &target) each.send(frame_of(node_order::connect, fresh));
         }
         return;
     }
-    if (!std::all_of(members_.begin(), members_.end(),
-                     [](const auto& each) { return each->started; })) {
-        return;
-    }
-    begin_ = steady_now();
+    if (!std::ranges::all_of(members_, &cluster_member::started)) return;
+    start_time_ = steady_now();
     running_ = true;
-    for (const auto& each : members_) send_go(*each);
+    for (const cluster_member& each : members_) send_go(each);
 }
 
-void cluster_venue::send_go(cluster_member& target) {
+void cluster_venue::send_go(const cluster_member& target) {
     std::vector<node_address> others;
-    for (const auto& each : members_) {
-        if (each.get() != &target && each->started) {
-            others.push_back({each->id().name(), each->address});
+    for (const cluster_member& each : members_) {
+        if (&each != &target && each.started) {
+            others.push_back({each.id().name(), each.address});
         }
     }
-    target.send(frame_of(node_order::go, begin_, others));
+    target.send(frame_of(node_order::go, start_time_, others));
 }
 
 void cluster_venue::stop_all() {
     if (std::exchange(stopped_, true)) return;
-    if (!over_) over_ = now();
-    timed_.clear();
-    for (const auto& each : members_) {
-        if (each->is_stalled()) each->stall(false);
+    if (!end_time_) end_time_ = now();
+    timers_.clear();
+    for (cluster_member& each : members_) {
+        if (each.is_paused()) each.set_paused(false);
     }
-    send_to_all(frame_of(node_order::end));
+    for (const cluster_member& each : members_) each.send(frame_of(node_order::end));
     const time_point limit = later(steady_now(), exit_wait);
-    const auto is_up = [](const auto& each) { return each->is_up(); };
-    while (std::any_of(members_.begin(), members_.end(), is_up) && steady_now() < limit) {
-        pump_once(poll_ms);
-    }
-    for (const auto& each : members_) each->kill();
-    print_outputs();
-}
-
-/// Forwards the output of the nodes to standard error.
-void cluster_venue::print_outputs() const {
-    for (const auto& each : members_) {
-        const std::string last = each->last_printed();
-        if (!last.empty()) complain(each->id().name() + " printed: " + last);
+    while (std::ranges::any_of(members_, &cluster_member::is_up) && steady_now() < limit)
+        read_reports(poll_ms);
+    for (cluster_member& each : members_) {
+        each.kill();
+        const std::string output = each.last_printed();
+        if (!output.empty()) complain(each.id().name() + " printed: " + output);
     }
 }
 
@@ -181,7 +162,7 @@ std::vector<bool> cluster_venue::met() const {
 
 std::size_t cluster_venue::incarnations() const {
     std::size_t all = 0;
-    for (const auto& each : members_) all += each->incarnation();
+    for (const cluster_member& each : members_) all += each.incarnation();
     return all;
 }
 
@@ -189,132 +170,115 @@ const partita::trace& cluster_venue::trace() {
     if (merged_.size() != 0) return merged_;
     stop_all();
     std::vector<const partita::trace*> incarnations;
-    for (const auto& each : members_) {
-        for (const auto& events : each->incarnations()) incarnations.push_back(events.get());
+    for (const cluster_member& each : members_) {
+        for (const partita::trace& events : each.traces()) incarnations.push_back(&events);
     }
-    merged_ = merge(own_, incarnations, over());
+    merged_ = merge(parent_trace_, incarnations, over());
     return merged_;
 }
 
 // ---- the loop ----------------------------------------------------------------------------------
 
-void cluster_venue::after(duration delay, std::function<void()> action) {
-    timed_.push_back({later(now(), delay), std::move(action)});
-}
-
-void cluster_venue::take_due() {
+bool cluster_venue::run_until(duration timeout, const std::function<bool()>& done) {
+    const time_point limit = later(steady_now(), timeout);
     for (;;) {
-        const time_point time = now();
-        const auto due = std::find_if(timed_.begin(), timed_.end(),
-                                      [time](const timed& each) { return each.at <= time; });
-        if (due == timed_.end()) return;
-        const auto action = std::move(due->action);
-        timed_.erase(due);
-        action();
-    }
-}
-
-bool cluster_venue::pump(duration most, const std::function<bool()>& done) {
-    const time_point limit = later(steady_now(), most);
-    for (;;) {
-        take_due();
+        while (!timers_.empty() && timers_.begin()->first <= now())
+            timers_.extract(timers_.begin()).mapped()();
         if (end_) return false;
         if (done()) return true;
         duration left = limit - steady_now();
         if (left <= duration{0}) return false;
-        for (const timed& each : timed_) left = std::min(left, each.at - now());
+        if (!timers_.empty()) left = std::min(left, timers_.begin()->first - now());
         const auto rounded = std::chrono::ceil<std::chrono::milliseconds>(left).count();
-        pump_once(static_cast<int>(std::clamp<std::int64_t>(rounded, 0, poll_ms)));
+        read_reports(static_cast<int>(std::clamp<std::int64_t>(rounded, 0, poll_ms)));
     }
 }
 
-void cluster_venue::pump_once(int wait_ms) {
-    std::vector<pollfd> places;
+void cluster_venue::run_for(duration time) {
+    run_until(time, [] { return false; });
+}
+
+void cluster_venue::read_reports(int wait_ms) {
+    std::vector<pollfd> descriptors;
     std::vector<cluster_member*> owners;
-    for (const auto& each : members_) {
-        if (!each->is_up()) continue;
-        places.push_back({each->descriptor(), POLLIN, 0});
-        owners.push_back(each.get());
+    for (cluster_member& each : members_) {
+        if (!each.is_up()) continue;
+        descriptors.push_back({each.descriptor(), POLLIN, 0});
+        owners.push_back(&each);
     }
-    const int ready = ::poll(places.data(), places.size(), wait_ms);
+    const int ready = ::poll(descriptors.data(), descriptors.size(), wait_ms);
     if (interruptions::came() != 0 && !end_) {
         end_ = trial_end{verdict::inconclusive, {"bounds", "interrupted", "by a signal"}};
     }
     if (ready <= 0) return;
     for (std::size_t index = 0; index < owners.size(); ++index) {
+        cluster_member& sender = *owners[index];
         // Another node's report may have led to killing this one.
-        if (places[index].revents != 0 && owners[index]->is_up()) read(*owners[index]);
+        if (descriptors[index].revents == 0 || !sender.is_up()) continue;
+        const auto status = sender.read();
+        handle_frames(sender);
+        if (status) on_exit(sender, *status);
     }
 }
 
-void cluster_venue::read(cluster_member& sender) {
-    const auto end = sender.read();
-    take_frames(sender);
-    if (end) ended(sender, *end);
+void cluster_venue::handle_frames(cluster_member& sender) {
+    while (const auto frame = sender.next_frame()) handle_report(sender, frame_reader(*frame));
 }
 
-void cluster_venue::take_frames(cluster_member& sender) {
-    while (const auto frame = sender.next_frame()) {
-        frame_reader reader(*frame);
-        take(sender, reader);
-    }
-}
-
-void cluster_venue::take(cluster_member& sender, frame_reader& reader) {
+void cluster_venue::handle_report(cluster_member& sender, frame_reader reader) {
     switch (reader.take<node_report>()) {
         case node_report::event:
-            return take_event(sender, reader);
+            return on_event(sender, reader);
         case node_report::open:
-            return opened(sender, reader.take<std::string>());
+            return on_open(sender, reader.take<std::string>());
         case node_report::failed:
-            cannot_start_ = sender.id().name() + ": " + reader.take<std::string>();
-            return fail(sender.id(), "start", *cannot_start_);
+            start_error_ = sender.id().name() + ": " + reader.take<std::string>();
+            return fail(sender.id(), "start", *start_error_);
         case node_report::started:
-            return started(sender);
+            return on_start(sender);
         case node_report::peer: {
             const auto peer = reader.take<node_id>();
-            reader.take<bool>() ? (void)sender.peers.insert(peer) : (void)sender.peers.erase(peer);
+            sender.peers.erase(peer);
+            if (reader.take<bool>()) sender.peers.insert(peer);
             return;
         }
         case node_report::response: {
             const auto number = reader.take<std::uint64_t>();
-            const auto index = reader.take<time_point>();
+            const auto time = reader.take<time_point>();
             auto answer = reader.take<response>();
             if (number != 0 && number <= clients_.size()) {
-                respond(clients_[number - 1], index, std::move(answer));
+                respond(clients_[number - 1], time, std::move(answer));
             }
             return;
         }
         case node_report::done: {
-            if (sender.undone > 0) --sender.undone;
+            if (sender.open_orders > 0) --sender.open_orders;
             const auto error = reader.take<std::string>();
-            if (!error.empty()) done_ = partita::fail(error_code::bad_input, error);
+            if (!error.empty()) order_status_ = partita::fail(error_code::bad_input, error);
             return;
         }
         case node_report::met:
-            return met_site(sender, reader.take<std::uint32_t>());
+            return on_site(sender, reader.take<std::uint32_t>());
         case node_report::pending:
             sender.pending = reader.take<node_pending>();
             return;
         case node_report::stopped:
-            sender.stopped = reader.take<time_point>();
-            sender.ordinals = reader.take<nemesis::event_counts>();
-            return;
+            return sender.take_stop(reader);
         case node_report::released:
             released_ = true;
             return;
     }
 }
 
-void cluster_venue::take_event(cluster_member& sender, frame_reader& reader) {
+void cluster_venue::on_event(cluster_member& sender, frame_reader& reader) {
     const traced_event& event = sender.take_event(reader);
     const bool ends = event.kind == event_kind::failure || event.kind == event_kind::bound;
     if (!ends || end_) return;
-    end_ = end_by(event.kind, event.node, sender.present().text(event));
-    over_ = event.at;
+    end_ = end_by(event.kind, event.node, sender.traces().back().text(event));
+    end_time_ = event.at;
 }
 
-void cluster_venue::ended(cluster_member& target, const worker_end& status) {
+void cluster_venue::on_exit(cluster_member& target, const worker_end& status) {
     if (stopped_) return;
     std::string message = "its process ended with " + status.kind;
     const std::string printed = target.last_printed();
@@ -323,7 +287,7 @@ void cluster_venue::ended(cluster_member& target, const worker_end& status) {
 }
 
 void cluster_venue::fail(node_id id, std::string kind, std::string explanation) {
-    record({event_kind::failure, now(), id, {}, nullptr, {}, explanation});
+    record(event_kind::failure, now(), id, explanation);
     if (end_) return;
     end_ = trial_end{verdict::violated,
                      {"no failures", std::move(kind), id.name() + ": " + explanation}};
@@ -331,35 +295,27 @@ void cluster_venue::fail(node_id id, std::string kind, std::string explanation) 
 
 // ---- orders to nodes ---------------------------------------------------------------------------
 
-void cluster_venue::send_to_all(const payload& frame) {
-    for (const auto& each : members_) each->send(frame);
-}
-
 void cluster_venue::broadcast(const fault_step& words) {
-    const auto frame = frame_for(words);
-    for (const auto& each : members_) {
-        // A node that is not listening yet gets it in opened().
-        if (!each->is_up() || each->address.empty() || each.get() == at_site_) continue;
-        ++each->undone;
-        each->send(frame);
+    for (cluster_member& each : members_) {
+        // A node that is not listening yet receives the fault in on_open().
+        if (!each.address.empty() && &each != at_site_) each.order(frame_for(words));
     }
 }
 
 bool cluster_venue::all_done() const {
-    return std::all_of(members_.begin(), members_.end(), [](const auto& each) {
-        return !each->is_up() || each->is_stalled() || each->undone == 0;
-    });
+    return std::ranges::none_of(members_, &cluster_member::is_busy);
 }
 
 /// Whether the running nodes form a connected graph. The overlay chooses the links.
 bool cluster_venue::is_overlay_connected() const {
     std::vector<const cluster_member*> left;
-    for (const auto& each : members_) {
-        if (each->is_up() && !each->is_stalled()) left.push_back(each.get());
-        if (each->is_up() && !each->started) return false;
+    for (const cluster_member& each : members_) {
+        if (each.is_running()) left.push_back(&each);
+        if (each.is_up() && !each.started) return false;
     }
-    std::vector<const cluster_member*> reached;
-    if (!left.empty()) reached.push_back(left.back()), left.pop_back();
+    if (left.empty()) return true;
+    std::vector reached{left.back()};
+    left.pop_back();
     for (std::size_t next = 0; next < reached.size(); ++next) {
         std::erase_if(left, [&, current = reached[next]](const cluster_member* each) {
             const bool linked =
@@ -374,194 +330,97 @@ bool cluster_venue::is_overlay_connected() const {
 bool cluster_venue::all_connected() const {
     const std::string& overlay = settings_.value("overlay");
     if (overlay != "none" && overlay != "full-mesh") return is_overlay_connected();
-    const auto counts = [](const auto& each) { return each->is_up() && !each->is_stalled(); };
-    const auto are_cut = [this](node_id one, node_id other) {
-        return nemesis_.is_cut(one, other) || nemesis_.is_cut(other, one);
+    const auto lacks_connection = [this](const cluster_member& one, const cluster_member& other) {
+        return &one != &other && other.is_running() && !one.peers.contains(other.id()) &&
+               !nemesis_.is_cut(one.id(), other.id()) && !nemesis_.is_cut(other.id(), one.id());
     };
-    for (const auto& one : members_) {
-        if (!counts(one)) continue;
-        if (!one->started) return false;
-        for (const auto& other : members_) {
-            if (one == other || !counts(other) || one->peers.contains(other->id())) continue;
-            if (!are_cut(one->id(), other->id())) return false;
-        }
-    }
-    return true;
+    return std::ranges::all_of(members_, [&](const cluster_member& each) {
+        if (!each.is_running()) return true;
+        return each.started &&
+               std::ranges::none_of(members_, std::bind_front(lacks_connection, std::cref(each)));
+    });
 }
 
 void cluster_venue::await_done() {
-    if (pump(timeout_, [this] { return all_done(); }) || end_) return;
-    for (const auto& each : members_) {
-        if (each->undone == 0 || !each->is_up() || each->is_stalled()) continue;
-        return fail(each->id(), "hang", "it did not answer within " + to_text(timeout_));
-    }
+    if (run_until(timeout_, [this] { return all_done(); }) || end_) return;
+    report_hang(*std::ranges::find_if(members_, &cluster_member::is_busy));
+}
+
+void cluster_venue::report_hang(const cluster_member& target) {
+    fail(target.id(), "hang", "it did not answer within " + to_text(timeout_));
 }
 
 void cluster_venue::await_connected() {
-    // A timeout is no error: the application must handle missing connections.
-    (void)pump(timeout_, [this] { return all_done() && all_connected(); });
+    // A timeout is not an error: the application must handle missing connections.
+    run_until(timeout_, [this] { return all_done() && all_connected(); });
 }
 
 // ---- faults ------------------------------------------------------------------------------------
 
-event_id cluster_venue::record(const trace_event& event) { return own_.append(event); }
+event_id cluster_venue::record(const trace_event& event) { return parent_trace_.append(event); }
+
+void cluster_venue::record(event_kind kind, time_point time, node_id id, std::string_view text) {
+    parent_trace_.append({kind, time, id, {}, nullptr, {}, text});
+}
 
 void cluster_venue::crash(node_id id) {
     cluster_member& target = member(id);
     if (!target.is_up()) return;
-    if (!target.stopped && !target.is_stalled()) {
+    if (!target.stopped && !target.is_paused()) {
         // Between two events, as in simulation, unless it is stuck in one.
         target.send(frame_of(node_order::stop));
-        (void)pump(exit_wait, [&target] { return target.stopped || !target.is_up(); });
+        run_until(exit_wait, [&target] { return target.stopped || !target.is_up(); });
     }
     target.kill();
-    take_frames(target);
-    for (const auto& each : members_) each->peers.erase(id);
+    handle_frames(target);
+    for (cluster_member& each : members_) each.peers.erase(id);
     const time_point time = target.stopped ? later(*target.stopped, duration{1}) : now();
-    record({event_kind::crash, time, id, {}, nullptr, {}, {}});
+    record(event_kind::crash, time, id);
 }
 
 void cluster_venue::restart(node_id id) {
     if (member(id).is_up()) return;
     const time_point time = now();
-    record({event_kind::restart, time, id, {}, nullptr, {}, {}});
+    record(event_kind::restart, time, id);
     restarted_ = true;
     member(id).begin(time);
 }
 
 void cluster_venue::pause(node_id id) {
     cluster_member& target = member(id);
-    if (!target.is_up() || target.is_stalled()) return;
-    target.stall(true);
-    record({event_kind::pause, now(), id, {}, nullptr, {}, {}});
+    if (!target.is_running()) return;
+    target.set_paused(true);
+    record(event_kind::pause, now(), id);
 }
 
 void cluster_venue::resume(node_id id) {
-    if (!member(id).is_stalled()) return;
-    record({event_kind::resume, now(), id, {}, nullptr, {}, {}});
-    member(id).stall(false);
+    if (!member(id).is_paused()) return;
+    record(event_kind::resume, now(), id);
+    member(id).set_paused(false);
 }
 
 bool cluster_venue::is_up(node_id id) const {
-    return std::any_of(members_.begin(), members_.end(),
-                       [id](const auto& each) { return each->id() == id && each->is_up(); });
+    const auto match = std::ranges::find(members_, id, &cluster_member::id);
+    return match != members_.end() && match->is_up();
 }
 
 result<void> cluster_venue::inject_custom(const read_fault& fault) {
-    const auto frame = frame_for(fault.words);
     for (const node_id id : fault.nodes().empty() ? nodes_ : fault.nodes()) {
-        if (!is_up(id)) continue;
-        ++member(id).undone;
-        member(id).send(frame);
+        if (is_up(id)) member(id).order(frame_for(fault.words));
     }
-    done_ = {};
+    order_status_ = {};
     await_done();
-    return std::exchange(done_, {});
+    return std::exchange(order_status_, {});
 }
 
 /// A node reached a site of the schedule. Applies the effects on the whole node and on others.
-void cluster_venue::met_site(cluster_member& target, std::uint32_t index) {
+void cluster_venue::on_site(cluster_member& target, std::uint32_t index) {
     met_.at(index) = true;
     const site_action& action = *actions_.find(decisions_[index].action);
     if (!action.form->at_node()) return;
     at_site_ = &target;  // it has already applied its own part
     nemesis_.strike(target.id(), action);
     at_site_ = nullptr;
-}
-
-// ---- steps -------------------------------------------------------------------------------------
-
-void cluster_venue::wait(duration time) {
-    begin_step();
-    (void)pump(time, [] { return false; });
-}
-
-result<void> cluster_venue::inject(const read_fault& fault) {
-    done_ = {};
-    auto injected = nemesis_.inject(fault);
-    // The step's time is taken after a crash has happened.
-    begin_step();
-    if (!injected) return injected;
-    await_done();
-    await_connected();
-    return std::exchange(done_, {});
-}
-
-std::size_t cluster_venue::begin(const command_definition&, const command& request, node_id id) {
-    const duration pause = nemesis_.before_command(clients_.size() + 1);
-    if (pause > duration{0}) (void)pump(pause, [] { return false; });
-    // In simulation a restart takes no time.
-    if (std::exchange(restarted_, false)) await_connected();
-    begin_step();
-    cluster_member& target = member(id);
-    client& caller = clients_.emplace_back(client{id, target.incarnation()});
-    caller.done.invoked = now();
-    caller.done.invoked_position = ++position_;
-    record({event_kind::invoke, caller.done.invoked, id, {}, nullptr, {}, to_text(request)});
-    if (target.is_stalled()) {
-        respond(caller, now(), response::unknown("node paused"));
-    } else if (!target.is_up()) {
-        respond(caller, now(), response::unknown("node down"));
-    } else {
-        ++target.undone;
-        target.send(frame_of(node_order::command, std::uint64_t{clients_.size()}, request));
-        await_done();  // keeps the steps in order
-    }
-    return clients_.size() - 1;
-}
-
-bool cluster_venue::has_lost_node(const client& caller) {
-    const cluster_member& target = member(caller.where);
-    return !target.is_up() || target.incarnation() != caller.incarnation;
-}
-
-void cluster_venue::respond(client& caller, time_point time, response answer) {
-    if (caller.responded()) return;
-    caller.done.responded = time;
-    caller.done.responded_position = ++position_;
-    record({event_kind::respond, time, caller.where, {}, nullptr, {}, to_text(answer)});
-    caller.done.response = std::move(answer);
-}
-
-bool cluster_venue::is_finished(std::size_t begun) {
-    pump_once(0);
-    return clients_[begun].responded() || has_lost_node(clients_[begun]);
-}
-
-std::optional<operation> cluster_venue::finish(std::size_t begun) {
-    client& caller = clients_[begun];
-    const time_point limit = later(steady_now(), application_.bounds.command_max);
-    const auto decided = [&] { return caller.responded() || has_lost_node(caller); };
-    equal_polls_ = 0;
-    while (!decided() && steady_now() < limit && !end_) {
-        // Polling for quiescence loads the nodes, so do it rarely.
-        if (pump(10 * poll_interval, decided)) break;
-        if ((quiescent_ = idle_now() && !decided())) break;
-        if (limit - steady_now() < application_.bounds.command_max / 2) (void)release_one();
-    }
-    if (!caller.responded() && has_lost_node(caller))
-        respond(caller, now(), response::unknown("node down"));
-    if (end_ || !caller.responded()) return std::nullopt;
-    return caller.done;
-}
-
-void cluster_venue::settle() {
-    begin_step();
-    nemesis_.settle();
-    const auto lift = frame_of(node_order::settle);
-    for (const auto& each : members_) {
-        if (!each->is_up()) continue;
-        ++each->undone;
-        each->send(lift);
-    }
-    await_done();
-    const time_point limit = later(steady_now(), application_.bounds.settle_max);
-    equal_polls_ = 0;
-    while (steady_now() < limit && !end_ && !(quiescent_ = idle_now())) {
-        (void)pump(poll_interval, [] { return false; });
-        if (limit - steady_now() < application_.bounds.settle_max / 2 && !release_one())
-            (void)nemesis_.restart_oldest();
-    }
 }
 
 }  // namespace partita::cli

@@ -25,8 +25,6 @@ constexpr std::array recorded_kinds{event_kind::send,   event_kind::deliver, eve
                                     event_kind::invoke, event_kind::respond, event_kind::rewrite,
                                     event_kind::delay,  event_kind::failure, event_kind::arrive};
 
-bool is_recorded(event_kind kind) { return std::ranges::count(recorded_kinds, kind) != 0; }
-
 recorded_event recorded(const trace& trace, const traced_event& event) {
     recorded_event result;
     result.at = event.at;
@@ -45,8 +43,8 @@ recorded_event recorded(const trace& trace, const traced_event& event) {
     return result;
 }
 
-/// A command begins for its node when its actor is spawned there, a little after it was invoked.
-void move_to_spawns(const trace& trace, const schedule& input, std::vector<time_point>& times) {
+/// Sets the time of each command to the spawn of its actor, which is when its node receives it.
+void use_spawn_times(const trace& trace, const schedule& input, std::vector<time_point>& times) {
     std::size_t commands = 0;
     auto time = times.begin();
     for (auto step = input.steps.begin(); step != input.steps.end() && time != times.end();
@@ -132,13 +130,6 @@ recorded_event event_in(const json_reader& reader) {
     return result;
 }
 
-recorded_node node_in(const json_reader& reader) {
-    recorded_node result{reader["node"].text(), {}};
-    for (const json_reader& each : reader["events"].items())
-        result.events.push_back(event_in(each));
-    return result;
-}
-
 recording recording_in(const json_reader& reader) {
     const json_reader version = reader["partita_recording"];
     constexpr int oldest_version = 2;
@@ -161,7 +152,11 @@ recording recording_in(const json_reader& reader) {
     for (const json_reader& each : reader["responses"].items()) {
         result.responses.push_back({each["command"].text(), each["response"].text()});
     }
-    for (const json_reader& each : reader["nodes"].items()) result.nodes.push_back(node_in(each));
+    for (const json_reader& each : reader["nodes"].items()) {
+        recorded_node& node = result.nodes.emplace_back(recorded_node{each["node"].text(), {}});
+        for (const json_reader& event : each["events"].items())
+            node.events.push_back(event_in(event));
+    }
     return result;
 }
 
@@ -184,7 +179,7 @@ recording recording_of(const schedule& input, const outcome& outcome,
                        const std::vector<node_id>& nodes, std::vector<time_point> step_times,
                        time_point end) {
     recording result{input, outcome.verdict, outcome.violation, std::move(step_times), end, {}, {}};
-    move_to_spawns(outcome.trace, input, result.step_times);
+    use_spawn_times(outcome.trace, input, result.step_times);
     for (const operation& each : outcome.history) {
         result.responses.push_back({to_text(step{each.command}), to_text(each.response)});
     }
@@ -192,7 +187,7 @@ recording recording_of(const schedule& input, const outcome& outcome,
         recorded_node& node = result.nodes.emplace_back();
         node.name = id.name();
         for (const traced_event& each : outcome.trace.events()) {
-            if (each.node == id && is_recorded(each.kind)) {
+            if (each.node == id && std::ranges::count(recorded_kinds, each.kind) != 0) {
                 node.events.push_back(recorded(outcome.trace, each));
             }
         }

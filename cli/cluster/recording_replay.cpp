@@ -1,7 +1,6 @@
 #include <cli/cluster/recording_replay.hpp>
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <set>
 #include <tuple>
@@ -11,6 +10,7 @@
 #include <partita/runtime/membership.hpp>
 #include <partita/runtime/overlay_change.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/sim/event_groups.hpp>
 #include <partita/workers/messages.hpp>
 
 #include <cli/options/files.hpp>
@@ -36,38 +36,26 @@ std::optional<identity> identity_of(const recorded_event& event) {
                     name_hash(event.type), event.ordinal};
 }
 
-struct recorded_arrivals {
-    std::vector<time_point> arrivals;
-    std::size_t next = 0;  // index into `arrivals`
-};
-
-/// A relayed message has one arrival per link.
-using passage = std::pair<identity, node_id>;
-
 /// The fate of each message, for world_options::fate.
 class recorded_fates {
    public:
-    explicit recorded_fates(const recording& input) {
-        for (const deviation& each : input.schedule.deviations) {
-            has_duplicates_ = has_duplicates_ || each.action == "duplicate";
-        }
+    explicit recorded_fates(const recording& input)
+        : has_duplicates_(
+              std::ranges::count(input.schedule.deviations, "duplicate", &deviation::action) != 0) {
         for (const recorded_node& each : input.nodes) add_node(each);
     }
 
     [[nodiscard]] message_fate fate_of(const envelope& message) {
         const identity key{message.source.node, message.destination.node, message.channel.hash,
                            message.type->hash, message.ordinal};
-        recorded_arrivals& entry = fates_[{key, message.link_to}];
-        const auto reason = reasons_.find(key);
-        message_fate fate{
-            {}, reason == reasons_.end() ? "lost" : std::string_view(reason->second), {}};
-        if (const auto content = contents_.find(key); content != contents_.end())
-            fate.content = content->second;
+        message_fate fate{{}, "lost", {}};
+        if (reasons_.contains(key)) fate.reason = reasons_.at(key);
+        if (contents_.contains(key)) fate.content = contents_.at(key);
         // If the schedule duplicates messages, each copy takes one arrival.
-        const std::size_t most = has_duplicates_ ? entry.next + 1 : entry.arrivals.size();
-        while (entry.next < std::min(most, entry.arrivals.size())) {
-            fate.arrivals.push_back(entry.arrivals[entry.next++]);
-        }
+        std::vector<time_point>& times = arrivals_[{key, message.link_to}];
+        const auto last = has_duplicates_ && !times.empty() ? times.begin() + 1 : times.end();
+        fate.arrivals.assign(times.begin(), last);
+        times.erase(times.begin(), last);
         return fate;
     }
 
@@ -79,76 +67,103 @@ class recorded_fates {
         for (const recorded_event& each : node.events) {
             const auto key = identity_of(each);
             if (!key) continue;
-            recorded_arrivals& entry = fates_[{*key, node_id(node.name)}];
+            std::vector<time_point>& times = arrivals_[{*key, node_id(node.name)}];
             const bool reached = each.kind == event_kind::deliver || each.kind == event_kind::drop;
             if (each.kind == event_kind::rewrite) {
                 contents_[*key].assign(each.payload);
             } else if (each.kind == event_kind::arrive || (reached && late.erase(*key) != 0)) {
-                entry.arrivals.push_back(each.at);
+                times.push_back(each.at);
             } else if (each.kind == event_kind::drop &&
-                       (each.source == node.name || entry.arrivals.empty())) {
+                       (each.source == node.name || times.empty())) {
                 reasons_[*key] = each.text;
             } else if (each.text == "receive omission" || each.text == "ingress delay") {
                 reasons_[*key] = each.text;
-                if (!entry.arrivals.empty()) entry.arrivals.pop_back();
+                if (!times.empty()) times.pop_back();
                 if (each.kind == event_kind::delay) late.insert(*key);
             }
         }
     }
 
-    std::map<passage, recorded_arrivals> fates_;
+    /// By message and receiver, because a relayed message arrives at several nodes.
+    std::map<std::pair<identity, node_id>, std::vector<time_point>> arrivals_;
     std::map<identity, std::string> reasons_;
     std::map<identity, payload> contents_;
-    bool has_duplicates_ = false;
+    bool has_duplicates_;
 };
 
-std::vector<recorded_change> changes_in(const recording& input) {
-    constexpr std::array whole{event_kind::crash, event_kind::restart, event_kind::pause,
-                               event_kind::resume};
-    std::vector<recorded_change> all;
+template <described Message>
+bool decode_as(const recorded_event& event, Message& message) {
+    return event.type == message_type_of<Message>.name && decode(event.payload, message);
+}
+
+/// Whether the event asks its node to join a contact or to switch overlays. Sets `request` if so.
+bool is_overlay_request(const recorded_event& event, peer_change& request) {
+    if (event.kind != event_kind::deliver || event.source != event.destination) return false;
+    if (membership_join join; decode_as(event, join)) {
+        request.peer = join.contact;
+        return true;
+    }
+    overlay_wish wish;
+    if (!decode_as(event, wish)) return false;
+    request.reason = wish.overlay;
+    return true;
+}
+
+std::vector<recorded_change> changes_in(const recording& input, bool has_timers) {
+    using enum event_kind;
+    std::vector<recorded_change> changes;
     for (const recorded_node& node : input.nodes) {
         for (const recorded_event& each : node.events) {
             recorded_change change{each.at, node_id(node.name), each.kind, {}};
-            // See socket_node_options::clock.
-            const bool is_due =
-                input.version >= 3 && each.kind == event_kind::arrive && each.type.empty();
-            if (is_due) change.kind = each.text.empty() ? event_kind::fire : event_kind::delay;
-            if (is_due && each.text == "released") change.kind = event_kind::fault;
-            const bool is_peer_change = each.kind == event_kind::arrive &&
-                                        each.type == message_type_of<peer_change>.name &&
-                                        decode(each.payload, change.news);
-            // The contact that the node joined, and overlay switches.
-            membership_join join;
-            overlay_wish wish;
-            const bool own = each.kind == event_kind::deliver && each.source == each.destination;
-            const bool is_join = own && each.type == message_type_of<membership_join>.name &&
-                                 decode(each.payload, join);
-            const bool is_switch = own && each.type == message_type_of<overlay_wish>.name &&
-                                   decode(each.payload, wish);
-            // These requests are delivered directly, not by the preceding event.
-            if (input.version >= 3 && (is_join || is_switch) && !all.empty()) all.pop_back();
-            if (is_join) change.news.peer = join.contact;
-            if (is_switch) change.news.reason = wish.overlay;
-            if (is_due || is_peer_change || is_join || is_switch ||
-                std::find(whole.begin(), whole.end(), each.kind) != whole.end()) {
-                all.push_back(std::move(change));
+            if (has_timers && each.kind == arrive && each.type.empty()) {
+                // A timer or a held message was due; see socket_node_options::clock.
+                change.kind = each.text.empty() ? fire : each.text == "released" ? fault : delay;
+            } else if (is_overlay_request(each, change.news)) {
+                // The replay delivers the request directly, so its timer must not fire.
+                if (has_timers && !changes.empty()) changes.pop_back();
+            } else if (!is_node_fault(each.kind) &&
+                       !(each.kind == arrive && decode_as(each, change.news))) {
+                continue;
             }
+            changes.push_back(std::move(change));
         }
     }
-    return all;
+    return changes;
+}
+
+/// Simulates a recorded trial in this process. Arrivals, losses, commands and faults happen as
+/// recorded. Requires: check_schedule passed.
+outcome run_again(const application& application, const recording& input) {
+    recorded_fates fates(input);
+    const bool has_timers = input.version >= 3;
+    const recorded_network network{
+        .fate = [&fates](const envelope& message) { return fates.fate_of(message); },
+        .changes = changes_in(input, has_timers),
+        .has_timers = has_timers,
+        .step_times = input.step_times,
+        .end = input.end};
+    return run(application, input.schedule, {.recorded = &network});
 }
 
 // ---- comparing ---------------------------------------------------------------------------------
 
-bool is_compared(const recorded_event& event) {
-    return event.kind == event_kind::send || event.kind == event_kind::deliver ||
-           event.kind == event_kind::fire || event.kind == event_kind::note;
-}
+struct recording_difference {
+    std::string where;     ///< `n2, event 7`, `response 1`, `verdict`
+    std::string recorded;  ///< "(nothing)" if absent
+    std::string replayed;
+};
+PARTITA_MESSAGE(recording_difference, where, recorded, replayed)
+
+struct compared_recordings {
+    std::uint64_t events = 0;  ///< number of recorded events compared
+    std::vector<recording_difference> differences;
+};
 
 std::vector<const recorded_event*> compared_events(const recorded_node& node) {
+    using enum event_kind;
     std::vector<const recorded_event*> all;
     for (const recorded_event& each : node.events) {
-        if (is_compared(each)) all.push_back(&each);
+        if (is_one_of(each.kind, send, deliver, fire, note)) all.push_back(&each);
     }
     return all;
 }
@@ -214,6 +229,22 @@ void compare_responses(const recording& one, const recording& other,
     }
 }
 
+/// Reports the first difference in each node's events, in the responses and in the verdict.
+compared_recordings compare(const recording& recorded, const recording& replayed) {
+    compared_recordings result;
+    for (std::size_t index = 0; index < recorded.nodes.size() && index < replayed.nodes.size();
+         ++index) {
+        result.events += compared_events(recorded.nodes[index]).size();
+        auto found = first_difference(recorded.nodes[index], replayed.nodes[index]);
+        if (found) result.differences.push_back(std::move(*found));
+    }
+    compare_responses(recorded, replayed, result.differences);
+    if (verdict_text(recorded) != verdict_text(replayed)) {
+        result.differences.push_back({"verdict", verdict_text(recorded), verdict_text(replayed)});
+    }
+    return result;
+}
+
 // ---- output ------------------------------------------------------------------------------------
 
 std::string text_of(const compared_recordings& compared, const recording& input) {
@@ -253,7 +284,7 @@ replay_output replay_here(const application& application, const recording& input
                           const recording_replay_options& options, const table_options& table) {
     outcome result = run_again(application, input);
     for (std::size_t index = 0; index < result.met.size(); ++index) {
-        // Between two events of a node: what happened there is recorded.
+        // The recording contains the effects of deviations between two events of a node.
         const std::string& label = input.schedule.deviations.at(index).site.text();
         const bool between = is_site_of(site_place::node_end, label);
         if (between && !is_site_of(site_place::node, label)) result.met[index] = true;
@@ -298,34 +329,6 @@ const application& checked_application(const session& invocation, const recordin
 
 }  // namespace
 
-compared_recordings compare(const recording& recorded, const recording& replayed) {
-    compared_recordings result;
-    for (std::size_t index = 0; index < recorded.nodes.size() && index < replayed.nodes.size();
-         ++index) {
-        result.events += compared_events(recorded.nodes[index]).size();
-        auto found = first_difference(recorded.nodes[index], replayed.nodes[index]);
-        if (found) result.differences.push_back(std::move(*found));
-    }
-    compare_responses(recorded, replayed, result.differences);
-    if (verdict_text(recorded) != verdict_text(replayed)) {
-        result.differences.push_back({"verdict", verdict_text(recorded), verdict_text(replayed)});
-    }
-    return result;
-}
-
-outcome run_again(const application& application, const recording& input) {
-    recorded_fates fates(input);
-    recorded_network network;
-    network.fate = [&fates](const envelope& message) { return fates.fate_of(message); };
-    network.changes = changes_in(input);
-    network.has_timers = input.version >= 3;
-    network.step_times = input.step_times;
-    network.end = input.end;
-    run_options options;
-    options.recorded = &network;
-    return run(application, input.schedule, options);
-}
-
 int replay_recording(const session& invocation, const std::string& text, const std::string& source,
                      const recording_replay_options& options) {
     const recording input = parse_recording(text, source);
@@ -361,7 +364,7 @@ std::pair<why_subject, int> recorded_subject(const session& invocation, const st
     const recording input = parse_recording(text, source);
     why_subject subject{checked_application(invocation, input, source), input.schedule, isolation};
     subject.replay = shell_line({invocation.program, "replay", source, "--trace"});
-    // A replay that a worker survives is safe in this process.
+    // If the replay does not crash a worker, it is safe to run in this process.
     const auto code = call_in_worker<int>(
         [&] { return replay_here(subject.app, input, {}, {}).code; }, isolation.watchdog);
     if (!code) {
