@@ -23,6 +23,18 @@ void send_answer(const answer_function& answer, const Answer& value) {
     answer(std::move(message));
 }
 
+template <described Request>
+std::optional<Request> request_in(const envelope& message) {
+    Request request;
+    const bool is_valid =
+        message.type->hash == message_type_of<Request>.hash && decode(message.payload, request);
+    return is_valid ? std::optional(std::move(request)) : std::nullopt;
+}
+
+void refuse(const answer_function& answer, std::string reason) {
+    send_answer(answer, asked_response{std::move(reason), {}, false});
+}
+
 /// Returns why the command cannot run on this node; empty if it can.
 std::string refusal_reason(const application& app, const command& request,
                            const command_definition* definition, node_id here) {
@@ -54,12 +66,12 @@ struct sight_question {
 PARTITA_MESSAGE(sight_question, whom)
 
 member_view local_view(node& here) {
-    member_view view{here.id(),
-                     here.overlay().self().address,
-                     here.overlay().knows_all(),
-                     here.members(),
-                     here.connected(),
-                     {}};
+    member_view view{.node = here.id(),
+                     .address = here.overlay().self().address,
+                     .knows_all = here.overlay().knows_all(),
+                     .members = here.members(),
+                     .connected = here.connected(),
+                     .long_names = {}};
     std::set<node_id> named(view.members.begin(), view.members.end());
     named.insert(view.connected.begin(), view.connected.end());
     named.insert(view.node);
@@ -88,7 +100,7 @@ class view_reporter {
     node& here_;
 };
 
-void take(cluster_view& cluster, member_view view) {
+void add_view(cluster_view& cluster, member_view view) {
     for (const std::string& name : view.long_names) remember_name(name);
     cluster.views.push_back(std::move(view));
 }
@@ -99,8 +111,7 @@ std::optional<member_view> query_through_peers(fiber_context& self, const cluste
     constexpr std::size_t relays_max = 3;
     std::vector<actor_id> relays;
     for (const member_view& each : cluster.views) {
-        const bool is_connected =
-            std::find(each.connected.begin(), each.connected.end(), target) != each.connected.end();
+        const bool is_connected = std::ranges::count(each.connected, target) != 0;
         if (is_connected && each.node != self.node() && relays.size() < relays_max)
             relays.push_back(actor_id::named(each.node, reporter_name));
     }
@@ -117,16 +128,16 @@ cluster_view collect_views(fiber_context& self, node& here, duration timeout) {
     cluster_view cluster{{local_view(here)}, {}};
     std::set<node_id> named{here.id()};
     std::set<node_id> unreachable;
-    for (std::size_t read = 0;;) {
+    for (std::size_t visited = 0;;) {
         std::vector<actor_id> next;
-        const auto ask_later = [&](const std::vector<node_id>& nodes) {
+        const auto enqueue = [&](const std::vector<node_id>& nodes) {
             for (const node_id each : nodes) {
                 if (named.insert(each).second) next.push_back(actor_id::named(each, reporter_name));
             }
         };
-        for (; read < cluster.views.size(); ++read) {
-            ask_later(cluster.views[read].members);
-            ask_later(cluster.views[read].connected);
+        for (; visited < cluster.views.size(); ++visited) {
+            enqueue(cluster.views[visited].members);
+            enqueue(cluster.views[visited].connected);
         }
         if (next.empty()) {
             if (cluster.silent.empty()) {
@@ -135,14 +146,14 @@ cluster_view collect_views(fiber_context& self, node& here, duration timeout) {
             }
             for (const node_id each : std::exchange(cluster.silent, {})) {
                 auto found = query_through_peers(self, cluster, each, deadline);
-                if (found) take(cluster, std::move(*found));  // may name new nodes
+                if (found) add_view(cluster, std::move(*found));  // may name new nodes
                 if (!found) unreachable.insert(each);
             }
             continue;
         }
         const duration left = std::clamp(deadline - self.now(), duration{0}, view_timeout);
         for (auto& each : self.multicall<member_view>(next, sight_question{}, left)) {
-            if (each.answer) take(cluster, std::move(*each.answer));
+            if (each.answer) add_view(cluster, std::move(*each.answer));
             if (!each.answer) cluster.silent.push_back(each.actor.node);
         }
     }
@@ -185,37 +196,29 @@ std::function<void(node&, const envelope&, answer_function)> command_service(
     const application& app, open_commands& open, status_function current_status) {
     return [&app, &open, current_status](node& here, const envelope& message,
                                          const answer_function& answer) {
-        if (overlay_request request; message.type->hash == message_type_of<overlay_request>.hash &&
-                                     decode(message.payload, request)) {
-            return send_answer(answer, apply_switch(here, request));
-        }
-        if (members_request request; message.type->hash == message_type_of<members_request>.hash &&
-                                     decode(message.payload, request)) {
-            return answer_members_request(here, request, answer);
-        }
-        command request;
-        if (message.type->hash != message_type_of<command>.hash ||
-            !decode(message.payload, request)) {
-            return send_answer(answer, asked_response{"the request is not a command", {}, false});
-        }
-        const command_definition* const definition = app.find_command(request.name);
-        if (std::string reason = refusal_reason(app, request, definition, here.id());
-            !reason.empty())
-            return send_answer(answer, asked_response{std::move(reason), {}, false});
+        if (const auto request = request_in<overlay_request>(message))
+            return send_answer(answer, apply_switch(here, *request));
+        if (const auto request = request_in<members_request>(message))
+            return answer_members_request(here, *request, answer);
+        auto request = request_in<command>(message);
+        if (!request) return refuse(answer, "the request is not a command");
+        const command_definition* const definition = app.find_command(request->name);
+        const std::string refusal = refusal_reason(app, *request, definition, here.id());
+        if (!refusal.empty()) return refuse(answer, refusal);
         const open_commands::ticket token = open.begin();
         if (!token)
             return send_answer(answer,
                                asked_response{{}, response::fail("the node is ending"), true});
-        request.node = here.id().name();
+        request->node = here.id().name();
         here.spawn_fiber("", [definition, request, answer, token,
                               status = current_status()](fiber_context& self) {
             try {
-                response outcome = definition->run(self, request, status->parameters);
+                response outcome = definition->run(self, *request, status->parameters);
                 if (outcome.kind == response_kind::unknown && !status->obstacle.empty())
                     outcome.value += "; " + status->obstacle;
                 send_answer(answer, asked_response{{}, std::move(outcome), false});
             } catch (const bad_argument& error) {
-                send_answer(answer, asked_response{error.what(), {}, false});
+                refuse(answer, error.what());
             } catch (const std::exception& defect) {
                 const std::string reason = std::string("the command failed: ") + defect.what();
                 send_answer(answer, asked_response{{}, response::unknown(reason), false});

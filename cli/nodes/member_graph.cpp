@@ -31,58 +31,45 @@ struct graph_report {
 };
 PARTITA_PARTIAL_MESSAGE(graph_report, nodes, silent, findings)
 
-/// An abbreviated list: `n2 n3 n4 n5 n6 n7 n8 n9 and 91 more`.
-std::string some_of(const node_set& nodes) {
-    constexpr std::size_t most = 8;
-    if (nodes.size() <= most) return joined_names(nodes, &node_id::name, " ");
-    const node_set first(nodes.begin(), std::next(nodes.begin(), most));
+/// `n2 n3 n4 n5 n6 n7 n8 n9 and 91 more`.
+std::string abbreviated(const node_set& nodes) {
+    constexpr std::size_t count_max = 8;
+    if (nodes.size() <= count_max) return joined_names(nodes, &node_id::name, " ");
+    const node_set first(nodes.begin(), std::next(nodes.begin(), count_max));
     return joined_names(first, &node_id::name, " ") + " and " +
-           std::to_string(nodes.size() - most) + " more";
+           std::to_string(nodes.size() - count_max) + " more";
 }
 
-/// Connections between the nodes that answered, directed from sender to receiver.
-class connection_graph {
-   public:
-    explicit connection_graph(const cluster_view& cluster) {
-        for (const member_view& each : cluster.views) sees_[each.node];
-        for (const member_view& each : cluster.views) {
-            for (const node_id other : each.connected) {
-                if (other != each.node && sees_.contains(other)) sees_[each.node].insert(other);
-            }
-        }
-    }
-    [[nodiscard]] const std::map<node_id, node_set>& sees() const { return sees_; }
-    [[nodiscard]] bool sees(node_id one, node_id other) const {
-        const auto found = sees_.find(one);
-        return found != sees_.end() && found->second.contains(other);
-    }
-    /// Returns the weakly connected components.
-    [[nodiscard]] std::vector<node_set> parts() const {
-        std::map<node_id, node_set> links = sees_;
-        for (const auto& [node, peers] : sees_) {
-            for (const node_id each : peers) links[each].insert(node);
-        }
-        std::vector<node_set> all;
-        node_set reached;
-        for (const auto& [first, near] : links) {
-            if (reached.contains(first)) continue;
-            node_set part{first};
-            for (std::vector<node_id> left{first}; !left.empty();) {
-                const node_id current = left.back();
-                left.pop_back();
-                for (const node_id each : links[current]) {
-                    if (part.insert(each).second) left.push_back(each);
-                }
-            }
-            reached.insert(part.begin(), part.end());
-            all.push_back(std::move(part));
-        }
-        return all;
-    }
+/// Maps each node that answered to the nodes that it can send to and that also answered.
+using connection_graph = std::map<node_id, node_set>;
 
-   private:
-    std::map<node_id, node_set> sees_;
-};
+connection_graph graph_of(const cluster_view& cluster) {
+    connection_graph graph;
+    for (const member_view& each : cluster.views) graph.try_emplace(each.node);
+    for (const member_view& each : cluster.views) {
+        for (const node_id other : each.connected) {
+            if (other != each.node && graph.contains(other)) graph[each.node].insert(other);
+        }
+    }
+    return graph;
+}
+
+/// Returns the weakly connected components.
+std::vector<node_set> components_of(const connection_graph& graph) {
+    connection_graph links = graph;
+    for (const auto& [node, peers] : graph) {
+        for (const node_id each : peers) links[each].insert(node);
+    }
+    std::vector<node_set> components;
+    while (!links.empty()) {
+        node_set& component = components.emplace_back();
+        for (node_set frontier{links.begin()->first}; !frontier.empty();) {
+            const node_id current = frontier.extract(frontier.begin()).value();
+            if (component.insert(current).second) frontier.merge(links.extract(current).mapped());
+        }
+    }
+    return components;
+}
 
 using finding_list = std::vector<graph_finding>;
 
@@ -90,57 +77,56 @@ void find_silent(const cluster_view& cluster, finding_list& problems) {
     for (const node_id each : cluster.silent) {
         node_set observers;
         for (const member_view& view : cluster.views) {
-            const auto knows = [each](const std::vector<node_id>& nodes) {
-                return std::find(nodes.begin(), nodes.end(), each) != nodes.end();
-            };
-            if (knows(view.members) || knows(view.connected)) observers.insert(view.node);
+            if (std::ranges::count(view.members, each) + std::ranges::count(view.connected, each) !=
+                0)
+                observers.insert(view.node);
         }
         problems.push_back(
             {"silent", each.name(),
-             each.name() + " does not answer but is known to " + some_of(observers)});
+             each.name() + " does not answer but is known to " + abbreviated(observers)});
     }
 }
 
 void find_parts(const connection_graph& graph, finding_list& problems) {
-    std::vector<node_set> parts = graph.parts();
+    std::vector<node_set> parts = components_of(graph);
     if (parts.size() < 2) return;
-    const auto small = [](const node_set& part) { return part.size() == 1; };
+    const auto is_single = [](const node_set& part) { return part.size() == 1; };
     for (const node_set& each : parts) {
-        if (!small(each)) continue;
+        if (!is_single(each)) continue;
         const std::string name = each.begin()->name();
         problems.push_back({"isolated", name, name + " is isolated: it has no connections"});
     }
-    std::erase_if(parts, small);
+    std::erase_if(parts, is_single);
     if (parts.size() < 2) return;
     for (const node_set& each : parts) {
         problems.push_back(
-            {"apart", each.begin()->name(), "connected only to each other: " + some_of(each)});
+            {"apart", each.begin()->name(), "connected only to each other: " + abbreviated(each)});
     }
 }
 
 /// Reports each pair once, under the node with the most pairs: the likely cause.
 void find_one_sided(const connection_graph& graph, finding_list& problems) {
-    enum class way : bool { sees, is_seen };
-    std::map<std::pair<way, node_id>, node_set> open;
-    for (const auto& [node, others] : graph.sees()) {
+    enum class direction : bool { sees, is_seen };
+    std::map<std::pair<direction, node_id>, node_set> pairs;
+    for (const auto& [node, others] : graph) {
         for (const node_id each : others) {
-            if (graph.sees(each, node)) continue;
-            open[{way::sees, node}].insert(each);
-            open[{way::is_seen, each}].insert(node);
+            if (graph.at(each).contains(node)) continue;
+            pairs[{direction::sees, node}].insert(each);
+            pairs[{direction::is_seen, each}].insert(node);
         }
     }
-    while (!open.empty()) {
-        const auto worst = std::max_element(
-            open.begin(), open.end(),
-            [](const auto& a, const auto& b) { return a.second.size() < b.second.size(); });
+    while (!pairs.empty()) {
+        const auto worst =
+            std::ranges::max_element(pairs, {}, [](const auto& it) { return it.second.size(); });
         const auto [key, others] = *worst;
-        open.erase(worst);
+        pairs.erase(worst);
         if (others.empty()) continue;
         const auto& [side, node] = key;
-        const bool sees = side == way::sees;
-        for (const node_id each : others) open[{sees ? way::is_seen : way::sees, each}].erase(node);
+        const bool sees = side == direction::sees;
+        for (const node_id each : others)
+            pairs[{sees ? direction::is_seen : direction::sees, each}].erase(node);
         problems.push_back({"one-sided", node.name(),
-                            node.name() + (sees ? " sees " : " is seen by ") + some_of(others) +
+                            node.name() + (sees ? " sees " : " is seen by ") + abbreviated(others) +
                                 ", but not the reverse"});
     }
 }
@@ -157,7 +143,7 @@ void find_unknown(const cluster_view& cluster, finding_list& problems) {
     for (const auto& [node, observers] : unknown) {
         problems.push_back(
             {"unknown", node.name(),
-             node.name() + " is running but is not in the view of " + some_of(observers)});
+             node.name() + " is running but is not in the view of " + abbreviated(observers)});
     }
 }
 
@@ -165,21 +151,19 @@ void find_unknown(const cluster_view& cluster, finding_list& problems) {
 
 void merge(cluster_view& cluster, const cluster_view& more) {
     const auto answered = [&](node_id node) {
-        return std::any_of(cluster.views.begin(), cluster.views.end(),
-                           [node](const member_view& each) { return each.node == node; });
+        return std::ranges::count(cluster.views, node, &member_view::node) != 0;
     };
     for (const member_view& each : more.views) {
         if (!answered(each.node)) cluster.views.push_back(each);
     }
     for (const node_id each : more.silent) {
-        if (std::find(cluster.silent.begin(), cluster.silent.end(), each) == cluster.silent.end())
-            cluster.silent.push_back(each);
+        if (std::ranges::count(cluster.silent, each) == 0) cluster.silent.push_back(each);
     }
     std::erase_if(cluster.silent, answered);
 }
 
 std::vector<graph_finding> findings_in(const cluster_view& cluster) {
-    const connection_graph graph(cluster);
+    const connection_graph graph = graph_of(cluster);
     finding_list found;
     find_silent(cluster, found);
     find_parts(graph, found);
@@ -188,39 +172,26 @@ std::vector<graph_finding> findings_in(const cluster_view& cluster) {
     return found;
 }
 
-namespace {
-
-/// Maps each node to its connected peers that did not answer.
-std::map<node_id, node_set> silent_neighbours(const cluster_view& cluster) {
-    const node_set silent(cluster.silent.begin(), cluster.silent.end());
-    std::map<node_id, node_set> all;
-    for (const member_view& each : cluster.views) {
-        for (const node_id other : each.connected) {
-            if (silent.contains(other)) all[each.node].insert(other);
-        }
-    }
-    return all;
-}
-
-}  // namespace
-
 std::string graph_text(const cluster_view& cluster) {
-    const connection_graph graph(cluster);
-    std::map<node_id, node_set> silent = silent_neighbours(cluster);
+    const connection_graph graph = graph_of(cluster);
+    const node_set silent(cluster.silent.begin(), cluster.silent.end());
     std::map<node_id, std::string> lines;
-    for (const auto& [node, answering] : graph.sees()) {
-        node_set others = answering;
-        others.merge(silent[node]);
+    for (const member_view& view : cluster.views) {
+        const node_id node = view.node;
+        node_set others = graph.at(node);
+        for (const node_id each : view.connected) {
+            if (silent.contains(each)) others.insert(each);
+        }
         node_set missing;
-        for (const auto& [each, theirs] : graph.sees()) {
+        for (const auto& [each, peers] : graph) {
             if (each != node && !others.contains(each)) missing.insert(each);
         }
         // In a nearly full mesh, list only the exceptions.
         const bool nearly_all = others.size() > 8 && missing.size() < others.size() / 2;
         lines[node] = others.empty()    ? "no connections"
-                      : !nearly_all     ? some_of(others)
+                      : !nearly_all     ? abbreviated(others)
                       : missing.empty() ? "all " + std::to_string(others.size()) + " others"
-                                        : "all others but " + some_of(missing);
+                                        : "all others but " + abbreviated(missing);
     }
     for (const node_id each : cluster.silent) lines[each] = "(does not answer)";
     std::string text;
@@ -229,14 +200,14 @@ std::string graph_text(const cluster_view& cluster) {
 }
 
 std::string graph_dot(const cluster_view& cluster) {
-    const connection_graph graph(cluster);
+    const connection_graph graph = graph_of(cluster);
     // Graphviz quotes like JSON for all characters allowed in a name.
     const auto quoted = [](node_id node) { return json_quoted(node.name()); };
     std::string text = "digraph members {\n";
-    for (const auto& [node, others] : graph.sees()) {
+    for (const auto& [node, others] : graph) {
         text += "  " + quoted(node) + ";\n";
         for (const node_id each : others) {
-            const bool both = graph.sees(each, node);
+            const bool both = graph.at(each).contains(node);
             if (both && each < node) continue;
             text += "  " + quoted(node) + " -> " + quoted(each) +
                     (both ? " [dir=both];\n" : " [color=red];\n");

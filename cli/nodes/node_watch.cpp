@@ -14,24 +14,22 @@ namespace partita::cli {
 
 // ---- counters ----------------------------------------------------------------------------------
 
-node_watch::node_watch(bool keeps, bool counts) : keeps_(keeps), counts_(counts) {}
-
 event_id node_watch::record(const trace_event& event) {
     if (event.kind == event_kind::failure || event.kind == event_kind::bound) {
         complain(event.node.name() + ": " + std::string(event.text));
     }
-    if (!keeps_ && !counts_) return {};
+    if (!stores_trace_ && !counts_traffic_) return {};
     const std::lock_guard guard(mutex_);
-    if (counts_) count(event);
-    if (!keeps_) return {};
+    if (counts_traffic_) count(event);
+    if (!stores_trace_) return {};
     if (trace_.size() >= events_max) {
-        ++lost_;
+        ++discarded_;
         return {};
     }
-    if (!begin_) begin_ = event.at;
-    trace_event since = event;
-    since.at = time_point(event.at - *begin_);
-    return trace_.append(since);
+    if (!start_time_) start_time_ = event.at;
+    trace_event relative = event;
+    relative.at = time_point(event.at - *start_time_);
+    return trace_.append(relative);
 }
 
 void node_watch::count(const trace_event& event) {
@@ -57,7 +55,7 @@ std::string node_watch::text() {
     const std::lock_guard guard(mutex_);
     std::string lines;
     for (const traced_event& each : trace_.events()) lines += trace_.line(each) + "\n";
-    if (lost_ != 0) lines += std::to_string(lost_) + " more events were discarded\n";
+    if (discarded_ != 0) lines += std::to_string(discarded_) + " more events were discarded\n";
     return lines;
 }
 
@@ -66,13 +64,23 @@ node_watch::totals node_watch::current_totals() {
     return totals_;
 }
 
+// ---- health line -------------------------------------------------------------------------------
+
+namespace {
+
+struct node_view {
+    std::size_t members = 0;
+    std::size_t connected = 0;
+};
+
+/// Returns zeros once the node has stopped.
 node_view view_of(socket_node& local) {
     node_view view;
     (void)local.run([&](node& here) { view = {here.members().size(), here.connected().size()}; });
     return view;
 }
 
-// ---- health line -------------------------------------------------------------------------------
+}  // namespace
 
 std::string health_line::next(socket_node& local, node_watch& watch, duration since_last) {
     const node_view now = view_of(local);
@@ -125,8 +133,8 @@ class node_metrics final : public prometheus::Collectable {
         counter("partita_connections_malformed_total", "Connections closed after a malformed frame",
                 now.malformed);
         const node_watch::totals totals = watch_.current_totals();
-        traffic(all, "sent", totals.sent);
-        traffic(all, "received", totals.received);
+        add_traffic(all, "sent", totals.sent);
+        add_traffic(all, "received", totals.received);
         MetricFamily& drops = family(all, "partita_messages_dropped_total",
                                      "Messages lost on this node", MetricType::Counter);
         for (const auto& [reason, count] : totals.drops) add(drops, {{"reason", reason}}, count);
@@ -145,22 +153,17 @@ class node_metrics final : public prometheus::Collectable {
         metric.label = std::move(tags);
         metric.gauge.value = metric.counter.value = static_cast<double>(value);
     }
-    static void traffic(std::vector<MetricFamily>& all, const std::string& way,
-                        const std::map<std::string, node_watch::traffic>& by_channel) {
-        MetricFamily messages{"partita_messages_" + way + "_total",
-                              "Messages " + way + ", by channel",
-                              MetricType::Counter,
-                              {}};
-        MetricFamily bytes{"partita_payload_bytes_" + way + "_total",
-                           "Bytes of messages " + way + ", by channel",
-                           MetricType::Counter,
-                           {}};
-        for (const auto& [channel, counts] : by_channel) {
-            add(messages, {{"channel", channel}}, counts.messages);
-            add(bytes, {{"channel", channel}}, counts.bytes);
-        }
-        all.push_back(std::move(messages));
-        all.push_back(std::move(bytes));
+    static void add_traffic(std::vector<MetricFamily>& all, const std::string& direction,
+                            const std::map<std::string, node_watch::traffic>& by_channel) {
+        const auto counter = [&](const std::string& name, const std::string& help, auto field) {
+            MetricFamily& metrics =
+                family(all, "partita_" + name + "_" + direction + "_total",
+                       help + " " + direction + ", by channel", MetricType::Counter);
+            for (const auto& [channel, counts] : by_channel)
+                add(metrics, {{"channel", channel}}, counts.*field);
+        };
+        counter("messages", "Messages", &node_watch::traffic::messages);
+        counter("payload_bytes", "Bytes of messages", &node_watch::traffic::bytes);
     }
 
     socket_node& node_;
@@ -169,10 +172,10 @@ class node_metrics final : public prometheus::Collectable {
 
 }  // namespace
 
-struct metrics_server::inside {
+struct metrics_server::exposer {
     // An idle client holds a thread until the timeout. It must not block other clients, which use
     // these metrics as a liveness check.
-    inside(const std::string& address, socket_node& local, node_watch& watch)
+    exposer(const std::string& address, socket_node& local, node_watch& watch)
         : metrics(std::make_shared<node_metrics>(local, watch)),
           server(std::vector<std::string>{"listening_ports", address, "num_threads", "8",
                                           "request_timeout_ms", "1000"}) {
@@ -184,7 +187,7 @@ struct metrics_server::inside {
 
 metrics_server::metrics_server(const std::string& address, socket_node& local, node_watch& watch) {
     try {
-        inside_ = std::make_unique<inside>(address, local, watch);
+        exposer_ = std::make_unique<exposer>(address, local, watch);
     } catch (const std::exception&) {
         throw failure("--metrics " + shown(address) + ": cannot listen; expected a free HOST:PORT");
     }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -18,7 +17,8 @@ namespace partita::cli {
 class node_watch final : public observer {
    public:
     /// The overhead is negligible if both are false.
-    node_watch(bool keeps, bool counts);
+    node_watch(bool stores_trace, bool counts_traffic)
+        : stores_trace_(stores_trace), counts_traffic_(counts_traffic) {}
 
     event_id record(const trace_event&) override;
     /// Returns the stored trace.
@@ -42,22 +42,14 @@ class node_watch final : public observer {
 
     void count(const trace_event&);
 
-    const bool keeps_;
-    const bool counts_;
+    const bool stores_trace_;
+    const bool counts_traffic_;
     std::mutex mutex_;
-    std::optional<time_point> begin_;  // time of the first event
+    std::optional<time_point> start_time_;  // time of the first event
     trace trace_;
-    std::uint64_t lost_ = 0;
+    std::uint64_t discarded_ = 0;
     totals totals_;
 };
-
-/// Members and connections, as the node itself sees them.
-struct node_view {
-    std::size_t members = 0;
-    std::size_t connected = 0;
-};
-/// Empty once the node has stopped.
-[[nodiscard]] node_view view_of(socket_node&);
 
 /// Formats `3 members, 2 connected, 120 messages/s in, 118 out, 0 B waiting, 4 dropped`. Rates
 /// cover the time since the previous line.
@@ -79,8 +71,8 @@ class metrics_server {
     metrics_server& operator=(const metrics_server&) = delete;
 
    private:
-    struct inside;
-    std::unique_ptr<inside> inside_;
+    struct exposer;
+    std::unique_ptr<exposer> exposer_;
 };
 
 }  // namespace partita::cli

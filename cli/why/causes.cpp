@@ -29,9 +29,9 @@ bool cites_positions(std::string_view text) {
     return text.find("(step ") != text.npos || text.find("(line") != text.npos;
 }
 
-/// Splits the operations by whether the terms contain their first argument.
+/// The operations, split by whether the explanation mentions their first argument.
 struct operation_subjects {
-    std::size_t last_response = 0;      ///< of those that match
+    std::size_t last_response = 0;      ///< of the mentioned operations
     std::vector<std::string> others{};  ///< the arguments of the rest, quoted as in a note
 };
 operation_subjects subjects_of(const timeline& run, const term_set& terms) {
@@ -105,7 +105,7 @@ void mark_ends(timeline& run, const outcome& result) {
         mark(run.operation_ends[each].response);
     const bool has_commands = run.operations.empty() || !run.operations.front().command.empty();
     if (has_commands && result.decided < run.positions.size()) mark(run.positions[result.decided]);
-    if (cites_positions(text)) return;  // it examined only the history
+    if (cites_positions(text)) return;  // the property examined only the history
     const term_set terms = terms_of(text);
     const auto [response, other_subjects] = subjects_of(run, terms);
     if (terms.contains("caller") || terms.contains("client"))
@@ -145,7 +145,7 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
         if (first_difference == 0 && beginning == 0 && response != 0 && run[response].named)
             beginning = invocation;
     }
-    std::multiset<std::string> usual = sentences_of(passing);
+    std::multiset<std::string> passing_sentences = sentences_of(passing);
     for (const timeline_event& each : run.events) {
         if (each.minor) continue;
         int& weight = weights[each.number];
@@ -161,7 +161,7 @@ std::vector<int> weights_of(const timeline& run, const timeline& passing,
         if (each.kind == send) weight -= 20;
         if (named_columns.contains(each.column)) weight += 10;
         if (each.number >= first_difference) weight += 15;
-        if (usual.extract(each.sentence()).empty()) weight += 15;
+        if (passing_sentences.extract(each.sentence()).empty()) weight += 15;
     }
     return weights;
 }
@@ -208,8 +208,9 @@ std::vector<std::size_t> named_operations(std::string_view text, const client_hi
 
 void mark_causal_past(timeline& run, const outcome& result) {
     if (result.violation && !run.events.empty()) mark_ends(run, result);
-    bool any = std::ranges::none_of(run.events, [](const auto& it) { return it.named || it.past; });
-    std::vector<bool> reached(run.columns.size(), any);
+    bool has_past =
+        std::ranges::none_of(run.events, [](const auto& it) { return it.named || it.past; });
+    std::vector<bool> reached(run.columns.size(), has_past);
     std::set<std::size_t> sends;
     for (std::size_t number = run.events.size(); number > 0; --number) {
         timeline_event& event = run[number];
@@ -218,10 +219,10 @@ void mark_causal_past(timeline& run, const outcome& result) {
         const bool is_linked =
             event.past || event.named || (event.kind != event_kind::fault && reached[event.column]);
         event.past =
-            is_linked || (is_global && any) || (event.fault && sends.contains(event.cause));
+            is_linked || (is_global && has_past) || (event.fault && sends.contains(event.cause));
         if (event.named) event.minor = false;
         if (!is_linked) continue;
-        any = reached[event.column] = true;
+        has_past = reached[event.column] = true;
         if (event.cause != 0) run[event.cause].past = true;
         if (event.origin != 0) sends.insert(event.origin);
     }
@@ -289,7 +290,7 @@ std::vector<std::size_t> chain_of(const timeline& run, const timeline& passing,
     }
     // The delivery or loss of a message implies its send.
     std::erase_if(candidates, [&](std::size_t it) { return origins.contains(it); });
-    // Of equal events, those next to the fault explain most; without a fault, the latest.
+    // Among events of equal weight, prefer the earliest after a fault, and otherwise the latest.
     if (first_difference == 0) std::ranges::reverse(candidates);
     std::set<std::size_t> chain;
     while (chain.size() < events_max && !candidates.empty()) {

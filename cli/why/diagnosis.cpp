@@ -13,7 +13,7 @@ namespace partita::cli {
 namespace {
 
 constexpr std::size_t neighbours_max = 32;
-// Of all neighbours together. An event also counts once for each 200 bytes of its content.
+// The limit for all neighbours together. Each 200 bytes of content count as one more event.
 constexpr std::size_t neighbour_events_max = 200'000;
 constexpr std::size_t quote_bytes_max = 110;
 
@@ -151,7 +151,7 @@ std::string first_three(std::vector<std::string> words) {
     return joined(words);
 }
 
-/// What a node finds in its storage at a restart, and what the crash has changed.
+/// Describes the storage of a node at its restart, and what the crash has changed.
 std::string restart_summary(const diagnosis& why, const timeline_event& restart) {
     const std::string& node = why.run.columns[restart.column].name;
     std::map<std::string, std::string> entries;  // with their value if it is short text
@@ -176,7 +176,7 @@ std::string restart_summary(const diagnosis& why, const timeline_event& restart)
     return changes.empty() ? text : text + " Changed by the crash: " + first_three(changes) + ".";
 }
 
-/// A list of events cannot show a storm of messages. Returns nothing for a short trial.
+/// Names the most frequent message types of a long trial, which a list of events cannot show.
 std::optional<std::string> traffic_summary(const trace& log) {
     std::map<std::string_view, std::size_t> counts;
     std::size_t total = 0;

@@ -23,7 +23,7 @@ class order_search {
             candidates_.push_back(index);
             same_key.push_back(trial_.history[index]);
         }
-        // The first argument is taken for a key if some operation on it has further arguments.
+        // The first argument counts as a key if an operation on it has further arguments.
         const bool has_keys =
             !operations[illegal].key.nothing() &&
             std::ranges::any_of(operations, [&](const client_operation& it) {
@@ -57,7 +57,8 @@ class order_search {
         }
     }
 
-    /// Narrows each ordered operation to a point. Operations of unknown outcome stay pending.
+    /// Checks the history in which the operations of order_ run one after the other, and operations
+    /// of unknown outcome stay pending.
     [[nodiscard]] bool is_accepted() const {
         const std::uint64_t scale = 2 * order_.size() + 2;
         history serial;

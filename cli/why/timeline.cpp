@@ -5,8 +5,8 @@
 #include <set>
 
 #include <cli/report/failure.hpp>
-#include <partita/runtime/membership.hpp>
 #include <partita/schedules/codec.hpp>
+#include <partita/sim/event_groups.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/quote.hpp>
 #include <partita/text/utf8.hpp>
@@ -17,13 +17,10 @@
 namespace partita::cli {
 namespace {
 
-/// Whether the message is for the membership protocol or TCP, or for a node rather than an actor.
+/// Whether the event concerns a message of the runtime or of TCP.
 bool is_for_runtime(const traced_event& event) {
-    const actor_id target = event.destination;
     return event.type != nullptr && event.kind != event_kind::note &&
-           (event.channel.hash == membership_channel.hash || event.type->name == "tcp_ack" ||
-            target == actor_id::named(target.node, membership_name) ||
-            (!target.is_named() && target.ordinal() == 0));
+           (is_runtime_message(event) || event.type->name == "tcp_ack");
 }
 
 std::string text_of(const traced_event& event, const std::string& words) {
@@ -65,10 +62,6 @@ std::string text_of(const traced_event& event, const std::string& words) {
     return {};
 }
 
-bool is_one_of(event_kind kind, std::initializer_list<event_kind> kinds) {
-    return std::ranges::find(kinds, kind) != kinds.end();
-}
-
 /// Returns the column of each node.
 std::map<node_id, std::size_t> add_columns(timeline& run, const application& app,
                                            const schedule& input, const trace& log) {
@@ -103,12 +96,12 @@ void mark_minor(timeline& run, const trace& log) {
     for (const traced_event& each : log.events()) {
         timeline_event& event = run[each.id.value];
         const bool is_local = each.source.valid() && each.source.node == each.destination.node;
-        event.minor = is_one_of(each.kind, {local, spawn, exit, arrive}) ||
+        event.minor = is_one_of(each.kind, local, spawn, exit, arrive) ||
                       (has_messages && is_for_runtime(each)) ||
-                      (is_local && is_one_of(each.kind, {deliver, drop})) ||
+                      (is_local && is_one_of(each.kind, deliver, drop)) ||
                       (each.kind == fire &&
                        (each.type == nullptr || !timers.insert(event.sentence()).second));
-        if (!event.minor && event.cause != 0 && is_one_of(run[event.cause].kind, {deliver, fire}))
+        if (!event.minor && event.cause != 0 && is_one_of(run[event.cause].kind, deliver, fire))
             run[event.cause].minor = false;
         const bool is_announced = event.number > 1 && run[event.number - 1].kind == fault &&
                                   run[event.number - 1].text.ends_with(
@@ -129,7 +122,7 @@ void add_arrows(timeline& run) {
         }
         if (event.kind == delay) next_arrow[event.cause] = "late";
         if (event.kind == rewrite) next_arrow[event.cause] = "altered";
-        if (!is_one_of(event.kind, {deliver, drop}) || event.cause == 0 ||
+        if (!is_one_of(event.kind, deliver, drop) || event.cause == 0 ||
             run[event.cause].column == event.column)
             continue;
         std::string_view& arrow = next_arrow.try_emplace(event.cause, "message").first->second;
@@ -185,7 +178,8 @@ std::vector<std::size_t> borders_of(const timeline& run, const std::string& grou
 
 void add_spans(timeline& run, std::size_t steps_end) {
     using enum event_kind;
-    std::multimap<std::string, std::size_t> open;  // spans, by node or by the step that ends them
+    std::multimap<std::string, std::size_t>
+        open;  // span indexes, by the node or step that ends them
     for (const timeline_event& event : run.events) {
         const auto begin = [&](const std::string& key, std::string_view kind, std::size_t column) {
             const bool settles = event.kind == fault && event.number <= steps_end;
@@ -195,7 +189,7 @@ void add_spans(timeline& run, std::size_t steps_end) {
                                  .first = event.number,
                                  .last = settles ? steps_end : run.events.size() + 1});
         };
-        if (!is_one_of(event.kind, {fault, crash, restart, pause, resume})) continue;
+        if (event.kind != fault && !is_node_fault(event.kind)) continue;
         const std::string& key = event.kind == fault ? event.text : run.columns[event.column].name;
         const bool heals = key == "fault heal" || key.starts_with("fault resolve_all");
         // Of several equal partitions, only the latest ends.
@@ -220,14 +214,14 @@ void add_spans(timeline& run, std::size_t steps_end) {
 
 /// Turns the notes of a printed history into calls and responses. Returns false if there is none.
 bool add_printed_operations(timeline& run, const trace& log) {
-    std::vector<std::size_t> lines{0};  // the event of each
+    std::vector<std::size_t> lines{0};  // the event of each line
     for (const traced_event& each : log.events()) {
         if (each.kind != event_kind::note) continue;
         if (each.type->hash == message_type_of<history_line>.hash) lines.push_back(each.id.value);
         if (each.type->hash == message_type_of<history_check>.hash) run[each.id.value].minor = true;
     }
     if (lines.size() > 1) run.operations = printed_history(log).value_or(client_history{});
-    // The records of an array on one line are numbered as if each had its own.
+    // The records of an array on one line have consecutive line numbers; use the last event.
     const auto event_of = [&](std::size_t line) { return lines[std::min(line, lines.size() - 1)]; };
     for (const client_operation& each : run.operations) {
         run.operation_ends.push_back({event_of(each.line), event_of(each.response_line)});
@@ -285,16 +279,14 @@ timeline timeline_of(const application& app, const schedule& input, const outcom
     run.events.reserve(log.events().size());
     for (const traced_event& each : log.events()) {
         const bool is_lost = each.kind == drop && columns.contains(each.destination.node);
-        run.events.push_back(
-            {.number = each.id.value,
-             .kind = each.kind,
-             .at = each.at,
-             .cause = each.cause.value < each.id.value ? each.cause.value : 0,
-             .column = columns[is_lost ? each.destination.node : each.node],
-             .text = legible(text_of(each, std::string(log.text(each)))),
-             .content = legible(log.message_text(each)),
-             .fault = is_one_of(each.kind, {drop, delay, duplicate, rewrite, crash, restart, pause,
-                                            resume, fault, failure, bound, disk_fault})});
+        run.events.push_back({.number = each.id.value,
+                              .kind = each.kind,
+                              .at = each.at,
+                              .cause = each.cause.value < each.id.value ? each.cause.value : 0,
+                              .column = columns[is_lost ? each.destination.node : each.node],
+                              .text = legible(text_of(each, std::string(log.text(each)))),
+                              .content = legible(log.message_text(each)),
+                              .fault = is_disturbance(each.kind)});
         if (const auto words = each.kind == note ? note_text(app.told, log, each) : "";
             !words.empty())
             run.events.back().text = legible(words) + ":";
