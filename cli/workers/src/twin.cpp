@@ -1,8 +1,6 @@
 #include <partita/workers/twin.hpp>
 
 #include <poll.h>
-#include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -13,9 +11,8 @@
 #include <thread>
 
 #include <partita/text/number.hpp>
-#include <partita/workers/frame.hpp>
 #include <partita/workers/messages.hpp>
-#include <partita/workers/pipe.hpp>
+#include <partita/workers/worker.hpp>
 
 extern char** environ;
 
@@ -39,10 +36,10 @@ struct twin_answer {
 PARTITA_MESSAGE(twin_question, schedule, event)
 PARTITA_MESSAGE(twin_answer, trace_hash, lines, line)
 
-bool has_twins = false;
+bool can_start_twin = false;
 
 /// Whether these are the arguments that the process was started with.
-bool are_of_process(int argc, char** argv) {
+bool are_process_arguments(int argc, char** argv) {
     std::ifstream file("/proc/self/cmdline", std::ios::binary);
     const std::string all{std::istreambuf_iterator<char>(file), {}};
     std::string arguments;
@@ -62,10 +59,10 @@ twin_answer answer_to(const application& application, const twin_question& quest
     return answer;
 }
 
-[[noreturn]] void become_twin(const pipe_end& theirs) {
+[[noreturn]] void become_twin(const pipe_end& parent) {
     std::error_code ignored;
     const std::string directory = std::filesystem::current_path(ignored);
-    if (::dup2(theirs.descriptor(), twin_descriptor) < 0 || ::chdir("/") != 0) ::_exit(1);
+    if (::dup2(parent.descriptor(), twin_descriptor) < 0 || ::chdir("/") != 0) ::_exit(1);
     // Keep the variables of the loader and sanitizers.
     std::vector<std::string> variables{"HOME=/nonexistent", "LC_ALL=POSIX", "TZ=Pacific/Kiritimati",
                                        "PARTITA_TWIN=1", "PARTITA_ORIGINAL_DIRECTORY=" + directory};
@@ -87,39 +84,27 @@ twin_answer answer_to(const application& application, const twin_question& quest
     ::_exit(1);
 }
 
-/// Owns a twin process.
+/// A worker that executes the program again.
 class twin_process {
    public:
-    explicit twin_process(std::chrono::milliseconds patience) : timeout_(patience) {
-        pipe_pair ends = make_pipe();
-        id_ = ::fork();
-        if (id_ == 0) become_twin(ends.workers);
-        pipe_ = std::move(ends.ours);
-    }
-    twin_process(const twin_process&) = delete;
-    twin_process& operator=(const twin_process&) = delete;
-    ~twin_process() {
-        if (id_ <= 0) return;
-        ::kill(id_, SIGKILL);
-        ::waitpid(id_, nullptr, 0);
-    }
+    explicit twin_process(std::chrono::milliseconds timeout) : timeout_(timeout) {}
 
     /// Returns nullopt if the twin has exited or times out.
     [[nodiscard]] std::optional<twin_answer> ask(const twin_question& question) {
-        if (id_ <= 0 || !pipe_.write_all(frame_of(question).bytes())) return std::nullopt;
+        const pipe_end& pipe = process_.pipe();
+        if (!pipe.write_all(frame_of(question).bytes())) return std::nullopt;
         for (;;) {
             if (const auto frame = frames_.next()) return frame_reader(*frame).take<twin_answer>();
-            pollfd ready{pipe_.descriptor(), POLLIN, 0};
+            pollfd ready{pipe.descriptor(), POLLIN, 0};
             if (::poll(&ready, 1, static_cast<int>(timeout_.count())) <= 0) return std::nullopt;
-            if (!pipe_.read_more(frames_.incoming())) return std::nullopt;
+            if (!pipe.read_more(frames_.incoming())) return std::nullopt;
         }
     }
 
    private:
     std::chrono::milliseconds timeout_;
-    pipe_end pipe_;
+    worker process_{[](pipe_end& pipe, heartbeat&) { become_twin(pipe); }};
     frame_buffer frames_;
-    pid_t id_ = -1;
 };
 
 void wait_beyond(std::time_t second) {
@@ -127,8 +112,8 @@ void wait_beyond(std::time_t second) {
 }
 
 /// Finds where the traces diverge. `first` is from this process, `second` from the twin.
-divergence place_of(const application& application, sampled_trial trial, twin_process& other,
-                    std::uint64_t other_hash, const isolation_options& options) {
+divergence divergence_of(const application& application, sampled_trial trial, twin_process& twin,
+                         std::uint64_t twin_hash, const isolation_options& options) {
     // Nodes that are processes can trace their system calls, which differ before any message does.
     if (!application.uncontrolled.empty() &&
         std::ranges::count(application.parameters, "calls", &parameter::name) != 0)
@@ -136,16 +121,16 @@ divergence place_of(const application& application, sampled_trial trial, twin_pr
     const outcome local = run_isolated(application, trial.schedule, options);
     const auto events = local.trace.events();
     wait_beyond(std::time(nullptr));  // the clock may be the cause
-    const auto remote = other.ask({trial.schedule, 1});
+    const auto remote = twin.ask({trial.schedule, 1});
     std::uint64_t index = 0;
     while (remote && index < std::min(events.size(), remote->lines.size()) &&
            name_hash(local.trace.line(events[index])) == remote->lines[index]) {
         ++index;
     }
     if (!remote || (index == events.size() && index == remote->lines.size())) {
-        return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(other_hash)};
+        return {0, "trace hash " + to_hex(trial.trace_hash), "trace hash " + to_hex(twin_hash)};
     }
-    const auto reply = other.ask({trial.schedule, index + 1});
+    const auto reply = twin.ask({trial.schedule, index + 1});
     const std::string nothing = "(nothing)";
     const std::string line = index < events.size() ? local.trace.line(events[index]) : nothing;
     return with_source({index + 1, line, reply && !reply->line.empty() ? reply->line : nothing},
@@ -158,15 +143,15 @@ std::optional<nondeterminism> compare_with_twin(const application& application,
                                                 const std::vector<sampled_trial>& trials,
                                                 std::time_t start_time,
                                                 const isolation_options& options) {
-    if (!has_twins || trials.empty()) return std::nullopt;
-    twin_process other(options.watchdog);
+    if (!can_start_twin || trials.empty()) return std::nullopt;
+    twin_process twin(options.watchdog);
     wait_beyond(start_time);
     for (const sampled_trial& each : trials) {
-        const auto answer = other.ask({each.schedule, 0});
+        const auto answer = twin.ask({each.schedule, 0});
         if (!answer) return std::nullopt;
         if (answer->trace_hash == each.trace_hash) continue;
         return nondeterminism{each.schedule,
-                              place_of(application, each, other, answer->trace_hash, options)};
+                              divergence_of(application, each, twin, answer->trace_hash, options)};
     }
     return std::nullopt;
 }
@@ -174,7 +159,7 @@ std::optional<nondeterminism> compare_with_twin(const application& application,
 bool serve_as_twin(int argc, char** argv, const std::vector<application>& applications) {
     const bool is_twin = argc == 2 && std::string_view(argv[1]) == twin_word;
     if (!is_twin) {
-        has_twins = are_of_process(argc, argv);
+        can_start_twin = are_process_arguments(argc, argv);
         return false;
     }
     const pipe_end parent(twin_descriptor);
@@ -182,9 +167,8 @@ bool serve_as_twin(int argc, char** argv, const std::vector<application>& applic
     while (parent.read_more(frames.incoming())) {
         while (const auto frame = frames.next()) {
             const auto request = frame_reader(*frame).take<twin_question>();
-            const auto app = std::find_if(
-                applications.begin(), applications.end(),
-                [&](const auto& each) { return each.name == request.schedule.application.name; });
+            const auto app = std::ranges::find(applications, request.schedule.application.name,
+                                               &application::name);
             if (app == applications.end()) return true;
             if (!parent.write_all(frame_of(answer_to(*app, request)).bytes())) return true;
         }
