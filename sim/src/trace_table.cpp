@@ -15,7 +15,7 @@ namespace partita {
 namespace {
 
 constexpr std::size_t cell_width_min = 6;
-constexpr std::string_view separator = " | ";
+constexpr std::string_view column_separator = " | ";
 constexpr std::string_view ellipsis = "\xe2\x80\xa6";
 constexpr std::string_view time_title = "time (ms)";
 
@@ -295,7 +295,7 @@ class table_writer {
                 widths[*each.column] =
                     std::max(widths[*each.column], width_of(text_with_mark(each)));
         }
-        const std::size_t frame = prefix_width() + separator.size() * nodes.size();
+        const std::size_t frame = prefix_width() + column_separator.size() * nodes.size();
         widths_ = fitted(widths, options.columns_max > frame ? options.columns_max - frame : 0);
     }
 
@@ -303,7 +303,7 @@ class table_writer {
         std::string title = row_prefix(" ", "#", std::string(time_title));
         std::string rule(prefix_width(), '-');
         for (std::size_t column = 0; column < nodes.size(); ++column) {
-            title += std::string(separator) + padded(nodes[column].name(), widths_[column]);
+            title += std::string(column_separator) + padded(nodes[column].name(), widths_[column]);
             rule += "-+-" + std::string(widths_[column], '-');
         }
         add_line(title);
@@ -313,16 +313,17 @@ class table_writer {
     void add(const row& each) {
         std::string prefix =
             row_prefix(each.quoted ? ">" : " ", std::to_string(each.number), each.time);
-        const std::size_t frame = prefix_width() + separator.size();
+        const std::size_t frame = prefix_width() + column_separator.size();
         const std::size_t space = std::max(options_.columns_max, frame + cell_width_min) - frame;
         for (const std::string& part :
              lines_of(each, each.column ? widths_[*each.column] : space)) {
             std::string text = std::exchange(prefix, row_prefix(" ", "", ""));
-            if (!each.column) text += std::string(separator) + coloured(part, each.marked);
+            if (!each.column) text += std::string(column_separator) + coloured(part, each.marked);
             for (std::size_t column = 0; each.column && column < widths_.size(); ++column) {
                 const bool is_own = column == *each.column;
                 const std::string cell = padded(is_own ? part : "", widths_[column]);
-                text += std::string(separator) + (is_own ? coloured(cell, each.marked) : cell);
+                text +=
+                    std::string(column_separator) + (is_own ? coloured(cell, each.marked) : cell);
             }
             add_line(text);
         }

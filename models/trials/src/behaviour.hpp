@@ -14,6 +14,18 @@
 
 namespace partita::detail {
 
+/// Events at the destination that can overtake a message in flight.
+inline constexpr std::array overtaking_kinds{event_kind::deliver, event_kind::fire,
+                                             event_kind::restart};
+
+/// The most recent events of one node.
+struct node_events {
+    std::uint64_t label = 0;              ///< of the last event that reached the node
+    event_kind last = event_kind::spawn;  ///< last event that separates crash points
+    event_kind before_last = event_kind::spawn;
+    std::array<std::uint64_t, overtaking_kinds.size()> latest{};  ///< the event_id of each
+};
+
 /// Records coverage for the guided search. For each delivered message or timer, it counts a
 /// *shape*: the combination with the node's previous event and the event that the sender was
 /// handling. Trials thus differ by the relative order of events, not by their times. Also counts
@@ -53,18 +65,6 @@ class behaviour_meter final : public observer {
     }
 
    private:
-    /// Events at the destination that can overtake a message in flight.
-    static constexpr std::array overtaking_kinds{event_kind::deliver, event_kind::fire,
-                                                 event_kind::restart};
-
-    /// The most recent events of one node.
-    struct node_events {
-        std::uint64_t label = 0;              ///< of the last event that reached the node
-        event_kind last = event_kind::spawn;  ///< last event that separates crash points
-        event_kind before_last = event_kind::spawn;
-        std::array<std::uint64_t, overtaking_kinds.size()> latest{};  ///< the event_id of each
-    };
-
     static std::optional<trial_tally::effect> effect_of(event_kind kind) {
         // clang-format off
         switch (kind) {
