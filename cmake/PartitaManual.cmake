@@ -4,12 +4,16 @@
 function(partita_manual_section)
     execute_process(COMMAND ${program} ${ARGV} --help OUTPUT_VARIABLE help
                     COMMAND_ERROR_IS_FATAL ANY)
-    string(REPLACE "\\" "\\e" text "${help}")
+    # man wraps lines itself, so join the continuations of examples and descriptions.
+    string(REGEX REPLACE "( \\\\)?\n   +" "  " text "${help}")
+    string(REPLACE "\\" "\\e" text "${text}")
+    string(REPLACE "REQUIRED " "REQUIRED  " text "${text}")  # two spaces end the name of an entry
     string(REPLACE "-" "\\-" text "${text}")
     string(REPLACE "'" "\\(aq" text "${text}")
     string(REGEX REPLACE "\n([A-Z][a-z]+:)" "\n.PP\n\\\\fB\\1\\\\fR" text "${text}")
-    string(REGEX REPLACE "\n  ([^ \n]+( [^ \n]+)*)\n?  +" "\n.TP\n\\\\fB\\1\\\\fR\n\\\\&" text
+    string(REGEX REPLACE "\n  ([^ \n]+( [^ \n]+)*)  +" "\n.TP\n\\\\fB\\1\\\\fR\n\\\\&" text
                          "${text}")
+    string(REGEX REPLACE "  +" " " text "${text}")
     string(REGEX REPLACE "\n\n+" "\n" text "${text}")
     string(JOIN " " title partita ${ARGV})
     file(APPEND ${page} ".SS ${title}\n${text}")

@@ -3,10 +3,12 @@
 
 #include <filesystem>
 #include <numeric>
+#include <sstream>
 
 #include <CLI/CLI.hpp>
 
 #include <cli/report/failure.hpp>
+#include <cli/report/layout.hpp>
 #include <cli/report/provenance.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/schedules/codec.hpp>
@@ -18,7 +20,7 @@ namespace partita::cli {
 namespace {
 
 constexpr const char* program_about =
-    "Runs a distributed application with a virtual clock and network, searches its faults and\n"
+    "Runs a distributed application with a virtual clock and network, searches its faults and "
     "message orders, and reports the smallest schedule that violates a property.\n"
     "Exit codes: 0 holds, 1 violated, 2 bad input, 3 nondeterminism, 4 inconclusive.";
 
@@ -146,11 +148,39 @@ std::string parse_error_text(const CLI::App& root, const CLI::ParseError& error)
     return "unknown option " + one_line(*flag) + (hint.empty() ? "" : ": " + hint);
 }
 
+/// Breaks a long example before its flags, so that a shell still reads one command.
+std::string wrapped_example(std::string line) {
+    constexpr std::size_t columns = 80;
+    const std::string continuation = " \\";
+    const std::string indent = "   ";
+    std::string text;
+    while (line.size() > columns) {
+        const std::size_t end = line.rfind(" --", columns - continuation.size());
+        if (end == std::string::npos || end == indent.size()) break;
+        text += line.substr(0, end) + continuation + "\n";
+        line.replace(0, end, indent);
+    }
+    return text + line + "\n";
+}
+
+/// Returns the help of the selected sub-command in 80 columns. CLI11 does not wrap lines.
+std::string help_text(const CLI::App& root) {
+    const std::size_t description_column = root.get_formatter()->get_column_width();
+    std::istringstream lines(root.help());
+    std::string text;
+    for (std::string line; std::getline(lines, line);) {
+        text += line.starts_with("Example: ")
+                    ? wrapped_example(line)
+                    : wrapped(line, line.starts_with(' ') ? description_column : 0);
+    }
+    return text;
+}
+
 int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
     try {
         root.parse(argc, argv);
     } catch (const CLI::CallForHelp&) {
-        print(root.help());
+        print(help_text(root));
     } catch (const CLI::CallForVersion&) {
         print(build_in_words() + "\n");
     } catch (const CLI::ParseError& error) {

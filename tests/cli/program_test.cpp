@@ -34,6 +34,29 @@ TEST(program, every_sub_command_has_help_with_an_example) {
     }
 }
 
+/// Checks the help of a command and of all commands below it.
+void expect_narrow_help(const workplace& here, const std::string& command) {
+    const auto run = here.call(words(command + " --help"));
+    EXPECT_EQ(run.code, 0) << run;
+    std::istringstream lines(run.out);
+    bool lists_commands = false;
+    for (std::string line; std::getline(lines, line);) {
+        EXPECT_LE(line.size(), 80U) << command << ": " << line;
+        if (lists_commands && line.starts_with("  ") && line[2] != ' ')
+            expect_narrow_help(here, command + " " + words(line).front());
+        lists_commands = lists_commands || line == "Subcommands:";
+    }
+}
+
+TEST(program, all_help_fits_80_columns) { expect_narrow_help(workplace(), ""); }
+
+TEST(program, a_long_example_continues_as_in_a_shell) {
+    const auto run = workplace().call_function(
+        [](int argc, char** argv) { return run_program(argc, argv, stock_applications()); },
+        words("a-program-with-a-long-name explore --help"));
+    EXPECT_TRUE(contains(run.out, " --kinds omission \\\n    --seed 1 --trials 10000\n")) << run;
+}
+
 TEST(program, lists_applications_with_their_parameters) {
     const workplace here;
     const json all = here.call(words("list --json")).json();
