@@ -100,7 +100,7 @@ void declare_all(declaration& parser, line_arguments& args) {
     declare(exhaustive, args.trial);
     declare(exhaustive, args.plan);
     exhaustive.number({"--parts", "N", ""}, {1, 100'000}, args.parts);
-    parser.sub("regress", "", "").word({"FILE|DIR", "", "", true}, args.from);
+    parser.sub("regress", "", "").path({"FILE|DIR", "", "", true}, args.from);
 }
 
 /// Parses the words like a command line.

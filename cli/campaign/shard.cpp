@@ -41,20 +41,21 @@ void record_nondeterminism(const std::optional<nondeterminism>& leak, unit_outco
     result.found.clear();
 }
 
-/// Returns the words of a line without the named options and their values.
-std::vector<std::string> words_without(const campaign_line& line,
-                                       const std::vector<std::string>& names) {
+/// Returns the command of a line with `added` in place of the named flags and their values.
+std::string command_of(const campaign_line& line, const std::vector<std::string>& flags,
+                       const std::vector<std::string>& added) {
     std::vector<std::string> words;
     for (std::size_t index = 0; index < line.words.size(); ++index) {
         const std::string& word = line.words[index];
         const std::string name = word.substr(0, word.find('='));
-        if (std::find(names.begin(), names.end(), name) == names.end()) {
+        if (std::ranges::count(flags, name) == 0) {
             words.push_back(word);
         } else if (name == word) {
             ++index;
         }
     }
-    return words;
+    words.insert(std::ranges::find(words, "--"), added.begin(), added.end());
+    return shell_line(words);
 }
 
 // ---- the three kinds of searches ---------------------------------------------------------------
@@ -73,9 +74,8 @@ unit_outcome run_unit(const session&, const random_search& search, const unit_po
                           progress_no_form, position.index == 0},
                          isolation);
     unit_outcome result;
-    std::vector<std::string> words = words_without(*position.line, {"--seeds", "--seed"});
-    words.insert(words.end(), {"--seed", std::to_string(seed)});
-    result.unit.command = shell_line(words);
+    result.unit.command =
+        command_of(*position.line, {"--seeds", "--seed"}, {"--seed", std::to_string(seed)});
     result.unit.trials = summary.outcome.trials;
     result.unit.inconclusive = summary.outcome.inconclusive;
     result.unit.digest = summary.outcome.digest;
@@ -107,10 +107,10 @@ unit_outcome run_unit(const session&, const exhaustive_search& search,
     process_runner trials(search.target.app, plan_for_search(search.plan), isolation);
     findings store(search.target.app, isolation, {"", false, findings_max, "dynamic", {}});
     unit_outcome result;
-    result.unit.command =
-        shell_line(words_without(*position.line, {"--parts"})) +
-        (part.count == 1 ? ""
-                         : " --part " + to_text(campaign_shard{position.index + 1, search.parts}));
+    std::vector<std::string> part_flag;
+    if (part.count != 1)
+        part_flag = {"--part", to_text(campaign_shard{position.index + 1, search.parts})};
+    result.unit.command = command_of(*position.line, {"--parts"}, part_flag);
     std::optional<nondeterminism> leak;
     certificate found;
     try {

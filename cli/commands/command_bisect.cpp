@@ -99,7 +99,7 @@ void add_bisect(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("bisect", "Find the first of several builds that fixes a failure",
                    invocation.program + " bisect 3f9c --programs ./v1 ./v2 ./v3 ./v4");
-    command.word({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
+    command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
                  args->target);
     command.words({"--programs", "", "Builds of the application, the oldest first", true},
                   args->programs);

@@ -150,7 +150,7 @@ void add_cluster(declaration& parser, session& invocation) {
                    invocation.program + " cluster lampson-2pc --nodes 3 --record run.json");
     declare(command, args->trial);
     command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args->parameters);
-    command.word({"--record", "FILE", "Record the trial for replay in simulation"}, args->record);
+    command.path({"--record", "FILE", "Record the trial for replay in simulation"}, args->record);
     command.duration({"--watchdog", "DURATION", "Real time that a node may take to answer (10s)"},
                      std::chrono::milliseconds(1), std::chrono::hours(24), args->watchdog);
     command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);

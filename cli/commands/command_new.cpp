@@ -74,7 +74,7 @@ void add_new(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("new", "Create a project with an application, a property and a test",
                    invocation.program + " new my-app");
-    command.word({"DIR", "", "The directory to create; its name is the application's", true},
+    command.path({"DIR", "", "The directory to create; its name is the application's", true},
                  *path);
     command.runs(invocation, path, create_project);
 }

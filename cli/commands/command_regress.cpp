@@ -90,7 +90,7 @@ PARTITA_PARTIAL_MESSAGE(regression_report, program, id, name, application, repla
 
 std::string replay_line(session invocation, const regression& regression,
                         const std::string& corpus_file) {
-    if (!regression.program.empty()) invocation.program = regression.program;
+    if (!regression.program.empty()) invocation.program = as_operand(regression.program);
     return replay_line(invocation, regression.name, corpus_file);
 }
 
@@ -272,10 +272,10 @@ void add_regress(declaration& parser, session& invocation) {
     declaration command =
         parser.sub("regress", "Replay all counterexamples; fail when one reproduces",
                    invocation.program + " regress --from regressions --junit report.xml");
-    command.word({"ID|FILE", "", "Replay only this counterexample"}, args->target);
+    command.path({"ID|FILE", "", "Replay only this counterexample"}, args->target);
     command.words({"--programs", "", "Replay with these builds of the application"},
                   args->programs);
-    command.word({"--from", "DIR", "Exported files instead of a corpus"}, args->directory);
+    command.path({"--from", "DIR", "Exported files instead of a corpus"}, args->directory);
     command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args->corpus);
     command.word({"--junit", "FILE", "Also write a JUnit report"}, args->junit);
     declare(command, args->workers, false);

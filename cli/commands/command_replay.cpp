@@ -155,7 +155,7 @@ void add_replay(declaration& parser, session& invocation) {
     const auto args = std::make_shared<replay_arguments>();
     declaration command = parser.sub("replay", "Run a stored counterexample again",
                                      invocation.program + " replay 3f9c --trace");
-    command.word(
+    command.path(
         {"ID|FILE", "",
          "First digits of a counterexample's id, a schedule file, or a recording (see cluster)",
          true},

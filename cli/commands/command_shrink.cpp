@@ -103,7 +103,7 @@ void add_shrink(declaration& parser, session& invocation) {
     const auto args = std::make_shared<shrink_arguments>();
     declaration command = parser.sub("shrink", "Make a counterexample as small as possible",
                                      invocation.program + " shrink 3f9c --save");
-    command.word({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
+    command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
                  args->target);
     command.toggle("--save", "Add the result to the corpus", args->save);
     command.number({"--trials", "N", "Give up after N trials (100000)"}, {1, UINT64_MAX},

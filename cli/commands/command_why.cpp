@@ -52,7 +52,7 @@ void add_why(declaration& parser, session& invocation) {
     const auto args = std::make_shared<why_arguments>();
     declaration command = parser.sub("why", "Explain a counterexample as text or as a page",
                                      invocation.program + " why 3f9c --html why.html");
-    command.word({"ID|FILE", "", "A counterexample, schedule file or recording", true},
+    command.path({"ID|FILE", "", "A counterexample, schedule file or recording", true},
                  args->target);
     declare_html(command, args->html);
     std::vector<std::string> formats;

@@ -58,9 +58,9 @@ std::vector<replayed> replay_in(const std::string& program,
         write_file(files.back(), found ? to_text(*found) : inputs[index].text);
     }
     const std::string errors = place.path() / "errors";
-    const std::string output =
-        output_of(shell_line({program, "regress", "--json", "--from", place.path().string()}) +
-                  " </dev/null 2>" + shell_line({errors}));
+    const std::string output = output_of(
+        shell_line({as_operand(program), "regress", "--json", "--from", place.path().string()}) +
+        " </dev/null 2>" + shell_line({errors}));
     if (interruptions::came() != 0) throw interrupted{};
     auto answers = read_json(output, program, {}, [](const json_reader& all) {
         std::vector<replayed> replays;

@@ -55,14 +55,6 @@ void declaration::take(const value& argument, const std::function<void(const std
     option->multi_option_policy(CLI::MultiOptionPolicy::Throw);
 }
 
-void declaration::word(const value& argument, std::string& target) {
-    take(argument, [&target](const std::string& text) { target = text; });
-}
-
-void declaration::word(const value& argument, std::optional<std::string>& target) {
-    take(argument, [&target](const std::string& text) { target = text; });
-}
-
 void declaration::words(const value& argument, std::vector<std::string>& target) {
     CLI::Option* const option = command_->add_option(argument.name, target, argument.about);
     option->required(argument.required);

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <cli/options/files.hpp>
+
 namespace CLI {
 class App;
 }
@@ -52,8 +54,14 @@ class declaration {
         std::string about;
         bool required = false;
     };
-    void word(const value&, std::string& target);
-    void word(const value&, std::optional<std::string>& target);
+    /// `target` is a string or an optional one.
+    void word(const value& argument, auto& target) {
+        take(argument, [&target](const std::string& text) { target = text; });
+    }
+    /// A word that may name a file, and that printed commands repeat; see as_operand().
+    void path(const value& argument, auto& target) {
+        take(argument, [&target](const std::string& text) { target = as_operand(text); });
+    }
     /// May be given more than once.
     void words(const value&, std::vector<std::string>& target);
     /// One of `choices`.

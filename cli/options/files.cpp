@@ -85,6 +85,10 @@ bool is_file(const std::string& name) {
     return name == "-" || fs::exists(name, ignored);
 }
 
+std::string as_operand(const std::string& path) {
+    return path.starts_with('-') && path != "-" ? "./" + path : path;
+}
+
 std::string read_file(const fs::path& file, std::size_t bytes_max) {
     if (file == "-") {
         // Cached, because `replay` first checks whether the input is a recording.

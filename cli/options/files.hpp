@@ -13,6 +13,9 @@ namespace partita::cli {
 /// Whether `name` exists or is `-` (standard input).
 [[nodiscard]] bool is_file(const std::string& name);
 
+/// Returns `./-x` for `-x`, so that a command does not read the path as a flag. Keeps `-`.
+[[nodiscard]] std::string as_operand(const std::string& path);
+
 /// Reads a file, or standard input for `-`. Throws failure on an error or if it exceeds
 /// `bytes_max`, by default the limit for schedules.
 [[nodiscard]] std::string read_file(const std::filesystem::path&,

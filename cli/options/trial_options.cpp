@@ -152,7 +152,7 @@ bool is_unaltered(const trial_options& options) {
 }
 
 void declare(declaration& parser, trial_options& options) {
-    parser.word({options.files ? "TARGET" : "APP", "",
+    parser.path({options.files ? "TARGET" : "APP", "",
                  options.files ? "An application (see list), or a schedule file"
                                : "An application (see list)",
                  true},

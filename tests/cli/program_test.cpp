@@ -57,6 +57,23 @@ TEST(program, a_long_example_continues_as_in_a_shell) {
     EXPECT_TRUE(contains(run.out, " --kinds omission \\\n    --seed 1 --trials 10000\n")) << run;
 }
 
+TEST(program, printed_commands_work_for_a_file_that_looks_like_a_flag) {
+    const workplace here;
+    std::filesystem::create_directory(here / "-d");
+    here.write("-x", lost_commit);
+    here.write("-d/lost.schedule", lost_commit);
+    for (const char* line : {"run -- -x", "replay -- -x", "why -- -x", "regress -- -x",
+                             "regress --from -d", "corpus add --corpus -c -- -x",
+                             "run lampson-2pc --schedule -x", "cluster --record -r -- -x"}) {
+        const auto first = here.call(words(line));
+        const std::string prefix = "replay: partita ";
+        ASSERT_TRUE(last_line(first.out).starts_with(prefix)) << line << "\n" << first;
+        const auto again = here.call(words(last_line(first.out).substr(prefix.size())));
+        EXPECT_TRUE(contains(again.out, "violated")) << line << "\n" << again;
+    }
+    EXPECT_TRUE(contains(here.call(words("new -- -d/shop")).out, "cd ./-d/shop\n"));
+}
+
 TEST(program, lists_applications_with_their_parameters) {
     const workplace here;
     const json all = here.call(words("list --json")).json();

@@ -43,6 +43,13 @@ TEST_F(versions, regress_reports_the_result_of_each_program) {
     EXPECT_EQ(call("regress --programs ./v3 ./v4").code, 0);
 }
 
+TEST_F(versions, the_path_of_a_program_may_look_like_a_flag) {
+    std::filesystem::create_directory(here / "-d");
+    std::filesystem::rename(here / "v1", here / "-d/v1");
+    const auto run = call("regress " + id + " --programs=-d/v1");
+    EXPECT_EQ(last_line(run.out), "replay: ./-d/v1 replay " + id + " --trace") << run;
+}
+
 TEST_F(versions, an_interrupted_regress_reports_the_programs_that_finished) {
     here.write("v2", "#!/bin/sh\nkill -TERM \"$REGRESS_PID\"\n");
     here.write("v3", "#!/bin/sh\ntouch started\n");

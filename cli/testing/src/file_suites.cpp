@@ -7,6 +7,7 @@
 
 #include <cli/options/files.hpp>
 #include <cli/options/replaying.hpp>
+#include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/layout.hpp>
 #include <cli/report/outcome_text.hpp>
@@ -62,8 +63,7 @@ std::string replay_file(const session& invocation, const std::string& file) {
         page = publish_failure(file, replayed_subject(invocation, input, result, corpus_usual, {}));
     return format_replay(result) +
            format_verdict(result.outcome.report.verdict, result.outcome.report.violation) +
-           to_text(result.outcome.replayed) + page + "replay: " + invocation.program + " replay " +
-           file + " --trace\n";
+           to_text(result.outcome.replayed) + page + replay_line(invocation, file, corpus_usual);
 }
 
 /// Returns one test per file, or one failing test if the files cannot be listed.
@@ -76,7 +76,7 @@ std::vector<file_test> file_tests(const std::string& directory,
     for (const fs::path& file : list_files(directory)) {
         const auto body = [invocation, file, run_file]() -> std::string {
             try {
-                return run_file(*invocation, file);
+                return run_file(*invocation, as_operand(file));
             } catch (const failure& error) {
                 return error.what();
             }
