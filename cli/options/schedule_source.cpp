@@ -43,7 +43,16 @@ std::size_t line_in_export(const stored_schedule& read, const error& cause) {
     return file.deviation_lines.at(static_cast<std::size_t>(it - deviations.begin()));
 }
 
-/// Throws with the position of the offending word, or else of the first word of its line.
+/// Returns the offset of `word`, or else of the line's first word. Prefers a match at the start of
+/// a word: `des=` is also the end of `nodes=`.
+std::size_t offset_of(const std::string& word, std::string line) {
+    std::ranges::replace(line, '\t', ' ');
+    if (word.empty() || line.find(word) == std::string::npos) return line.find_first_not_of(' ');
+    const std::size_t offset = (" " + line).find(" " + word);
+    return offset != std::string::npos ? offset : line.find(word);
+}
+
+/// Throws failure with the position of the offending word.
 [[noreturn]] void refuse(const stored_schedule& read, const error& cause) {
     if (cause.part == schedule_part::none || read.text.empty() || is_json(read.text))
         throw failure(read.name + ": " + cause.message);
@@ -52,10 +61,8 @@ std::size_t line_in_export(const stored_schedule& read, const error& cause) {
     std::istringstream lines(read.text);
     std::string line;
     for (std::size_t index = 0; index < number; ++index) std::getline(lines, line);
-    std::size_t offset = line.find(cause.word);
-    if (cause.word.empty() || offset == std::string::npos) offset = line.find_first_not_of(" \t");
-    throw failure(read.name + ":" + std::to_string(number) + ":" + std::to_string(offset + 1) +
-                  ": " + cause.message);
+    throw failure(read.name + ":" + std::to_string(number) + ":" +
+                  std::to_string(offset_of(cause.word, line) + 1) + ": " + cause.message);
 }
 
 }  // namespace
