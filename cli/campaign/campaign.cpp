@@ -90,17 +90,17 @@ regression_search read_regress(const line_arguments& args, const fs::path& direc
 
 void declare_all(declaration& parser, line_arguments& args) {
     constexpr number_range any{1, UINT64_MAX};
-    declaration random = parser.sub("explore", "", "");
+    declaration random = parser.sub("explore", "");
     declare(random, args.trial);
     declare(random, args.plan);
     random.word({"--seeds,--seed", "FIRST..LAST", ""}, args.seeds);
     random.number({"--trials", "N", ""}, any, args.trials);
     random.number({"--commands", "N", ""}, {1, 10'000}, args.commands);
-    declaration exhaustive = parser.sub("exhaust", "", "");
+    declaration exhaustive = parser.sub("exhaust", "");
     declare(exhaustive, args.trial);
     declare(exhaustive, args.plan);
     exhaustive.number({"--parts", "N", ""}, {1, 100'000}, args.parts);
-    parser.sub("regress", "", "").path({"FILE|DIR", "", "", true}, args.from);
+    parser.sub("regress", "").path({"FILE|DIR", "", "", true}, args.from);
 }
 
 /// Parses the words like a command line.
@@ -154,14 +154,6 @@ std::string external_input(const campaign_line& line) {
             all += each.finding ? to_text(*each.finding) : to_json(each.schedule) + "\n";
     }
     return all;
-}
-
-/// An error may quote multi-line text.
-std::string one_line(std::string text) {
-    std::replace_if(
-        text.begin(), text.end(),
-        [](char character) { return character == '\n' || character == '\r'; }, ' ');
-    return text;
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include <cli/options/security_arguments.hpp>
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
-#include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
 #include "commands.hpp"
@@ -19,9 +18,8 @@ namespace {
 struct ask_arguments {
     std::string address;
     std::vector<std::string> words;
-    security_arguments security;
-    std::string name = "guest";
-    std::optional<std::chrono::nanoseconds> timeout;
+    client_arguments client;
+    duration timeout = 10s;
     bool retry = false;
     bool from_input = false;
     bool json = false;
@@ -33,9 +31,9 @@ using clock = std::chrono::steady_clock;
 class command_client {
    public:
     explicit command_client(const ask_arguments& args)
-        : options_(args.security.for_client(args.address, args.name)),
+        : options_(args.client.connection_to(args.address)),
           retries_(args.retry),
-          timeout_(args.timeout.value_or(std::chrono::seconds(10))) {}
+          timeout_(args.timeout) {}
 
     /// Returns an `unknown` response if the command may or may not have run, and an error if it was
     /// refused. Throws failure if the node is unreachable.
@@ -50,7 +48,7 @@ class command_client {
                 reason = std::move(answer->response.value);
             }
             if (!retries_) break;
-            std::this_thread::sleep_for(std::chrono::milliseconds(100));
+            std::this_thread::sleep_for(100ms);
         } while (clock::now() < deadline);
         return response::unknown(reason);
     }
@@ -59,9 +57,7 @@ class command_client {
     [[nodiscard]] std::optional<asked_response> try_once(const command& request,
                                                          clock::time_point deadline,
                                                          std::string& reason) {
-        const auto left = [&] {
-            return std::max<duration>(deadline - clock::now(), std::chrono::milliseconds(1));
-        };
+        const auto left = [&] { return std::max<duration>(deadline - clock::now(), 1ms); };
         if (connected_ && !connected_->is_connected()) connected_.reset();
         if (!connected_) {
             options_.connect_max = left();
@@ -133,11 +129,14 @@ int ask(const ask_arguments& args) {
         if (line.empty()) continue;
         const auto request = parse_command(line);
         const auto answer = request ? requester.ask(*request) : tl::unexpected(request.error());
-        if (answer) print_response(*answer, args.json);
-        if (!answer) print_refusal(answer.error(), args.json);
+        if (answer) {
+            print_response(*answer, args.json);
+            code = std::max(code, code_for(*answer));
+        } else {
+            print_refusal(answer.error(), args.json);
+            any_refused = true;
+        }
         finish_output();
-        if (!answer) any_refused = true;
-        if (answer) code = std::max(code, code_for(*answer));
     }
     return any_refused ? exit_code::bad_input : code;
 }
@@ -145,25 +144,22 @@ int ask(const ask_arguments& args) {
 }  // namespace
 
 void add_ask(declaration& parser, session& invocation) {
-    using namespace std::chrono_literals;
-    const auto args = std::make_shared<ask_arguments>();
     declaration command =
         parser.sub("ask", "Send a command to a running node and print the response",
-                   invocation.program + " ask 127.0.0.1:9001 write x 1");
-    command.word({"HOST:PORT", "", "Address of the node", true}, args->address);
-    command.words({"COMMAND", "", "The command and its arguments"}, args->words);
+                   "127.0.0.1:9001 write x 1");
+    auto& args = command.runs<ask_arguments>(invocation, ask);
+    command.word({"HOST:PORT", "", "Address of the node", true}, args.address);
+    command.words({"COMMAND", "", "The command and its arguments"}, args.words);
     command.toggle("--stdin", "Read one command per line and print one response per line",
-                   args->from_input);
+                   args.from_input);
     command.toggle("--retry",
                    "Retry until the timeout while the outcome is unknown; only for commands that "
                    "are safe to repeat",
-                   args->retry);
-    command.duration({"--timeout", "DURATION", "How long to wait for a response (10s)"}, 1ms, 24h,
-                     args->timeout);
-    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
-    args->security.declare(command);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, ask);
+                   args.retry);
+    command.duration({"--timeout", "DURATION", "How long to wait for a response (10s)"}, {1ms, 24h},
+                     args.timeout);
+    args.client.declare(command);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

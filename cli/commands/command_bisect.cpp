@@ -1,5 +1,3 @@
-#include <memory>
-
 #include <cli/options/reproduction.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
@@ -95,17 +93,16 @@ int bisect(const bisect_arguments& args) {
 }  // namespace
 
 void add_bisect(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<bisect_arguments>();
     declaration command =
         parser.sub("bisect", "Find the first of several builds that fixes a failure",
-                   invocation.program + " bisect 3f9c --programs ./v1 ./v2 ./v3 ./v4");
+                   "3f9c --programs ./v1 ./v2 ./v3 ./v4");
+    auto& args = command.runs<bisect_arguments>(invocation, bisect);
     command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
-                 args->target);
+                 args.target);
     command.words({"--programs", "", "Builds of the application, the oldest first", true},
-                  args->programs);
-    declare_corpus(command, args->corpus);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, bisect);
+                  args.programs);
+    declare_corpus(command, args.corpus);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

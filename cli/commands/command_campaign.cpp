@@ -120,14 +120,14 @@ std::vector<std::string> run_all_shards(const session& invocation, const campaig
     std::vector<std::string> files;
     for (std::uint64_t number = 1; number <= count; ++number)
         files.push_back((directory / default_name(args.file, {number, count})).string());
-    worker_options one = args.workers;
-    one.jobs = 1;
+    isolation_options isolation = isolation_of(args.workers);
+    isolation.jobs = 1;
     const interruptions signal_guard;
     const std::uint64_t failed =
         run_in_processes(count, args.workers.jobs, [&](std::uint64_t index) {
             const campaign_shard shard{index + 1, count};
             if (is_done(files[index], work, shard)) return;
-            write_results(files[index], run_shard(invocation, work, shard, isolation_of(one)));
+            write_results(files[index], run_shard(invocation, work, shard, isolation));
             if (errors_on_terminal()) complain("shard " + to_text(shard) + " is done");
         });
     if (failed != 0) {
@@ -208,25 +208,18 @@ int gate(const session& invocation, const campaign_arguments& args) {
     return print_results(invocation, read, args.json);
 }
 
-// ---- command line ------------------------------------------------------------------------------
+}  // namespace
 
-declaration add_campaign_action(declaration& parser, session& invocation,
-                                const std::shared_ptr<campaign_arguments>& args,
-                                const std::string& name, const std::string& help,
-                                const std::string& example,
-                                int (*action)(const session&, const campaign_arguments&)) {
-    declaration command = parser.sub(name, help, invocation.program + " campaign " + example);
-    command.chosen([&invocation, args, action] {
-        invocation.chosen = [&invocation, args, action] { return action(invocation, *args); };
-    });
-    return command;
-}
+void add_campaign(declaration& parser, session& invocation) {
+    declaration group =
+        parser.sub("campaign", "Split large searches into shards and merge their results",
+                   "run nightly.campaign");
+    group.needs_sub();
+    const auto args = std::make_shared<campaign_arguments>();
 
-void add_campaign_runners(declaration& parser, session& invocation) {
-    auto args = std::make_shared<campaign_arguments>();
     declaration command =
-        add_campaign_action(parser, invocation, args, "run", "Run a whole campaign on this machine",
-                            "run nightly.campaign", run_campaign);
+        group.sub("run", "Run a whole campaign on this machine", "nightly.campaign");
+    command.runs(invocation, run_campaign, args);
     command.word({"FILE", "", "The campaign", true}, args->file);
     command.number({"--shards", "N", "Number of shards, one process each (same as --jobs)"},
                    {1, 100'000}, args->shards);
@@ -234,52 +227,34 @@ void add_campaign_runners(declaration& parser, session& invocation) {
     declare(command, args->workers, true);
     command.toggle("--json", "Print JSON", args->json);
 
-    args = std::make_shared<campaign_arguments>();
-    command = add_campaign_action(parser, invocation, args, "shard",
-                                  "Run one shard of a campaign, for use with a job launcher",
-                                  "shard nightly.campaign --shard 3/8", run_one_shard);
+    command = group.sub("shard", "Run one shard of a campaign, for use with a job launcher",
+                        "nightly.campaign --shard 3/8");
+    command.runs(invocation, run_one_shard, args);
     command.word({"FILE", "", "The campaign", true}, args->file);
     command.word({"--shard", "I/N", "Shard to run (from the job launcher's environment)"},
                  args->shard);
     command.word({"--out", "FILE|DIR", "Output file or directory (a name like nightly-3-of-8.db)"},
                  args->out);
     declare(command, args->workers, true);
-}
 
-void add_campaign_readers(declaration& parser, session& invocation) {
-    const auto reader = [&](const std::string& name, const std::string& help,
-                            const std::string& example, auto handler) {
-        const auto args = std::make_shared<campaign_arguments>();
-        declaration command =
-            add_campaign_action(parser, invocation, args, name, help, example, handler);
+    const auto reads_results = [&](auto action) {
+        command.runs(invocation, action, args);
         command.words({"FILE", "", "Result files of shard, merge or run", true}, args->results);
         command.toggle("--json", "Print JSON", args->json);
-        return std::pair(command, args);
     };
-    auto [merging, merged] =
-        reader("merge", "Merge shards into the result that a single run would produce",
-               "merge nightly-*.db --out nightly.db", merge_shards);
-    merging.word({"--out", "FILE", "Output file", true}, merged->out);
-    merging.toggle("--partial", "Merge even if shards are missing", merged->partial);
+    command = group.sub("merge", "Merge shards into the result that a single run would produce",
+                        "nightly-*.db --out nightly.db");
+    reads_results(merge_shards);
+    command.word({"--out", "FILE", "Output file", true}, args->out);
+    command.toggle("--partial", "Merge even if shards are missing", args->partial);
 
-    reader("status", "Show progress, missing shards and findings", "status nightly-*.db",
-           show_campaign);
+    command = group.sub("status", "Show progress, missing shards and findings", "nightly-*.db");
+    reads_results(show_campaign);
 
-    auto [gating, gated] = reader("gate", "Fail if there is a new finding",
-                                  "gate nightly.db --baseline known.db", gate);
-    gating.words({"--baseline", "FILE|DIR", "Known failures: a corpus or exported files"},
-                 gated->baselines);
-}
-
-}  // namespace
-
-void add_campaign(declaration& parser, session& invocation) {
-    declaration command =
-        parser.sub("campaign", "Split large searches into shards and merge their results",
-                   invocation.program + " campaign run nightly.campaign");
-    command.needs_sub();
-    add_campaign_runners(command, invocation);
-    add_campaign_readers(command, invocation);
+    command = group.sub("gate", "Fail if there is a new finding", "nightly.db --baseline known.db");
+    reads_results(gate);
+    command.words({"--baseline", "FILE|DIR", "Known failures: a corpus or exported files"},
+                  args->baselines);
 }
 
 }  // namespace partita::cli

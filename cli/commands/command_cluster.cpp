@@ -1,5 +1,4 @@
 #include <chrono>
-#include <memory>
 
 #include <partita/faults/fault_row.hpp>
 #include <partita/schedules/codec.hpp>
@@ -143,20 +142,19 @@ int cluster_command(const session& invocation, cluster_arguments args) {
 }  // namespace
 
 void add_cluster(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<cluster_arguments>();
-    args->trial.files = true;
     declaration command =
         parser.sub("cluster", "Run one trial with one process per node, connected over TCP",
-                   invocation.program + " cluster lampson-2pc --nodes 3 --record run.json");
-    declare(command, args->trial);
-    command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args->parameters);
-    command.path({"--record", "FILE", "Record the trial for replay in simulation"}, args->record);
+                   "lampson-2pc --nodes 3 --record run.json");
+    auto& args = command.runs<cluster_arguments>(invocation, cluster_command);
+    args.trial.files = true;
+    declare(command, args.trial);
+    command.words({"PARAM", "", "Parameters of the application, NAME=VALUE"}, args.parameters);
+    command.path({"--record", "FILE", "Record the trial for replay in simulation"}, args.record);
     command.duration({"--watchdog", "DURATION", "Real time that a node may take to answer (10s)"},
-                     std::chrono::milliseconds(1), std::chrono::hours(24), args->watchdog);
-    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
-    command.toggle("--json", "Print JSON", args->json);
-    command.toggle("--no-color", "Disable colours", args->no_color);
-    command.runs(invocation, args, cluster_command);
+                     {1ms, 24h}, args.watchdog);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
+    command.toggle("--json", "Print JSON", args.json);
+    command.toggle("--no-color", "Disable colours", args.no_color);
 }
 
 }  // namespace partita::cli

@@ -1,37 +1,220 @@
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
 
+#include <cli/report/json_report.hpp>
 #include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 
+#include <cli/options/files.hpp>
+#include <cli/options/reproduction.hpp>
+#include <cli/options/schedule_source.hpp>
+#include <cli/options/site_check.hpp>
 #include <cli/options/trial_options.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/outcome_text.hpp>
+#include <cli/report/provenance.hpp>
 #include <cli/report/terminal.hpp>
+#include <partita/text/number.hpp>
 #include "commands.hpp"
-#include "corpus_actions.hpp"
 
 namespace partita::cli {
 namespace {
 
-struct corpus_arguments : corpus_action {
-    std::vector<std::string> targets;
-    std::string target;
+namespace fs = std::filesystem;
+
+/// Selects the counterexamples that match every field that is set.
+struct corpus_filter {
+    std::optional<std::string> application;
+    std::optional<std::string> property;
+    std::optional<std::string> status;
+    std::optional<std::string> before;  ///< found before that day, or time: 2026-12-01
+    [[nodiscard]] bool empty() const { return !application && !property && !status && !before; }
+};
+
+struct corpus_arguments {
+    std::string corpus_file;
+    std::string id;
+    std::string file;
+    std::vector<std::string> files;
+    std::string out;
     corpus_filter filter;
     worker_options workers;
-    std::optional<std::string> out;
     bool all = false;
+    bool json = false;
 };
-using shared_arguments = std::shared_ptr<corpus_arguments>;
 
-/// Declares one action of `corpus` with the common options.
-declaration action(declaration& parser, session& invocation, const shared_arguments& args,
-                   const std::string& name, const std::string& help, const std::string& example,
-                   const auto& handler) {
-    declaration command = parser.sub(name, help, invocation.program + " corpus " + example);
-    declare_corpus(command, args->file);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, handler);
-    return command;
+struct add_report {
+    bool added = false;
+    std::optional<std::string> id;
+    partita::verdict verdict = partita::verdict::holds;
+};
+PARTITA_MESSAGE(add_report, added, id, verdict)
+
+struct import_report {
+    std::size_t read = 0;
+    std::vector<std::string> added;
+};
+PARTITA_MESSAGE(import_report, read, added)
+
+/// Prints either the report as JSON or the text. Returns the exit code for success.
+int finish(const corpus_arguments& args, const auto& report, const std::string& text) {
+    print(args.json ? as_json(report) + "\n" : text);
+    return exit_code::holds;
+}
+
+corpus open_corpus(const corpus_arguments& args, corpus::access mode) {
+    return value_or_throw(corpus::open(args.corpus_file, mode));
+}
+
+std::string line_of(const corpus& store, const counterexample& each) {
+    const std::string parameters = to_text(schedule{each.schedule.application, {}, {}});
+    const std::size_t begin = parameters.find("app ") + 4;
+    const std::string application = parameters.substr(begin, parameters.find('\n', begin) - begin);
+    const provenance& origin = each.provenance;
+    // Not wrapped, so that grep and wc see one line per entry.
+    return short_id(store, each.id) + "  " + std::string(to_text(each.status)) + "  " +
+           application + "  " + each.violation.property + ": " + each.violation.kind + "  (" +
+           counted(fault_count(each.schedule), "fault") + ", " + origin.strategy +
+           (origin.found_at.empty() ? "" : ", ") + origin.found_at + ")\n";
+}
+
+void check(const corpus_filter& filter) {
+    const std::string day = filter.before.value_or("2026-12-01").substr(0, 10);
+    const bool is_day = day.size() == 10 && day[4] == '-' && day[7] == '-' &&
+                        std::count_if(day.begin(), day.end(), is_digit) == 8;
+    if (!is_day)
+        throw failure("--before " + *filter.before + ": expected a date such as 2026-12-01");
+    const std::array statuses{"open", "reproduces", "fixed", "stale"};
+    if (filter.status && std::ranges::count(statuses, *filter.status) == 0)
+        throw failure("--status " + *filter.status + ": expected one of " + joined(statuses));
+}
+
+std::vector<counterexample> selected(const corpus& store, const corpus_filter& filter) {
+    check(filter);
+    std::vector<counterexample> all = readable_entries(store);
+    std::erase_if(all, [&](const counterexample& each) {
+        const auto differs = [](const std::optional<std::string>& wanted, std::string_view value) {
+            return wanted && *wanted != value;
+        };
+        return differs(filter.application, each.schedule.application.name) ||
+               differs(filter.property, each.violation.property) ||
+               differs(filter.status, to_text(each.status)) ||
+               (filter.before && each.provenance.found_at >= *filter.before);
+    });
+    return all;
+}
+
+/// Sanitises the application's name, which may contain any character.
+std::string file_name_of(const counterexample& counterexample) {
+    return as_identifier(counterexample.schedule.application.name, '-') + "-" +
+           counterexample.id.substr(0, 12) + ".schedule";
+}
+
+void make_directory(const fs::path& directory) {
+    std::error_code status;
+    fs::create_directories(directory, status);
+    if (!fs::is_directory(directory)) {
+        throw failure(directory.string() + ": cannot create the directory: " + status.message());
+    }
+}
+
+// ---- actions -----------------------------------------------------------------------------------
+
+int list_corpus(const corpus_arguments& args) {
+    const corpus store = open_corpus(args, corpus::access::read);
+    const std::vector<counterexample> all = selected(store, args.filter);
+    if (args.json) return finish(args, all, "");
+    for (const counterexample& each : all) print(line_of(store, each));
+    if (all.empty()) print("no counterexamples\n");
+    return exit_code::holds;
+}
+
+int show_entry(const corpus_arguments& args) {
+    const counterexample found =
+        value_or_throw(open_corpus(args, corpus::access::read).find(args.id));
+    return finish(args, found, to_text(found));
+}
+
+int export_entries(const corpus_arguments& args) {
+    if (args.all != args.id.empty()) throw failure("corpus export: expected an ID or --all");
+    const corpus store = open_corpus(args, corpus::access::read);
+    const auto entries =
+        args.all ? readable_entries(store) : std::vector{value_or_throw(store.find(args.id))};
+    make_directory(args.out);
+    std::vector<std::string> written;
+    for (const counterexample& each : entries) {
+        const fs::path file = fs::path(args.out) / file_name_of(each);
+        write_file(file, to_text(each));
+        written.push_back(file.string());
+        if (!args.json) print(written.back() + "\n");
+    }
+    return finish(args, keyed<std::vector<std::string>>{{"files", written}}, "");
+}
+
+int add_file(const session& invocation, const corpus_arguments& args) {
+    const isolation_options isolation = isolation_of(args.workers);
+    const stored_schedule read = read_schedule(args.file);
+    const application& app = application_of(invocation, read);
+    check_file(app, read);
+    const schedule input = effective_schedule(app, read);
+    const outcome result = run_isolated(app, input, isolation);
+    process_runner trials(app, {}, isolation);
+    value_or_throw(check_message_types(app, input, result, trials));
+    if (!args.json) print(note_on_steps(app, read));
+    if (result.verdict == verdict::holds || !result.violation)
+        return finish(args, add_report{}, "holds: nothing to keep\n");
+    const counterexample found = make_counterexample(input, result.verdict, *result.violation,
+                                                     result.trace_hash, provenance_of("scenario"));
+    corpus store = open_corpus(args, corpus::access::write);
+    const bool is_new = value_or_throw(store.add(found));
+    const std::string name = short_id(store, found.id);
+    return finish(args, add_report{is_new, found.id, result.verdict},
+                  format_trial(app, result, input) + (is_new ? "added " : "already saved: ") +
+                      name + "\n" + replay_line(invocation, name, args.corpus_file));
+}
+
+int remove_entries(const corpus_arguments& args) {
+    constexpr std::size_t whole_id = 64;
+    if (args.id.empty() == args.filter.empty())
+        throw failure("corpus remove: expected an ID or a filter (--application, ...)");
+    corpus store = open_corpus(args, corpus::access::write);
+    std::vector<std::string> ids;
+    if (args.id.size() == whole_id) {
+        ids.push_back(args.id);  // the entry may be unreadable
+    } else if (!args.id.empty()) {
+        ids.push_back(value_or_throw(store.find(args.id)).id);
+    } else {
+        for (const counterexample& each : selected(store, args.filter)) ids.push_back(each.id);
+    }
+    for (const std::string& each : ids) {
+        value_or_throw(store.remove(each));
+        if (!args.json) print("removed " + each + "\n");
+    }
+    return finish(args, keyed<std::vector<std::string>>{{"removed", ids}},
+                  ids.empty() ? "no such counterexamples\n" : "");
+}
+
+/// Imports nothing if any file is invalid.
+int import_files(const corpus_arguments& args) {
+    std::vector<counterexample> read;
+    for (const std::string& file : args.files)
+        read.push_back(value_or_throw(parse_counterexample(read_text_file(file).text, file)));
+    corpus store = open_corpus(args, corpus::access::write);
+    std::vector<std::string> added;
+    for (const counterexample& each : read) {
+        if (value_or_throw(store.add(each))) added.push_back(each.id);
+    }
+    return finish(args, import_report{read.size(), added},
+                  grouped(added.size()) + " of " + grouped(read.size()) + " were new\n");
+}
+
+int merge_corpus(const corpus_arguments& args) {
+    corpus store = open_corpus(args, corpus::access::write);
+    const std::size_t added = value_or_throw(store.merge(args.file));
+    return finish(args, keyed<std::size_t>{{"added", added}},
+                  counted(added, "new counterexample") + "\n");
 }
 
 void declare(declaration& parser, corpus_filter& filter) {
@@ -43,67 +226,46 @@ void declare(declaration& parser, corpus_filter& filter) {
                 filter.before);
 }
 
-void add_readers(declaration& parser, session& invocation) {
-    auto args = std::make_shared<corpus_arguments>();
-    declaration command =
-        action(parser, invocation, args, "list", "List counterexamples", "list --json",
-               [](const corpus_arguments& it) { return list_corpus(it, it.filter); });
-    declare(command, args->filter);
-
-    args = std::make_shared<corpus_arguments>();
-    action(parser, invocation, args, "show", "Print one counterexample in export format",
-           "show 3f9c", [](const corpus_arguments& it) { return show_entry(it, it.target); })
-        .word({"ID", "", "Id prefix, at least four digits", true}, args->target);
-
-    args = std::make_shared<corpus_arguments>();
-    command = action(parser, invocation, args, "export", "Write each counterexample to a text file",
-                     "export --all --out regressions", [](const corpus_arguments& read) {
-                         if (read.all != read.target.empty())
-                             throw failure("corpus export: expected an ID or --all");
-                         return export_entries(read, read.target, *read.out);
-                     });
-    command.word({"ID", "", "Id prefix, at least four digits"}, args->target);
-    command.toggle("--all", "Export all counterexamples", args->all);
-    command.word({"--out", "DIR", "Output directory; created if missing", true}, args->out);
-}
-
-void add_writers(declaration& parser, session& invocation) {
-    auto args = std::make_shared<corpus_arguments>();
-    declaration command =
-        action(parser, invocation, args, "add", "Run a schedule and keep it if it does not hold",
-               "add lost.schedule", [](const session& program, const corpus_arguments& it) {
-                   return add_file(program, it, it.target, isolation_of(it.workers));
-               });
-    command.word({"FILE", "", "A schedule file", true}, args->target);
-    declare(command, args->workers, false);
-
-    args = std::make_shared<corpus_arguments>();
-    command = action(
-        parser, invocation, args, "remove", "Remove counterexamples by id or filter", "remove 3f9c",
-        [](const corpus_arguments& it) { return remove_entries(it, it.target, it.filter); });
-    command.word({"ID", "", "Id prefix, at least four digits"}, args->target);
-    declare(command, args->filter);
-
-    args = std::make_shared<corpus_arguments>();
-    action(parser, invocation, args, "import", "Add exported files",
-           "import regressions/*.schedule",
-           [](const corpus_arguments& it) { return import_files(it, it.targets); })
-        .words({"FILE", "", "Files written by corpus export", true}, args->targets);
-
-    args = std::make_shared<corpus_arguments>();
-    action(parser, invocation, args, "merge", "Add all entries of another corpus", "merge other.db",
-           [](const corpus_arguments& it) { return merge_corpus(it, it.target); })
-        .word({"FILE", "", "The other corpus", true}, args->target);
-}
-
 }  // namespace
 
 void add_corpus(declaration& parser, session& invocation) {
-    declaration command = parser.sub("corpus", "Inspect and edit the store of counterexamples",
-                                     invocation.program + " corpus list");
-    command.needs_sub();
-    add_readers(command, invocation);
-    add_writers(command, invocation);
+    declaration group =
+        parser.sub("corpus", "Inspect and edit the store of counterexamples", "list");
+    group.needs_sub();
+    const auto args = std::make_shared<corpus_arguments>();
+    const auto add = [&](const char* name, const char* help, const char* example, auto action) {
+        declaration command = group.sub(name, help, example);
+        command.runs(invocation, action, args);
+        declare_corpus(command, args->corpus_file);
+        command.toggle("--json", "Print JSON", args->json);
+        return command;
+    };
+    declaration command = add("list", "List counterexamples", "--json", list_corpus);
+    declare(command, args->filter);
+
+    command = add("show", "Print one counterexample in export format", "3f9c", show_entry);
+    command.word({"ID", "", "Id prefix, at least four digits", true}, args->id);
+
+    command = add("export", "Write each counterexample to a text file", "--all --out regressions",
+                  export_entries);
+    command.word({"ID", "", "Id prefix, at least four digits"}, args->id);
+    command.toggle("--all", "Export all counterexamples", args->all);
+    command.word({"--out", "DIR", "Output directory; created if missing", true}, args->out);
+
+    command =
+        add("add", "Run a schedule and keep it if it does not hold", "lost.schedule", add_file);
+    command.word({"FILE", "", "A schedule file", true}, args->file);
+    declare(command, args->workers, false);
+
+    command = add("remove", "Remove counterexamples by id or filter", "3f9c", remove_entries);
+    command.word({"ID", "", "Id prefix, at least four digits"}, args->id);
+    declare(command, args->filter);
+
+    command = add("import", "Add exported files", "regressions/*.schedule", import_files);
+    command.words({"FILE", "", "Files written by corpus export", true}, args->files);
+
+    command = add("merge", "Add all entries of another corpus", "other.db", merge_corpus);
+    command.word({"FILE", "", "The other corpus", true}, args->file);
 }
 
 }  // namespace partita::cli

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <memory>
 #include <stdexcept>
 
 #include <cli/campaign/engines.hpp>
@@ -56,44 +55,6 @@ struct exhaust_arguments {
     std::string progress;
     bool json = false;
 };
-
-void declare_all(declaration& parser, exhaust_arguments& args) {
-    using namespace std::chrono_literals;
-    declare(parser, args.trial);
-    declare(parser, args.plan);
-    parser.choice(
-        {"--space", "SPACE",
-         "static, dynamic (default), sampled (--trials random dynamic schedules) or worklist"},
-        {"static", "dynamic", "sampled", "worklist"}, args.space);
-    parser.toggle("--stop-at-first", "Stop at the first failing trial", args.stop_at_first);
-    parser.toggle("--reduce", "static: do not run schedules that equal one already run",
-                  args.reduce);
-    parser.toggle("--original", "worklist: count like the original, including its defect",
-                  args.original);
-    parser.number(
-        {"--deviations", "K", "At most K deviations (faults, late messages) in one schedule"},
-        {0, 1'000'000}, args.deviations);
-    parser.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"}, 1ms,
-                    24h * 365, args.budget);
-    parser.number({"--trials", "N", "Stop after N trials"}, {1, UINT64_MAX}, args.trials);
-    parser.word({"--part", "I/N", "dynamic: run part I of a search split into N parts"}, args.part);
-    parser.toggle("--symmetry", "dynamic: skip schedules that only rename interchangeable nodes",
-                  args.symmetry);
-    parser.toggle("--commuting", "Skip message orders that do not affect the receiving actor",
-                  args.commuting);
-    parser.toggle("--all-faults", "Also try faults that have no observable effect",
-                  args.all_faults);
-    parser.word(
-        {"--resume", "FILE", "dynamic: save progress in FILE and resume from it if it exists"},
-        args.resume);
-    parser.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
-    parser.number({"--save-most", "N", "Save at most N counterexamples (100)"}, {0, 1'000'000},
-                  args.save_most);
-    declare(parser, args.workers, true);
-    declare_progress(parser, args.progress);
-    declare_corpus(parser, args.corpus);
-    parser.toggle("--json", "Print JSON", args.json);
-}
 
 /// Rejects meaningless combinations of flags.
 void check(const exhaust_arguments& args, const fault_plan& plan) {
@@ -475,12 +436,44 @@ int exhaust(const session& invocation, const exhaust_arguments& args) {
 }  // namespace
 
 void add_exhaust(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<exhaust_arguments>();
-    declaration command =
-        parser.sub("exhaust", "Try every fault within a bound",
-                   invocation.program + " exhaust lampson-2pc --nodes 4 --omissions 2");
-    declare_all(command, *args);
-    command.runs(invocation, args, exhaust);
+    declaration command = parser.sub("exhaust", "Try every fault within a bound",
+                                     "lampson-2pc --nodes 4 --omissions 2");
+    auto& args = command.runs<exhaust_arguments>(invocation, exhaust);
+    declare(command, args.trial);
+    declare(command, args.plan);
+    command.choice(
+        {"--space", "SPACE",
+         "static, dynamic (default), sampled (--trials random dynamic schedules) or worklist"},
+        {"static", "dynamic", "sampled", "worklist"}, args.space);
+    command.toggle("--stop-at-first", "Stop at the first failing trial", args.stop_at_first);
+    command.toggle("--reduce", "static: do not run schedules that equal one already run",
+                   args.reduce);
+    command.toggle("--original", "worklist: count like the original, including its defect",
+                   args.original);
+    command.number(
+        {"--deviations", "K", "At most K deviations (faults, late messages) in one schedule"},
+        {0, 1'000'000}, args.deviations);
+    command.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
+                     {1ms, 24h * 365}, args.budget);
+    command.number({"--trials", "N", "Stop after N trials"}, {1, UINT64_MAX}, args.trials);
+    command.word({"--part", "I/N", "dynamic: run part I of a search split into N parts"},
+                 args.part);
+    command.toggle("--symmetry", "dynamic: skip schedules that only rename interchangeable nodes",
+                   args.symmetry);
+    command.toggle("--commuting", "Skip message orders that do not affect the receiving actor",
+                   args.commuting);
+    command.toggle("--all-faults", "Also try faults that have no observable effect",
+                   args.all_faults);
+    command.word(
+        {"--resume", "FILE", "dynamic: save progress in FILE and resume from it if it exists"},
+        args.resume);
+    command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
+    command.number({"--save-most", "N", "Save at most N counterexamples (100)"}, {0, 1'000'000},
+                   args.save_most);
+    declare(command, args.workers, true);
+    declare_progress(command, args.progress);
+    declare_corpus(command, args.corpus);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

@@ -1,4 +1,3 @@
-#include <memory>
 #include <random>
 
 #include <partita/schedules/codec.hpp>
@@ -39,27 +38,6 @@ struct explore_arguments {
     std::optional<std::string> html;
     bool json = false;
 };
-
-void declare_all(declaration& parser, explore_arguments& args) {
-    declare(parser, args.trial);
-    declare(parser, args.plan);
-    parser.number({"--seed", "S", "Seed that makes the search repeatable (random; printed)"}, {},
-                  args.seed);
-    parser.number({"--trials", "N", "At most N trials (10000)"}, {1, UINT64_MAX}, args.trials);
-    parser.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
-                    std::chrono::milliseconds(1), std::chrono::hours(24 * 365), args.budget);
-    parser.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
-                  args.commands);
-    parser.toggle("--no-shrink", "Do not shrink further than RapidCheck does", args.no_shrink);
-    parser.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
-    parser.toggle("--all-occur", "Exit 4 if a 'sometimes' condition never occurred",
-                  args.all_occur);
-    declare(parser, args.workers, true);
-    declare_progress(parser, args.progress);
-    declare_corpus(parser, args.corpus);
-    declare_html(parser, args.html);
-    parser.toggle("--json", "Print JSON", args.json);
-}
 
 exploration search(const subject& target, const fault_plan& plan, const explore_arguments& args,
                    findings& store) {
@@ -265,12 +243,27 @@ int explore_with(const session& invocation, explore_arguments args) {
 }  // namespace
 
 void add_explore(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<explore_arguments>();
-    declaration command = parser.sub(
-        "explore", "Try random workloads and faults",
-        invocation.program + " explore lampson-2pc --kinds omission --seed 1 --trials 10000");
-    declare_all(command, *args);
-    command.runs(invocation, args, explore_with);
+    declaration command = parser.sub("explore", "Try random workloads and faults",
+                                     "lampson-2pc --kinds omission --seed 1 --trials 10000");
+    auto& args = command.runs<explore_arguments>(invocation, explore_with);
+    declare(command, args.trial);
+    declare(command, args.plan);
+    command.number({"--seed", "S", "Seed that makes the search repeatable (random; printed)"}, {},
+                   args.seed);
+    command.number({"--trials", "N", "At most N trials (10000)"}, {1, UINT64_MAX}, args.trials);
+    command.duration({"--budget", "DURATION", "Stop after this real time, such as 60s"},
+                     {1ms, 24h * 365}, args.budget);
+    command.number({"--commands", "N", "At most N commands in one workload"}, {1, 10'000},
+                   args.commands);
+    command.toggle("--no-shrink", "Do not shrink further than RapidCheck does", args.no_shrink);
+    command.toggle("--no-save", "Do not save counterexamples to the corpus", args.no_save);
+    command.toggle("--all-occur", "Exit 4 if a 'sometimes' condition never occurred",
+                   args.all_occur);
+    declare(command, args.workers, true);
+    declare_progress(command, args.progress);
+    declare_corpus(command, args.corpus);
+    declare_html(command, args.html);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

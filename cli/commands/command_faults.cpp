@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <memory>
 #include <optional>
 
 #include <cli/report/failure.hpp>
@@ -59,12 +58,10 @@ int print_faults(const session& invocation, const faults_arguments& args) {
 }  // namespace
 
 void add_faults(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<faults_arguments>();
-    declaration command = parser.sub("faults", "List the faults and their schedule syntax",
-                                     invocation.program + " faults kv");
-    command.word({"APP", "", "Include this application's custom faults"}, args->application);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, print_faults);
+    declaration command = parser.sub("faults", "List the faults and their schedule syntax", "kv");
+    auto& args = command.runs<faults_arguments>(invocation, print_faults);
+    command.word({"APP", "", "Include this application's custom faults"}, args.application);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

@@ -1,6 +1,7 @@
 #include <cli/commands/command_line.hpp>
 #include <partita/workers/twin.hpp>
 
+#include <algorithm>
 #include <filesystem>
 #include <numeric>
 #include <sstream>
@@ -89,13 +90,6 @@ std::string path_to(const CLI::App& root, const std::string& program) {
     return path;
 }
 
-/// Puts a message on one line.
-std::string one_line(std::string text) {
-    for (char& character : text)
-        character = character == '\n' || character == '\r' ? ' ' : character;
-    return text.substr(0, text.find_last_not_of(" .") + 1);
-}
-
 std::size_t edit_distance(std::string_view first, std::string_view second) {
     std::vector<std::size_t> row(second.size() + 1);
     std::iota(row.begin(), row.end(), std::size_t{0});
@@ -176,9 +170,14 @@ std::string help_text(const CLI::App& root) {
     return text;
 }
 
-int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
+}  // namespace
+
+int run_words(session invocation, std::vector<std::string> words, const optional_parts& parts) {
+    CLI::App root(program_about, invocation.program);
+    declare_all(root, invocation, parts);
+    std::ranges::reverse(words);  // CLI11 expects reverse order
     try {
-        root.parse(argc, argv);
+        root.parse(words);
     } catch (const CLI::CallForHelp&) {
         print(help_text(root));
     } catch (const CLI::CallForVersion&) {
@@ -192,32 +191,19 @@ int parse_and_run(CLI::App& root, session& invocation, int argc, char** argv) {
     return code;
 }
 
-}  // namespace
-
-int run_sub_command(session invocation, std::vector<std::string> words) {
-    std::vector<char*> arguments{invocation.program.data()};
-    for (std::string& each : words) arguments.push_back(each.data());
-    CLI::App root(program_about, invocation.program);
-    invocation.chosen = nullptr;
-    declare_all(root, invocation, {});
-    return parse_and_run(root, invocation, static_cast<int>(arguments.size()), arguments.data());
-}
-
 int run_command_line(int argc, char** argv, std::vector<application> applications,
                      const optional_parts& parts) {
     if (serve_as_twin(argc, argv, applications)) return exit_code::holds;
-    session invocation{name_of(argc, argv), std::move(applications), {}, nullptr, parts.discovery};
-    CLI::App root(program_about, invocation.program);
+    const std::string program = name_of(argc, argv);
     try {
-        declare_all(root, invocation, parts);
-        return parse_and_run(root, invocation, argc, argv);
+        return run_words({program, std::move(applications), {}, nullptr, parts.discovery},
+                         {argv + std::min(argc, 1), argv + argc}, parts);
     } catch (const interrupted&) {
         complain("interrupted");
         return exit_code::inconclusive;
     } catch (const std::exception& error) {
         // Bad input or a lack of system resources. Results printed so far remain valid.
-        std::string line = one_line(error.what());
-        complain(invocation.program + ": " + line);
+        complain(program + ": " + one_line(error.what()));
         return exit_code::bad_input;
     }
 }

@@ -13,8 +13,8 @@ struct optional_parts {
     discovery_parser discovery = nullptr;
 };
 
-/// Runs a command line such as `explore raft`, for a command that translates to another.
-[[nodiscard]] int run_sub_command(session, std::vector<std::string> words);
+/// Runs the words after the name of the program, such as `explore raft`. Throws failure.
+[[nodiscard]] int run_words(session, std::vector<std::string> words, const optional_parts& = {});
 
 /// See run_program.
 [[nodiscard]] int run_command_line(int argc, char** argv, std::vector<application>,

@@ -1,5 +1,3 @@
-#include <memory>
-
 #include <cli/report/failure.hpp>
 #include <cli/report/json_report.hpp>
 #include <cli/report/terminal.hpp>
@@ -120,12 +118,11 @@ int list(const session& invocation, const list_arguments& args) {
 }  // namespace
 
 void add_list(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<list_arguments>();
-    declaration command = parser.sub("list", "List the applications, their commands and parameters",
-                                     invocation.program + " list skeen-3pc");
-    command.word({"APP", "", "Only this application"}, args->application);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, list);
+    declaration command =
+        parser.sub("list", "List the applications, their commands and parameters", "skeen-3pc");
+    auto& args = command.runs<list_arguments>(invocation, list);
+    command.word({"APP", "", "Only this application"}, args.application);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

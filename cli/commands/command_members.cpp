@@ -1,13 +1,9 @@
 #include <algorithm>
-#include <chrono>
-#include <memory>
-#include <optional>
 
 #include <cli/nodes/asking.hpp>
 #include <cli/nodes/member_graph.hpp>
 #include <cli/options/security_arguments.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
 #include <partita/runtime/names.hpp>
@@ -21,23 +17,21 @@ struct members_arguments {
     bool graph = false;
     bool dot = false;
     bool json = false;
-    std::optional<std::chrono::nanoseconds> timeout;
-    std::string name = "guest";
-    security_arguments security;
+    duration timeout = 10s;
+    client_arguments client;
 };
 
 /// Queries the node at `address` for its view.
 tl::expected<cluster_view, std::string> view_from(const std::string& address,
                                                   const members_arguments& args,
                                                   client_options options) {
-    const duration timeout = args.timeout.value_or(std::chrono::seconds(10));
     options.address = address;
-    options.connect_max = timeout;
+    options.connect_max = args.timeout;
     const auto node = client::open(options);
     if (!node) return tl::unexpected(node.error());
     // The node must answer before this client times out.
-    const members_request wanted{args.graph || args.dot, timeout * 4 / 5};
-    auto answer = (*node)->ask<cluster_view>(wanted, timeout);
+    const members_request request{args.graph || args.dot, args.timeout * 4 / 5};
+    auto answer = (*node)->ask<cluster_view>(request, args.timeout);
     if (!answer) return tl::unexpected(address + ": " + answer.error());
     for (const member_view& each : answer->views) {
         for (const std::string& name : each.long_names) remember_name(name);
@@ -50,14 +44,13 @@ std::string members_text(const member_view& view) {
     std::string text = view.node.name() + " " + view.address + "\n";
     for (const node_id each : view.members) {
         if (each == view.node) continue;
-        const bool up =
-            std::find(view.connected.begin(), view.connected.end(), each) != view.connected.end();
+        const bool up = std::ranges::count(view.connected, each) != 0;
         text += each.name() + (up ? " connected\n" : " not connected\n");
     }
     return text;
 }
 
-int show_graph(const cluster_view& cluster, std::vector<graph_finding> found,
+int show_graph(const cluster_view& cluster, const std::vector<graph_finding>& found,
                const members_arguments& args) {
     if (args.json) {
         print(graph_json(cluster, found) + "\n");
@@ -72,7 +65,7 @@ int show_graph(const cluster_view& cluster, std::vector<graph_finding> found,
 }
 
 int show_members(const members_arguments& args) {
-    const client_options options = args.security.for_client({}, args.name);
+    const client_options options = args.client.connection_to({});
     const bool is_graph = args.graph || args.dot;
     if (!is_graph && args.addresses.size() > 1)
         throw failure("expected one HOST:PORT; several require --graph");
@@ -87,7 +80,7 @@ int show_members(const members_arguments& args) {
     if (is_graph) {
         std::vector<graph_finding> found = findings_in(cluster);
         for (const std::string& each : errors) found.push_back({"no-answer", "", each});
-        return show_graph(cluster, std::move(found), args);
+        return show_graph(cluster, found, args);
     }
     print(args.json ? graph_json(cluster, {}) + "\n" : members_text(cluster.views.front()));
     return exit_code::holds;
@@ -96,25 +89,22 @@ int show_members(const members_arguments& args) {
 }  // namespace
 
 void add_members(declaration& parser, session& invocation) {
-    using namespace std::chrono_literals;
-    const auto args = std::make_shared<members_arguments>();
     declaration command =
         parser.sub("members", "Show the members and connections of a running cluster",
-                   invocation.program + " members 127.0.0.1:9001 --graph");
+                   "127.0.0.1:9001 --graph");
+    auto& args = command.runs<members_arguments>(invocation, show_members);
     command.words(
         {"HOST:PORT", "", "A node; with --graph, several if one cannot reach all others", true},
-        args->addresses);
+        args.addresses);
     command.toggle("--graph",
                    "Query all nodes through this one; report isolated, one-sided or silent nodes "
                    "and exit 1 if there are any",
-                   args->graph);
-    command.toggle("--dot", "Like --graph, in Graphviz format", args->dot);
-    command.duration({"--timeout", "DURATION", "How long to wait for the answers (10s)"}, 1ms, 24h,
-                     args->timeout);
-    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
-    args->security.declare(command);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, show_members);
+                   args.graph);
+    command.toggle("--dot", "Like --graph, in Graphviz format", args.dot);
+    command.duration({"--timeout", "DURATION", "How long to wait for the answers (10s)"},
+                     {1ms, 24h}, args.timeout);
+    args.client.declare(command);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

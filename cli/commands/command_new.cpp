@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
-#include <memory>
 
 #include <cli/options/files.hpp>
 #include <cli/report/failure.hpp>
@@ -70,13 +69,10 @@ int create_project(const std::string& path) {
 }  // namespace
 
 void add_new(declaration& parser, session& invocation) {
-    const auto path = std::make_shared<std::string>();
     declaration command =
-        parser.sub("new", "Create a project with an application, a property and a test",
-                   invocation.program + " new my-app");
-    command.path({"DIR", "", "The directory to create; its name is the application's", true},
-                 *path);
-    command.runs(invocation, path, create_project);
+        parser.sub("new", "Create a project with an application, a property and a test", "my-app");
+    auto& path = command.runs<std::string>(invocation, create_project);
+    command.path({"DIR", "", "The directory to create; its name is the application's", true}, path);
 }
 
 }  // namespace partita::cli

@@ -36,24 +36,16 @@ namespace {
 
 struct node_arguments {
     std::string application;
-    std::string name;
-    std::string listen = "127.0.0.1:0";
-    std::string advertise;
+    socket_node_options node;  ///< options_in() adds what no single flag sets
     std::string overlay = "full-mesh";
     std::vector<std::string> contacts;
     std::optional<std::string> discovery;
     security_arguments security;
-    std::uint64_t threads = 1;
-    std::optional<std::chrono::nanoseconds> busy_poll;
-    std::string data;
     std::vector<std::string> parallelism;
-    std::optional<std::uint64_t> connections_max;
-    std::optional<std::uint64_t> frame_bytes_max;
-    std::optional<std::uint64_t> queue_bytes_max;
     std::optional<std::string> trace;
     std::optional<std::string> metrics;
     std::optional<std::chrono::nanoseconds> health;
-    std::optional<std::chrono::nanoseconds> drain;
+    duration drain = 5s;
     std::optional<std::uint64_t> first;
     std::vector<std::string> parameters;
 };
@@ -64,18 +56,15 @@ struct node_arguments {
 void take_parallelism(const std::string& text, std::vector<channel_options>& channels) {
     const std::size_t sign = text.find('=');
     const auto count =
-        parse_number<std::uint64_t>(sign == std::string::npos ? "" : text.substr(sign + 1), 1, 64);
+        parse_number<std::uint32_t>(sign == std::string::npos ? "" : text.substr(sign + 1), 1, 64);
     if (!count) {
         throw failure("--parallelism " + text + ": expected CHANNEL=N, N a number from 1 to 64");
     }
     const std::string name = text.substr(0, sign);
-    auto place = std::find_if(channels.begin(), channels.end(),
-                              [&](const channel_options& each) { return each.name == name; });
-    if (place == channels.end()) {
-        place = channels.emplace(channels.end());
-        place->name = name;
-    }
-    place->parallelism = static_cast<std::uint32_t>(*count);
+    auto it = std::ranges::find(channels, name, &channel_options::name);
+    if (it == channels.end()) it = channels.emplace(it);
+    it->name = name;
+    it->parallelism = *count;
 }
 
 using parameter_values = std::map<std::string, std::string>;
@@ -102,7 +91,7 @@ overlay_options overlay_in(const application& application, const node_arguments&
         if (const auto read = parse_address(each); !read) throw failure("--join: " + read.error());
         options.contacts.push_back(contact_at(each));
     }
-    const peer_spec self{node_id(args.name), args.name, {}, {}};
+    const peer_spec self{node_id(args.node.name), args.node.name, {}, {}};
     if (args.first && !make_overlay(options, self, 1)->knows_all())
         throw failure("--first: expected an overlay with full membership, such as full-mesh");
     return options;
@@ -110,25 +99,16 @@ overlay_options overlay_in(const application& application, const node_arguments&
 
 socket_node_options options_in(const application& application, const node_arguments& args,
                                const overlay_options& overlay) {
-    socket_node_options options;
+    socket_node_options options = args.node;
     options.channels = application.channels;
-    options.name = args.name;
     options.cluster = args.security.cluster;
-    options.listen = args.listen;
-    options.advertise = args.advertise;
     if (!args.contacts.empty()) options.towards = args.contacts.front();
     options.role = role_text(overlay);
     for (const std::string& each : args.parallelism) take_parallelism(each, options.channels);
     options.overlay_with = [overlay](const peer_spec& self, std::uint64_t incarnation) {
         return make_overlay(overlay, self, incarnation);
     };
-    options.threads = args.threads;
-    if (args.busy_poll) options.busy_poll = *args.busy_poll;
     options.security = args.security.read();
-    options.storage_directory = args.data;
-    if (args.connections_max) options.limits.connections_max = *args.connections_max;
-    if (args.frame_bytes_max) options.limits.frame_bytes_max = *args.frame_bytes_max;
-    if (args.queue_bytes_max) options.limits.queue_bytes_max = *args.queue_bytes_max;
     return options;
 }
 
@@ -168,12 +148,12 @@ class starter {
         : app_(app), first_(args.first), values_(values_in(args.parameters)) {
         if (!first_) {
             const settings parameters = value_or_throw(deployed_settings_of(app, values_));
-            set_status({parameters, naming_problem(args.name, parameters)});
+            set_status({parameters, naming_problem(args.node.name, parameters)});
             return;
         }
         const std::string flag = "--first " + std::to_string(*first_) + ": ";
         if (values_.contains("nodes")) throw failure(flag + "cannot be combined with nodes=NAMES");
-        if (args.data.empty())
+        if (args.node.storage_directory.empty())
             throw failure(flag + "expected --data DIR, where the node stores the chosen names");
         parameter_values counted = values_;
         counted["nodes"] = std::to_string(*first_);
@@ -256,28 +236,27 @@ void await_end(const sigset_t& signals, socket_node& here, node_watch& watch,
                std::optional<duration> interval) {
     health_line health;
     const duration pause = interval.value_or(std::chrono::hours(24));
-    timespec most{};
-    most.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(pause).count();
-    most.tv_nsec = (pause % std::chrono::seconds(1)).count();
+    timespec timeout{};
+    timeout.tv_sec = std::chrono::duration_cast<std::chrono::seconds>(pause).count();
+    timeout.tv_nsec = (pause % std::chrono::seconds(1)).count();
     for (;;) {
-        if (sigtimedwait(&signals, nullptr, &most) > 0) return;
+        if (sigtimedwait(&signals, nullptr, &timeout) > 0) return;
         if (errno == EAGAIN && interval)
             complain(here.self().name + ": " + health.next(here, watch, pause));
     }
 }
 
 /// Refuses new commands, then waits for running commands and queued messages.
-void drain(socket_node& here, open_commands& open, duration most) {
-    const time_point deadline = steady_now() + most;
+void drain(socket_node& here, open_commands& open, duration time_max) {
+    const time_point deadline = steady_now() + time_max;
     const auto wait_while = [deadline](const auto& holds) {
-        while (steady_now() < deadline && holds())
-            std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        while (steady_now() < deadline && holds()) std::this_thread::sleep_for(10ms);
     };
     open.close();
     wait_while([&] { return open.count() != 0; });
     // Clients that were just answered may have another command in flight. Give them a definite
     // refusal instead of an unknown outcome.
-    const time_point grace_end = steady_now() + std::chrono::milliseconds(250);
+    const time_point grace_end = steady_now() + 250ms;
     wait_while([grace_end] { return steady_now() < grace_end; });
     wait_while([&] { return here.count().queued_bytes != 0; });
 }
@@ -310,7 +289,7 @@ std::string host_name() {
 }
 
 int run_node(const session& invocation, node_arguments args) {
-    if (args.name.empty()) args.name = host_name();
+    if (args.node.name.empty()) args.node.name = host_name();
     const application app = *value_or_throw(find_application(invocation, args.application));
     starter launcher(app, args);
     const overlay_options overlay = overlay_in(app, args);
@@ -337,7 +316,7 @@ int run_node(const session& invocation, node_arguments args) {
         local.spawn<membership_logger>("", local);
         spawn_view_reporter(local);
     }));
-    print(args.name + " listening on " + here->self().address + "\n");
+    print(args.node.name + " listening on " + here->self().address + "\n");
     finish_output();
     std::shared_ptr<void> agent = discovery ? discovery(*here) : nullptr;
     std::optional<metrics_server> metrics;
@@ -345,23 +324,23 @@ int run_node(const session& invocation, node_arguments args) {
     await_end(signals, *here, watch, args.health);
     agent.reset();
     const bool is_disk_ok = disk.reason().empty();
-    if (is_disk_ok) drain(*here, open, args.drain.value_or(std::chrono::seconds(5)));
+    if (is_disk_ok) drain(*here, open, args.drain);
     metrics.reset();
     here.reset();
     if (args.trace) write_file(*args.trace, watch.text());
-    if (!is_disk_ok) throw failure(args.name + " stopped after a disk error: " + disk.reason());
+    if (!is_disk_ok)
+        throw failure(args.node.name + " stopped after a disk error: " + disk.reason());
     return exit_code::holds;
 }
 
 void declare(declaration& parser, node_arguments& args) {
-    using namespace std::chrono_literals;
     parser.word({"--app", "APP", "An application (see list)", true}, args.application);
-    parser.word({"--name", "NAME", "Node name, such as n1 (the host name)"}, args.name);
+    parser.word({"--name", "NAME", "Node name, such as n1 (the host name)"}, args.node.name);
     parser.word({"--listen", "HOST:PORT", "Listen address; port 0 picks any (127.0.0.1:0)"},
-                args.listen);
+                args.node.listen);
     parser.word(
         {"--advertise", "HOST:PORT", "Address that peers connect to, if it differs from --listen"},
-        args.advertise);
+        args.node.advertise);
     parser.word(
         {"--overlay", "KIND",
          "full-mesh (the default), client-server:server or :client, static, hyparview, cyclon, "
@@ -373,31 +352,32 @@ void declare(declaration& parser, node_arguments& args) {
                  "kubernetes:LABELS:PORT, marathon:/APP@URL"},
                 args.discovery);
     args.security.declare(parser);
-    parser.number({"--threads", "N", "Number of threads, 1 to 64 (1)"}, {1, 64}, args.threads);
+    parser.number({"--threads", "N", "Number of threads, 1 to 64 (1)"}, {1, 64}, args.node.threads);
     parser.duration(
         {"--busy-poll", "DURATION",
          "How long a thread polls for work before it sleeps (50us); 0 disables polling"},
-        0ns, 1s, args.busy_poll);
-    parser.word({"--data", "DIR", "Storage directory (none: storage is in memory)"}, args.data);
+        {0ns, 1s}, args.node.busy_poll);
+    parser.word({"--data", "DIR", "Storage directory (none: storage is in memory)"},
+                args.node.storage_directory);
     parser.words({"--parallelism", "CHANNEL=N",
                   "Connections to each peer for a channel, 1 to 64; may be repeated"},
                  args.parallelism);
     parser.number({"--connections-max", "N", "Maximum accepted connections"}, {1, 1'000'000},
-                  args.connections_max);
+                  args.node.limits.connections_max);
     parser.number({"--frame-bytes-max", "N", "Maximum bytes per message"}, {1024, 1u << 30},
-                  args.frame_bytes_max);
+                  args.node.limits.frame_bytes_max);
     parser.number({"--queue-bytes-max", "N", "Maximum queued bytes per connection"},
-                  {1024, std::uint64_t{1} << 40}, args.queue_bytes_max);
+                  {1024, std::uint64_t{1} << 40}, args.node.limits.queue_bytes_max);
     parser.word({"--trace", "FILE", "Write the trace to FILE when the node stops"}, args.trace);
     parser.word(
         {"--metrics", "HOST:PORT", "Serve metrics for Prometheus at http://HOST:PORT/metrics"},
         args.metrics);
     parser.duration(
-        {"--health", "DURATION", "Print a health line to standard error at this interval"}, 1s, 24h,
-        args.health);
+        {"--health", "DURATION", "Print a health line to standard error at this interval"},
+        {1s, 24h}, args.health);
     parser.duration({"--drain", "DURATION",
                      "Time allowed at shutdown for running commands and queued messages (5s)"},
-                    0ns, 1h, args.drain);
+                    {0ns, 1h}, args.drain);
     parser.number(
         {"--first", "N", "Wait for the first N nodes and pass their names to the application"},
         {1, 1'000}, args.first);
@@ -410,12 +390,11 @@ void declare(declaration& parser, node_arguments& args) {
 }  // namespace
 
 void add_node(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<node_arguments>();
-    declaration command = parser.sub(
-        "node", "Run one node of an application on real sockets, until SIGTERM",
-        invocation.program + " node --app lampson-2pc --name n1 --listen 127.0.0.1:9001");
-    declare(command, *args);
-    command.runs(invocation, args, run_node);
+    declaration command =
+        parser.sub("node", "Run one node of an application on real sockets, until SIGTERM",
+                   "--app lampson-2pc --name n1 --listen 127.0.0.1:9001");
+    auto& args = command.runs<node_arguments>(invocation, run_node);
+    declare(command, args);
 }
 
 }  // namespace partita::cli

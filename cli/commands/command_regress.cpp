@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <iterator>
-#include <memory>
 #include <utility>
 
 #include <partita/corpus/corpus.hpp>
@@ -20,7 +19,6 @@
 #include <partita/text/number.hpp>
 #include <partita/workers/interruptions.hpp>
 #include "commands.hpp"
-#include "corpus_actions.hpp"
 #include "other_programs.hpp"
 
 namespace partita::cli {
@@ -49,7 +47,7 @@ struct regression {
 
 std::vector<regression> read_corpus(const corpus& store, std::size_t& damaged) {
     std::vector<regression> all;
-    for (counterexample& each : readable(store, &damaged)) {
+    for (counterexample& each : readable_entries(store, &damaged)) {
         regression entry;
         entry.name = short_id(store, each.id);
         entry.input.schedule = each.schedule;
@@ -268,20 +266,18 @@ int regress(const session& invocation, const regress_arguments& args) {
 }  // namespace
 
 void add_regress(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<regress_arguments>();
     declaration command =
         parser.sub("regress", "Replay all counterexamples; fail when one reproduces",
-                   invocation.program + " regress --from regressions --junit report.xml");
-    command.path({"ID|FILE", "", "Replay only this counterexample"}, args->target);
-    command.words({"--programs", "", "Replay with these builds of the application"},
-                  args->programs);
-    command.path({"--from", "DIR", "Exported files instead of a corpus"}, args->directory);
-    command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args->corpus);
-    command.word({"--junit", "FILE", "Also write a JUnit report"}, args->junit);
-    declare(command, args->workers, false);
-    declare_progress(command, args->progress);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, regress);
+                   "--from regressions --junit report.xml");
+    auto& args = command.runs<regress_arguments>(invocation, regress);
+    command.path({"ID|FILE", "", "Replay only this counterexample"}, args.target);
+    command.words({"--programs", "", "Replay with these builds of the application"}, args.programs);
+    command.path({"--from", "DIR", "Exported files instead of a corpus"}, args.directory);
+    command.word({"--corpus", "FILE", "The store of counterexamples (partita.db)"}, args.corpus);
+    command.word({"--junit", "FILE", "Also write a JUnit report"}, args.junit);
+    declare(command, args.workers, false);
+    declare_progress(command, args.progress);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

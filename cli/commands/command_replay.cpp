@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <memory>
 
 #include <partita/schedules/codec.hpp>
 
@@ -152,25 +151,23 @@ void log_programs(const session& invocation, stored_schedule& input) {
 }
 
 void add_replay(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<replay_arguments>();
-    declaration command = parser.sub("replay", "Run a stored counterexample again",
-                                     invocation.program + " replay 3f9c --trace");
+    declaration command = parser.sub("replay", "Run a stored counterexample again", "3f9c --trace");
+    auto& args = command.runs<replay_arguments>(invocation, replay_one);
     command.path(
         {"ID|FILE", "",
          "First digits of a counterexample's id, a schedule file, or a recording (see cluster)",
          true},
-        args->target);
-    declare(command, args->workers, false);
-    declare_corpus(command, args->corpus);
-    declare(command, args->here);
-    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
-    declare_all_events(command, args->all);
+        args.target);
+    declare(command, args.workers, false);
+    declare_corpus(command, args.corpus);
+    declare(command, args.here);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
+    declare_all_events(command, args.all);
     command.toggle("--log-stderr", "Show the standard error of nodes that are programs",
-                   args->log_stderr);
-    declare_html(command, args->html);
-    command.toggle("--json", "Print JSON", args->json);
-    command.toggle("--no-color", "Disable colours", args->no_color);
-    command.runs(invocation, args, replay_one);
+                   args.log_stderr);
+    declare_html(command, args.html);
+    command.toggle("--json", "Print JSON", args.json);
+    command.toggle("--no-color", "Disable colours", args.no_color);
 }
 
 }  // namespace partita::cli

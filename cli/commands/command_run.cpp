@@ -1,5 +1,3 @@
-#include <memory>
-
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/scenario.hpp>
 
@@ -174,23 +172,21 @@ int run_command(const session& invocation, const run_arguments& args) {
 }  // namespace
 
 void add_run(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<run_arguments>();
-    args->trial.files = true;
-    declaration command = parser.sub(
-        "run", "Run one trial, or check a scenario's expected output",
-        invocation.program + " run lampson-2pc --with 'omit n1 -> n2 commit #1' --trace");
-    declare(command, args->trial);
-    declare(command, args->workers, false);
+    declaration command = parser.sub("run", "Run one trial, or check a scenario's expected output",
+                                     "lampson-2pc --with 'omit n1 -> n2 commit #1' --trace");
+    auto& args = command.runs<run_arguments>(invocation, run_command);
+    args.trial.files = true;
+    declare(command, args.trial);
+    declare(command, args.workers, false);
     command.toggle("--rewrite", "Replace a scenario's expected output with the actual output",
-                   args->rewrite);
-    declare(command, args->here);
-    command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args->twice);
-    command.toggle("--trace", "Print the trace as a table with one column per node", args->trace);
-    declare_all_events(command, args->all);
-    declare_html(command, args->html);
-    command.toggle("--json", "Print JSON", args->json);
-    command.toggle("--no-color", "Disable colours", args->no_color);
-    command.runs(invocation, args, run_command);
+                   args.rewrite);
+    declare(command, args.here);
+    command.toggle("--twice", "Run twice and compare; exit 3 if the runs differ", args.twice);
+    command.toggle("--trace", "Print the trace as a table with one column per node", args.trace);
+    declare_all_events(command, args.all);
+    declare_html(command, args.html);
+    command.toggle("--json", "Print JSON", args.json);
+    command.toggle("--no-color", "Disable colours", args.no_color);
 }
 
 }  // namespace partita::cli

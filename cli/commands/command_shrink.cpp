@@ -1,5 +1,3 @@
-#include <memory>
-
 #include <partita/schedules/codec.hpp>
 #include <partita/schedules/shrink.hpp>
 #include <partita/trials/explore.hpp>
@@ -100,18 +98,17 @@ int shrink_one(const session& invocation, const shrink_arguments& args) {
 }  // namespace
 
 void add_shrink(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<shrink_arguments>();
-    declaration command = parser.sub("shrink", "Make a counterexample as small as possible",
-                                     invocation.program + " shrink 3f9c --save");
+    declaration command =
+        parser.sub("shrink", "Make a counterexample as small as possible", "3f9c --save");
+    auto& args = command.runs<shrink_arguments>(invocation, shrink_one);
     command.path({"ID|FILE", "", "First digits of a counterexample's id, or a schedule file", true},
-                 args->target);
-    command.toggle("--save", "Add the result to the corpus", args->save);
+                 args.target);
+    command.toggle("--save", "Add the result to the corpus", args.save);
     command.number({"--trials", "N", "Give up after N trials (100000)"}, {1, UINT64_MAX},
-                   args->trials);
-    declare(command, args->workers, false);
-    declare_corpus(command, args->corpus);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, shrink_one);
+                   args.trials);
+    declare(command, args.workers, false);
+    declare_corpus(command, args.corpus);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

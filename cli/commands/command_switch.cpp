@@ -1,13 +1,10 @@
-#include <algorithm>
 #include <chrono>
-#include <memory>
 #include <optional>
 #include <thread>
 
 #include <cli/nodes/asking.hpp>
 #include <cli/options/security_arguments.hpp>
 #include <cli/report/failure.hpp>
-#include <cli/report/session.hpp>
 #include <cli/report/terminal.hpp>
 #include <partita/runtime/client.hpp>
 #include "commands.hpp"
@@ -20,11 +17,10 @@ struct switch_arguments {
     std::string overlay;
     std::vector<std::string> servers;
     std::optional<std::chrono::nanoseconds> wait;
-    std::string name = "guest";
-    security_arguments security;
+    client_arguments client;
 };
 
-constexpr duration answer_max = std::chrono::seconds(10);
+constexpr duration answer_max = 10s;
 
 overlay_answer send_request(client& node, const overlay_request& request) {
     const auto answer = node.ask<overlay_answer>(request, answer_max);
@@ -34,12 +30,12 @@ overlay_answer send_request(client& node, const overlay_request& request) {
 }
 
 int switch_cluster(const switch_arguments& args) {
-    const auto node = client::open(args.security.for_client(args.address, args.name));
+    const auto node = client::open(args.client.connection_to(args.address));
     if (!node) throw failure(node.error());
     const auto deadline = std::chrono::steady_clock::now() + args.wait.value_or(duration{0});
     overlay_answer state = send_request(**node, {args.overlay, args.servers});
     while (state.is_moving && std::chrono::steady_clock::now() < deadline) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        std::this_thread::sleep_for(200ms);
         state = send_request(**node, {});
     }
     print((state.is_moving ? "moving to " : "") +
@@ -51,22 +47,19 @@ int switch_cluster(const switch_arguments& args) {
 }  // namespace
 
 void add_switch(declaration& parser, session& invocation) {
-    using namespace std::chrono_literals;
-    const auto args = std::make_shared<switch_arguments>();
     declaration command =
         parser.sub("switch", "Move the running nodes of a cluster to another overlay",
-                   invocation.program + " switch 127.0.0.1:9001 hyparview:active=4 --wait 1m");
-    command.word({"HOST:PORT", "", "Any node; it notifies the others", true}, args->address);
+                   "127.0.0.1:9001 hyparview:active=4 --wait 1m");
+    auto& args = command.runs<switch_arguments>(invocation, switch_cluster);
+    command.word({"HOST:PORT", "", "Any node; it notifies the others", true}, args.address);
     command.word({"OVERLAY", "", "As for `node --overlay`; omit it to print the current overlay"},
-                 args->overlay);
+                 args.overlay);
     command.words({"--server", "HOST:PORT",
                    "A server for client-server (the contacted node); may be repeated"},
-                  args->servers);
-    command.duration({"--wait", "DURATION", "Wait up to this long for the switch to complete"}, 1ms,
-                     24h, args->wait);
-    command.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, args->name);
-    args->security.declare(command);
-    command.runs(invocation, args, switch_cluster);
+                  args.servers);
+    command.duration({"--wait", "DURATION", "Wait up to this long for the switch to complete"},
+                     {1ms, 24h}, args.wait);
+    args.client.declare(command);
 }
 
 }  // namespace partita::cli

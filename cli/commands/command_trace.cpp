@@ -1,5 +1,3 @@
-#include <memory>
-
 #include <cli/options/files.hpp>
 #include <cli/options/schedule_source.hpp>
 #include <cli/options/trial_options.hpp>
@@ -52,19 +50,17 @@ int show_trace(const session& invocation, const trace_arguments& args) {
 }  // namespace
 
 void add_trace(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<trace_arguments>();
-    args->trial.files = true;
-    declaration command =
-        parser.sub("trace", "Print the trace of a trial with one column per node",
-                   invocation.program + " trace lampson-2pc --with 'omit n1 -> n2 commit #1'");
-    declare(command, args->trial);
-    declare(command, args->workers, false);
-    declare_corpus(command, args->corpus);
-    command.toggle("--lines", "Print all events, one per line", args->lines);
-    declare_all_events(command, args->all);
-    command.toggle("--json", "Print JSON: an array of events", args->json);
-    command.toggle("--no-color", "Disable colours", args->no_color);
-    command.runs(invocation, args, show_trace);
+    declaration command = parser.sub("trace", "Print the trace of a trial with one column per node",
+                                     "lampson-2pc --with 'omit n1 -> n2 commit #1'");
+    auto& args = command.runs<trace_arguments>(invocation, show_trace);
+    args.trial.files = true;
+    declare(command, args.trial);
+    declare(command, args.workers, false);
+    declare_corpus(command, args.corpus);
+    command.toggle("--lines", "Print all events, one per line", args.lines);
+    declare_all_events(command, args.all);
+    command.toggle("--json", "Print JSON: an array of events", args.json);
+    command.toggle("--no-color", "Disable colours", args.no_color);
 }
 
 }  // namespace partita::cli

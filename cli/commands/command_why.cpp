@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <memory>
 
 #include <cli/cluster/recording_replay.hpp>
 #include <cli/options/replaying.hpp>
@@ -49,20 +48,19 @@ int explain(const session& invocation, const why_arguments& args) {
 }  // namespace
 
 void add_why(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<why_arguments>();
-    declaration command = parser.sub("why", "Explain a counterexample as text or as a page",
-                                     invocation.program + " why 3f9c --html why.html");
+    declaration command =
+        parser.sub("why", "Explain a counterexample as text or as a page", "3f9c --html why.html");
+    auto& args = command.runs<why_arguments>(invocation, explain);
     command.path({"ID|FILE", "", "A counterexample, schedule file or recording", true},
-                 args->target);
-    declare_html(command, args->html);
+                 args.target);
+    declare_html(command, args.html);
     std::vector<std::string> formats;
     for (const why_format& each : why_formats()) formats.emplace_back(each.name);
-    command.choice({"--format", "FORMAT", "One of " + joined(formats)}, formats, args->format);
+    command.choice({"--format", "FORMAT", "One of " + joined(formats)}, formats, args.format);
     command.toggle("--log-stderr", "Include the standard error of nodes that are programs",
-                   args->log_stderr);
-    declare(command, args->workers, false);
-    declare_corpus(command, args->corpus);
-    command.runs(invocation, args, explain);
+                   args.log_stderr);
+    declare(command, args.workers, false);
+    declare_corpus(command, args.corpus);
 }
 
 }  // namespace partita::cli

@@ -7,7 +7,6 @@
 #include <partita/schedules/codec.hpp>
 
 #include <cli/report/failure.hpp>
-#include <cli/report/session.hpp>
 #include <partita/text/list.hpp>
 #include <partita/text/number.hpp>
 
@@ -19,31 +18,24 @@ namespace {
     throw failure(flag + " " + (found.empty() ? "''" : found) + ": expected " + expected);
 }
 
-std::string format_range(const number_range& range) {
-    const std::string least = "a number from " + std::to_string(range.least);
-    return least + " to " + std::to_string(range.most);
-}
-
-std::uint64_t number_in(const std::string& flag, const std::string& text,
-                        const number_range& range) {
-    const auto number = parse_number(text, range.least, range.most);
-    if (!number) refuse(flag, text, format_range(range));
-    return *number;
-}
-
 }  // namespace
 
 declaration declaration::sub(const std::string& name, const std::string& help,
-                             const std::string& example) {
-    CLI::App* const command = command_->add_subcommand(name, help);
-    command->footer("\nExample: " + example);
-    return declaration(*command);
+                             const std::string& example_arguments) {
+    std::string line = example_arguments.empty() ? name : name + " " + example_arguments;
+    for (const CLI::App* parent = command_; parent != nullptr; parent = parent->get_parent())
+        line.insert(0, parent->get_name() + " ");
+    declaration command(*command_->add_subcommand(name, help));
+    command.example(line);
+    return command;
 }
+
+void declaration::example(const std::string& line) { command_->footer("\nExample: " + line); }
 
 void declaration::needs_sub() { command_->require_subcommand(1); }
 
-void declaration::chosen(std::function<void()> callback) {
-    command_->callback(std::move(callback));
+void declaration::select(session& invocation, std::function<int()> action) {
+    command_->callback([&invocation, action = std::move(action)] { invocation.chosen = action; });
 }
 
 void declaration::take(const value& argument, const std::function<void(const std::string&)>& read) {
@@ -66,36 +58,23 @@ void declaration::words(const value& argument, std::vector<std::string>& target)
 void declaration::choice(const value& argument, const std::vector<std::string>& choices,
                          std::string& target) {
     take(argument, [name = argument.name, choices, &target](const std::string& text) {
-        if (std::find(choices.begin(), choices.end(), text) == choices.end()) {
-            refuse(name, text, "one of " + joined(choices));
-        }
+        if (std::ranges::count(choices, text) == 0) refuse(name, text, "one of " + joined(choices));
         target = text;
     });
 }
 
-void declaration::number(const value& argument, const number_range& range,
-                         std::optional<std::uint64_t>& target) {
-    take(argument, [name = argument.name, range, &target](const std::string& text) {
-        target = number_in(name, text, range);
-    });
+std::uint64_t declaration::number_in(const std::string& flag, const std::string& text,
+                                     number_range range) {
+    if (const auto number = parse_number(text, range.least, range.most)) return *number;
+    refuse(flag, text,
+           "a number from " + std::to_string(range.least) + " to " + std::to_string(range.most));
 }
 
-void declaration::number(const value& argument, const number_range& range, std::uint64_t& target) {
-    take(argument, [name = argument.name, range, &target](const std::string& text) {
-        target = number_in(name, text, range);
-    });
-}
-
-void declaration::duration(const value& argument, std::chrono::nanoseconds least,
-                           std::chrono::nanoseconds most,
-                           std::optional<std::chrono::nanoseconds>& target) {
-    take(argument, [name = argument.name, least, most, &target](const std::string& text) {
-        const auto read = parse_duration(text);
-        if (!read || *read < least || *read > most) {
-            refuse(name, text, "a duration from " + to_text(least) + " to " + to_text(most));
-        }
-        target = *read;
-    });
+std::chrono::nanoseconds declaration::duration_in(const std::string& flag, const std::string& text,
+                                                  duration_range range) {
+    const auto time = parse_duration(text);
+    if (time && *time >= range.least && *time <= range.most) return *time;
+    refuse(flag, text, "a duration from " + to_text(range.least) + " to " + to_text(range.most));
 }
 
 void declaration::toggle(const std::string& name, const std::string& help, bool& target) {

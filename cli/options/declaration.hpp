@@ -3,48 +3,56 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include <cli/options/files.hpp>
-
-namespace CLI {
-class App;
-}
+#include <cli/report/session.hpp>
 
 namespace partita::cli {
+
+using namespace std::chrono_literals;
 
 struct number_range {
     std::uint64_t least = 0;
     std::uint64_t most = UINT64_MAX;
 };
 
+struct duration_range {
+    std::chrono::nanoseconds least;
+    std::chrono::nanoseconds most;
+};
+
 /// Declares the arguments of a sub-command and hides CLI11. Parses more strictly than CLI11: signs,
 /// spaces, other bases, overflow and trailing characters are rejected with an error that names the
 /// flag, the value and the expected form.
 ///
-/// Each `target` must stay valid until the command line has been parsed.
+/// A `target` is a value or an optional one. It must stay valid until the command line is parsed.
 class declaration {
    public:
     explicit declaration(CLI::App& command) : command_(&command) {}
 
-    /// A sub-command of this one. `example` is printed below its --help.
-    declaration sub(const std::string& name, const std::string& help, const std::string& example);
+    /// Adds a sub-command. Its --help ends with an example that passes it `example_arguments`.
+    declaration sub(const std::string& name, const std::string& help,
+                    const std::string& example_arguments = "");
+    /// Replaces the example with a whole command line.
+    void example(const std::string& line);
     /// Requires one of this command's sub-commands.
     void needs_sub();
-    /// Called when the command line names this sub-command.
-    void chosen(std::function<void()>);
-    /// If this sub-command is named, the session runs `action([invocation,] *arguments)`.
-    void runs(auto& invocation, auto arguments, auto action) {
-        const auto call = [&, arguments, action] {
-            if constexpr (std::is_invocable_v<decltype(action), decltype(*arguments)>) {
+    /// If this sub-command is named, the session runs `action([invocation,] *arguments)`. Returns
+    /// the arguments, for use as targets.
+    template <typename Arguments>
+    Arguments& runs(session& invocation, auto action,
+                    std::shared_ptr<Arguments> arguments = std::make_shared<Arguments>()) {
+        select(invocation, [&, arguments, action] {
+            if constexpr (std::is_invocable_v<decltype(action), Arguments&>) {
                 return action(*arguments);
             } else {
                 return action(invocation, *arguments);
             }
-        };
-        chosen([&invocation, call] { invocation.chosen = call; });
+        });
+        return *arguments;
     }
 
     struct value {
@@ -54,7 +62,6 @@ class declaration {
         std::string about;
         bool required = false;
     };
-    /// `target` is a string or an optional one.
     void word(const value& argument, auto& target) {
         take(argument, [&target](const std::string& text) { target = text; });
     }
@@ -66,14 +73,25 @@ class declaration {
     void words(const value&, std::vector<std::string>& target);
     /// One of `choices`.
     void choice(const value&, const std::vector<std::string>& choices, std::string& target);
-    void number(const value&, const number_range&, std::optional<std::uint64_t>& target);
-    void number(const value&, const number_range&, std::uint64_t& target);
-    void duration(const value&, std::chrono::nanoseconds least, std::chrono::nanoseconds most,
-                  std::optional<std::chrono::nanoseconds>& target);
+    void number(const value& argument, number_range range, auto& target) {
+        take(argument, [name = argument.name, range, &target](const std::string& text) {
+            target = number_in(name, text, range);
+        });
+    }
+    void duration(const value& argument, duration_range range, auto& target) {
+        take(argument, [name = argument.name, range, &target](const std::string& text) {
+            target = duration_in(name, text, range);
+        });
+    }
     void toggle(const std::string& name, const std::string& help, bool& target);
 
    private:
+    static std::uint64_t number_in(const std::string& flag, const std::string& text, number_range);
+    static std::chrono::nanoseconds duration_in(const std::string& flag, const std::string& text,
+                                                duration_range);
+    void select(session&, std::function<int()> action);
     void take(const value&, const std::function<void(const std::string&)>& read);
+
     CLI::App* command_;
 };
 

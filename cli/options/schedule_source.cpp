@@ -10,6 +10,7 @@
 #include <cli/options/files.hpp>
 #include <cli/options/site_check.hpp>
 #include <cli/report/failure.hpp>
+#include <cli/report/terminal.hpp>
 
 namespace partita::cli {
 namespace {
@@ -124,6 +125,14 @@ std::string note_on_steps(const application& application, const stored_schedule&
 void check_file(const application& application, const stored_schedule& read) {
     if (const auto checked = check_input(application, read.schedule); !checked)
         refuse(read, checked.error());
+}
+
+std::vector<counterexample> readable_entries(const corpus& store, std::size_t* damaged) {
+    std::vector<error> errors;
+    std::vector<counterexample> all = value_or_throw(store.list(&errors));
+    for (const error& each : errors) complain(each.message + " (skipped)");
+    if (damaged != nullptr) *damaged = errors.size();
+    return all;
 }
 
 }  // namespace partita::cli

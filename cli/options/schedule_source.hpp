@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include <partita/corpus/counterexample.hpp>
+#include <partita/corpus/corpus.hpp>
 #include <partita/schedules/codec.hpp>
 #include <partita/trials/scenario.hpp>
 
@@ -27,7 +27,11 @@ struct stored_schedule {
 
 /// Reads the named file, or else the corpus entry with this id prefix. Throws failure.
 [[nodiscard]] stored_schedule find_schedule(const std::string& id_or_file,
-                                            const std::string& corpus);
+                                            const std::string& corpus_file);
+
+/// Returns the entries of a corpus, except damaged ones. Warns about those and counts them.
+[[nodiscard]] std::vector<counterexample> readable_entries(const corpus&,
+                                                           std::size_t* damaged = nullptr);
 
 /// Returns the schedule's application. If unknown, throws failure with the file and line.
 [[nodiscard]] const application& application_of(const session&, const stored_schedule&);

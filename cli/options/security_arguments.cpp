@@ -46,13 +46,13 @@ security_options security_arguments::read() const {
     return options;
 }
 
-client_options security_arguments::for_client(std::string address, std::string name) const {
-    client_options options;
-    options.address = std::move(address);
-    options.cluster = cluster;
-    options.name = std::move(name);
-    options.security = read();
-    return options;
+void client_arguments::declare(declaration& parser) {
+    parser.word({"--name", "NAME", "Name in the client's TLS certificate (guest)"}, name);
+    security_arguments::declare(parser);
+}
+
+client_options client_arguments::connection_to(const std::string& address) const {
+    return {.address = address, .cluster = cluster, .name = name, .security = read()};
 }
 
 }  // namespace partita::cli

@@ -19,8 +19,15 @@ struct security_arguments {
     void declare(declaration& parser);
     /// Reads the files. Throws failure.
     [[nodiscard]] security_options read() const;
-    /// Like read(), for a client called `name` that connects to `address`.
-    [[nodiscard]] client_options for_client(std::string address, std::string name) const;
+};
+
+/// The options of a command that connects to a node.
+struct client_arguments : security_arguments {
+    std::string name = "guest";
+
+    void declare(declaration& parser);
+    /// Reads the files. Throws failure.
+    [[nodiscard]] client_options connection_to(const std::string& address) const;
 };
 
 }  // namespace partita::cli

@@ -218,7 +218,6 @@ subject subject_of(const session& invocation, const trial_options& options) {
 }
 
 void declare(declaration& parser, worker_options& options, bool with_jobs) {
-    using namespace std::chrono_literals;
     const long processors = ::sysconf(_SC_NPROCESSORS_ONLN);
     options.jobs = std::clamp<std::uint64_t>(
         processors > 0 ? static_cast<std::uint64_t>(processors) : 1, 1, jobs_limit);
@@ -226,8 +225,8 @@ void declare(declaration& parser, worker_options& options, bool with_jobs) {
         parser.number({"--jobs", "J", "Worker processes, 1 to 256; does not affect results"},
                       {1, jobs_limit}, options.jobs);
     }
-    parser.duration({"--watchdog", "DURATION", "Real time that one handler may take (10s)"}, 1ms,
-                    24h, options.watchdog);
+    parser.duration({"--watchdog", "DURATION", "Real time that one handler may take (10s)"},
+                    {1ms, 24h}, options.watchdog);
 }
 
 isolation_options isolation_of(const worker_options& options) {

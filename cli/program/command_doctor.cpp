@@ -18,10 +18,10 @@
 namespace partita::cli {
 namespace {
 
-struct doctor_options {
+struct doctor_arguments {
     std::vector<std::string> command;
     std::vector<std::string> input;
-    std::optional<duration> time;
+    duration time = 5s;
     worker_options workers;
     bool json = false;
 };
@@ -47,10 +47,10 @@ PARTITA_MESSAGE(program_ending, status, text)
 
 class examined_process final : public process_actor {
    public:
-    explicit examined_process(const doctor_options& options)
+    explicit examined_process(const doctor_arguments& args)
         : process_actor(
-              {.command = options.command, .hosts = {{"n1", node_id("n1")}}, .traces_calls = true}),
-          input_(options.input) {}
+              {.command = args.command, .hosts = {{"n1", node_id("n1")}}, .traces_calls = true}),
+          input_(args.input) {}
     void on_start(context& self) override {
         process_actor::on_start(self);
         for (const std::string& line : input_) write_input(self, line + "\n");
@@ -97,17 +97,17 @@ void print_report(const doctor_report& report) {
     row("not controlled", report.uncontrolled);
 }
 
-int examine(const doctor_options& options) {
-    value_or_throw(check_program({options.command}));
+int examine(const doctor_arguments& args) {
+    value_or_throw(check_program({args.command}));
     const application target =
         define_application("doctor")
             .nodes({.least = 1, .most = 1, .usual = 1})
-            .bounds({.settle_max = options.time.value_or(std::chrono::seconds(5))})
+            .bounds({.settle_max = args.time})
             .on_start([&](node& host, const settings&) {
-                host.spawn_behaviour("process", std::make_unique<examined_process>(options));
+                host.spawn_behaviour("process", std::make_unique<examined_process>(args));
             });
     const auto run_once = [&] {
-        return run_isolated(target, undisturbed(target), isolation_of(options.workers));
+        return run_isolated(target, undisturbed(target), isolation_of(args.workers));
     };
     const outcome first = run_once();
     doctor_report report = report_of(first.trace);
@@ -122,7 +122,7 @@ int examine(const doctor_options& options) {
             "differs in a second run: " + difference->first + ", then " + difference->second;
         code = exit_code::nondeterministic;
     }
-    if (options.json) {
+    if (args.json) {
         print_json(report);
     } else {
         print_report(report);
@@ -132,19 +132,17 @@ int examine(const doctor_options& options) {
 
 }  // namespace
 
-void add_doctor(declaration& root, session& invocation) {
-    const auto options = std::make_shared<doctor_options>();
-    declaration parser = root.sub("doctor", "Check whether a program can run in the simulator",
-                                  invocation.program + " doctor -- redis-server --port 7000");
-    parser.words({"PROGRAM", "", "The program and its arguments, after --", true},
-                 options->command);
-    parser.words({"--input", "LINE", "A line for its standard input; may be repeated"},
-                 options->input);
-    parser.duration({"--for", "DURATION", "Virtual time to run it for (5s)"},
-                    std::chrono::milliseconds(1), std::chrono::hours(1), options->time);
-    declare(parser, options->workers, false);
-    parser.toggle("--json", "Print JSON", options->json);
-    parser.runs(invocation, options, examine);
+void add_doctor(declaration& parser, session& invocation) {
+    declaration command = parser.sub("doctor", "Check whether a program can run in the simulator",
+                                     "-- redis-server --port 7000");
+    auto& args = command.runs<doctor_arguments>(invocation, examine);
+    command.words({"PROGRAM", "", "The program and its arguments, after --", true}, args.command);
+    command.words({"--input", "LINE", "A line for its standard input; may be repeated"},
+                  args.input);
+    command.duration({"--for", "DURATION", "Virtual time to run it for (5s)"}, {1ms, 1h},
+                     args.time);
+    declare(command, args.workers, false);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
-#include <memory>
 
 #include <cli/commands/command_line.hpp>
 #include <cli/options/files.hpp>
@@ -170,19 +169,17 @@ int run_maelstrom(const session& invocation, maelstrom_arguments args) {
     for (const auto& [flag, is_set] : args.toggles) {
         if (is_set) words.push_back(flag);
     }
-    return run_sub_command({invocation.program, {app}, {}}, words);
+    return run_words({invocation.program, {app}, {}}, words);
 }
 
 }  // namespace
 
 void add_maelstrom(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<maelstrom_arguments>();
-    declaration command =
-        parser.sub("maelstrom", "Test a program that speaks Maelstrom's protocol",
-                   invocation.program + " maelstrom -w broadcast --bin ./node.py --node-count 5");
-    declare_own_options(command, invocation, *args);
-    declare_search_options(command, invocation, *args);
-    command.runs(invocation, args, run_maelstrom);
+    declaration command = parser.sub("maelstrom", "Test a program that speaks Maelstrom's protocol",
+                                     "-w broadcast --bin ./node.py --node-count 5");
+    auto& args = command.runs<maelstrom_arguments>(invocation, run_maelstrom);
+    declare_own_options(command, invocation, args);
+    declare_search_options(command, invocation, args);
 }
 
 }  // namespace partita::cli

@@ -58,4 +58,10 @@ std::string as_identifier(std::string text, char allowed) {
     return text;
 }
 
+std::string one_line(std::string text) {
+    for (char& character : text)
+        character = character == '\n' || character == '\r' ? ' ' : character;
+    return text.substr(0, text.find_last_not_of(" .") + 1);
+}
+
 }  // namespace partita::cli

@@ -17,6 +17,8 @@ namespace partita::cli {
                                   std::size_t indent);
 /// Formats lines of a search summary and labels the first. Skips empty lines.
 [[nodiscard]] std::string fields(const std::string& label, const std::vector<std::string>& lines);
+/// Puts a message on one line, without a final full stop.
+[[nodiscard]] std::string one_line(std::string text);
 /// Replaces all characters except ASCII letters, digits and `allowed` with underscores.
 [[nodiscard]] std::string as_identifier(std::string text, char allowed = '_');
 

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <numeric>
 #include <string>
 #include <vector>
@@ -277,26 +276,25 @@ int draw(session invocation, const overlay_arguments& args) {
 }  // namespace
 
 void add_overlay(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<overlay_arguments>();
     declaration command = parser.sub(
         "overlay", "Draw how an overlay forms, carries broadcasts and heals: one HTML page",
-        invocation.program + " overlay gossip --nodes 2000 --crash 50 --out overlay.html");
+        "gossip --nodes 2000 --crash 50 --out overlay.html");
+    auto& args = command.runs<overlay_arguments>(invocation, draw);
     command.word(
         {"APP", "", "An application (see list): its actors run, its workload does not", true},
-        args->trial.target);
-    command.word({"--nodes", "N", "Number of nodes, n1 to nN"}, args->trial.nodes);
+        args.trial.target);
+    command.word({"--nodes", "N", "Number of nodes, n1 to nN"}, args.trial.nodes);
     command.words({"--set", "NAME=VALUE", "A parameter; the default overlay is hyparview"},
-                  args->trial.set);
+                  args.trial.set);
     command.word({"--latency", "MODEL", "Per link: 1ms, uniform:1ms..5ms, ..."},
-                 args->trial.latency);
+                 args.trial.latency);
     command.word({"--world-seed", "S", "Random seed of the simulated world"},
-                 args->trial.world_seed);
+                 args.trial.world_seed);
     command.number({"--cycles", "N", "Cycles of 10 s to run after all nodes have joined"},
-                   {1, 10'000}, args->cycles);
+                   {1, 10'000}, args.cycles);
     command.number({"--crash", "PERCENT", "Share of nodes that crash together after the cycles"},
-                   {0, 99}, args->crash);
-    command.word({"--out", "FILE", "Output file (overlay.html)"}, args->out);
-    command.runs(invocation, args, draw);
+                   {0, 99}, args.crash);
+    command.word({"--out", "FILE", "Output file (overlay.html)"}, args.out);
 }
 
 }  // namespace partita::cli

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -93,16 +92,15 @@ int print_tables(const tables_arguments& args) {
 }  // namespace
 
 void add_tables(declaration& parser, session& invocation) {
-    const auto args = std::make_shared<tables_arguments>();
-    declaration command = parser.sub("tables", "Compare overlays with their published results",
-                                     invocation.program + " tables hyparview");
-    command.words({"TABLE", "", "Tables to compute (all)"}, args->names);
-    command.number({"--seed", "N", "Random seed"}, {}, args->seed);
+    declaration command =
+        parser.sub("tables", "Compare overlays with their published results", "hyparview");
+    auto& args = command.runs<tables_arguments>(invocation, print_tables);
+    command.words({"TABLE", "", "Tables to compute (all)"}, args.names);
+    command.number({"--seed", "N", "Random seed"}, {}, args.seed);
     command.number({"--scale", "PERCENT", "Use this share of the nodes; the bands assume 100"},
-                   {1, 100}, args->scale);
-    command.toggle("--list", "Only list the tables", args->list);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, print_tables);
+                   {1, 100}, args.scale);
+    command.toggle("--list", "Only list the tables", args.list);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli

@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <memory>
 #include <optional>
 
 #include <partita/schedules/codec.hpp>
@@ -187,6 +186,11 @@ int show(const zoo_arguments& args) {
     return exit_code::holds;
 }
 
+int run_zoo(const zoo_arguments& args) {
+    if (args.list || args.show) return print_catalogue(args);
+    return args.overlays ? hunt_under_overlays(args) : hunt_all(args);
+}
+
 }  // namespace
 
 /// Only the stock program has a zoo.
@@ -197,27 +201,21 @@ void add_zoo(declaration& parser, session& invocation) {
             [&](const application& each) { return each.name == family.application.name; });
     });
     if (!stock) return;
-    const auto args = std::make_shared<zoo_arguments>();
     declaration command = parser.sub("zoo", "Search for the bugs planted in the stock applications",
-                                     invocation.program + " zoo kv --trials 10000 --seed 1");
-    command.words({"BUG", "", "An application, an id or a name (all)"}, args->names);
+                                     "kv --trials 10000 --seed 1");
+    auto& args = command.runs<zoo_arguments>(invocation, run_zoo);
+    command.words({"BUG", "", "An application, an id or a name (all)"}, args.names);
     command.number({"--trials", "N", "At most N trials per search (10000; with --overlays 1000)"},
-                   {1, UINT64_MAX}, args->trials);
-    command.number({"--seed", "S", "Seed that makes the search repeatable (1)"}, {}, args->seed);
-    declare(command, args->workers, true);
-    declare_progress(command, args->progress);
+                   {1, UINT64_MAX}, args.trials);
+    command.number({"--seed", "S", "Seed that makes the search repeatable (1)"}, {}, args.seed);
+    declare(command, args.workers, true);
+    declare_progress(command, args.progress);
     command.toggle("--overlays",
                    "Search the correct variants and the named bugs under every overlay",
-                   args->overlays);
-    command.toggle("--list", "Print the catalogue", args->list);
-    command.toggle("--show", "Print the smallest known schedules", args->show);
-    command.toggle("--json", "Print JSON", args->json);
-    command.runs(invocation, args, [](const zoo_arguments& it) {
-        if (it.json && (it.list || it.show)) return list_as_json(it);
-        if (it.list) return list_bugs(it);
-        if (it.show) return show(it);
-        return it.overlays ? hunt_under_overlays(it) : hunt_all(it);
-    });
+                   args.overlays);
+    command.toggle("--list", "Print the catalogue", args.list);
+    command.toggle("--show", "Print the smallest known schedules", args.show);
+    command.toggle("--json", "Print JSON", args.json);
 }
 
 }  // namespace partita::cli
